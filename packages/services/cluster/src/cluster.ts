@@ -209,6 +209,13 @@ export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signa
 export interface ClusterHandle extends Cluster {
   /** Creates, lists and revokes the tokens of clients. */
   readonly tokens: Tokens;
+  /** Background jobs, on the queues. */
+  tasks(wait?: Wait): Promise<TasksHandle>;
+  /** Opens several services at once: `const { store, tasks } = await cluster.services(["store", "tasks"])`. */
+  services<Name extends keyof ClusterServices>(
+    names: readonly Name[],
+    wait?: Wait,
+  ): Promise<Pick<HandleServices, Name>>;
   /**
    * Durable objects and workflows, in the cluster's store. This node runs its share of the objects of these types. A later call
    * returns the same objects, and throws `ClusterOptionError` if its definitions differ.

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { lockFolder } from "@coterie/host";
 import { leastLoaded } from "@coterie/tasks";
 import test from "ava";
-import { ClusterMemberError, checkBackup, openCluster } from "../src/index.ts";
+import { ClusterMemberError, checkBackup, defineTask, openCluster } from "../src/index.ts";
 
 /** Returns a function that opens a handle on a new folder. The test closes all handles. */
 function folder(t, name = "data") {
@@ -193,6 +193,42 @@ test.serial("a later handle replaces workers and schedules, until it closes", as
   t.is(first.tasks.schedules().length, 1);
   await first.worker.close();
   await first.worker.closed;
+});
+
+test.serial("a later handle replaces the workers, hooks and schedules of definitions", async (t) => {
+  const open = folder(t);
+  const hooks = new EventEmitter();
+  const load = async (version) => {
+    const cluster = await open();
+    const tasks = await cluster.tasks();
+    const [one, other] = [defineTask("one", { attemptsMax: 1 }), defineTask("other")];
+    const onFailure = () => hooks.emit("failed", version);
+    await tasks.work(one, ({ input }) => input.length * version, { onFailure, onError() {} });
+    if (version === 1) await tasks.work(other, () => "kept");
+    tasks.every(version === 1 ? other : one, "0 0 1 1 *", "");
+    tasks.every(defineTask("report"), `${version} 0 1 1 *`, "");
+    return { cluster, tasks };
+  };
+  const [first, second] = [await load(1), await load(2)];
+  const versions = async () => {
+    const failed = once(hooks, "failed");
+    await first.tasks.add("one", null);
+    return [await first.tasks.run("one", "a"), ...(await failed)];
+  };
+  t.deepEqual(
+    [await versions(), await versions()],
+    [
+      [2, 2],
+      [2, 2],
+    ],
+  );
+  t.is(await first.tasks.run("other", null), "kept");
+  t.deepEqual(
+    first.tasks.schedules().map(({ name }) => name),
+    ["other"],
+  );
+  await second.cluster.close();
+  t.deepEqual(await versions(), [1, 1]);
 });
 
 test.serial("a later handle replaces the consumers of queues, until it closes", async (t) => {

@@ -4,7 +4,7 @@ import { queuesMethods, remoteQueues } from "@coterie/queue/remote";
 import { type Access, Gateway } from "@coterie/service-kit/gateway";
 import type { Link } from "@coterie/service-kit/remote";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
-import type { Tasks } from "../src/index.ts";
+import type { TasksHandle } from "../src/index.ts";
 import { type RemoteTasksParts, remoteTasks, Scheduler, tasksMethods } from "../src/remote.ts";
 
 /** Makes a member a gateway that fires the stored schedules. */
@@ -27,7 +27,7 @@ export function connect(
   host: Host,
   gateways: readonly NodeId[],
   { cutEveryMs, ...parts }: ClientOptions = {},
-): { readonly link: Link; readonly queues: Queues; readonly tasks: Tasks } {
+): { readonly link: Link; readonly queues: Queues; readonly tasks: TasksHandle } {
   const { link, cut } = simulatedLink(host, gateways);
   const cutLater = (ms: number): void =>
     void host.clock.wake(host.clock.now() + ms, () => {

@@ -1,8 +1,8 @@
-import type { Host, NodeId } from "@coterie/host";
+import { type Host, type NodeId, sleep } from "@coterie/host";
 import { type Consumer, createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
-import type { Policy, Task, Tasks } from "../src/index.ts";
+import type { Policy, Task, TaskContext, TasksHandle } from "../src/index.ts";
 import * as policies from "../src/index.ts";
 import { nodeTasks } from "../src/remote.ts";
 import { connect, serve } from "./clients.ts";
@@ -14,6 +14,7 @@ export interface Job {
   readonly fails: number;
   /** Whether the task's errors, progress and output are too large to be sent. */
   readonly isLarge: boolean;
+  readonly writes?: boolean;
 }
 
 /** A running task. */
@@ -25,7 +26,7 @@ export interface Running extends Pick<Task<Job>, "id" | "attempt" | "signal"> {
 export interface Member {
   readonly host: Host;
   readonly queues: Queues;
-  readonly tasks: Tasks;
+  readonly tasks: TasksHandle;
   readonly running: Set<Running>;
   /** What was handed over from here, and what was done here. */
   readonly added: string[];
@@ -36,6 +37,9 @@ export interface Member {
   readonly ticks: [at: number, id: number][];
   /** How many runs of the schedule have started here. */
   runs: number;
+  /** How many streams this process still reads, and what was wrong with the others. */
+  reading: number;
+  readonly wrongStreams: string[];
 }
 
 export const concurrency = 2;
@@ -82,6 +86,8 @@ export async function startMember(host: Host, nodes: readonly NodeId[], settings
     done: [],
     ticks: [],
     runs: 0,
+    reading: 0,
+    wrongStreams: [],
     worker: undefined,
   };
   const options = { timeZone: "UTC", catchUp: "latest" } as const;
@@ -97,7 +103,13 @@ async function begin(member: Member): Promise<void> {
   while (member.worker === undefined)
     try {
       await queues.open("job", { attemptsMax: 100, lostAttemptsMax: 100, backoffMs: 100, backoffMsMax: 400 });
-      member.worker = await tasks.work<Job, string>("job", (task) => perform(member, task), { concurrency });
+      member.worker = await tasks.work<Job, string>("job", (task) => perform(member, task), {
+        concurrency,
+        async onFailure({ input }) {
+          await sleep(host.clock, input.takesMs);
+          member.done.push(`failure of ${input.name}`);
+        },
+      });
     } catch {
       await new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 100, resolve));
     }
@@ -112,8 +124,28 @@ export async function restartWorker(member: Member): Promise<void> {
   await begin(member);
 }
 
+/** Reads a task's stream, and resumes it after errors. What follows the last restart must be the output of one whole attempt. */
+export async function readStream(member: Member, id: number): Promise<void> {
+  let chunks: string[] = [];
+  let after: string | undefined;
+  member.reading++;
+  for (;;)
+    try {
+      for await (const event of member.tasks.stream<string>(id, { after })) {
+        chunks = event.type === "chunk" ? [...chunks, event.value] : [];
+        after = event.cursor;
+      }
+      break;
+    } catch {
+      await sleep(member.host.clock, 500);
+    }
+  member.reading--;
+  if (!/^(\d+) begins,\1 ends$/.test(chunks.join()))
+    member.wrongStreams.push(`task ${id} has streamed [${chunks}]`);
+}
+
 /** Runs to its end even if its signal is aborted, as most handlers do. */
-async function perform(member: Member, task: Task<Job>): Promise<string> {
+async function perform(member: Member, task: TaskContext<Job>): Promise<string> {
   const {
     host: { clock },
     running,
@@ -127,8 +159,10 @@ async function perform(member: Member, task: Task<Job>): Promise<string> {
   progress(text);
   const here: Running = { id, attempt, signal };
   running.add(here);
+  if (input.writes) void task.write(`${attempt} begins`);
   await new Promise<void>((resolve) => clock.wake(clock.now() + input.takesMs, resolve));
   running.delete(here);
+  if (input.writes) void task.write(`${attempt} ends`);
   if (attempt <= input.fails) throw new Error(text);
   done.push(input.name);
   return text;

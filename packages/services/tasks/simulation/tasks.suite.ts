@@ -1,8 +1,8 @@
 import { type Invariant, pick, type Suite } from "@coterie/simulation";
-import { concurrency, type Job, type Member, restartWorker, startMember } from "./member.ts";
+import { concurrency, type Job, type Member, readStream, restartWorker, startMember } from "./member.ts";
 
 export interface Call extends Job {
-  readonly op: "add" | "run" | "flow" | "restart";
+  readonly op: "add" | "run" | "flow" | "restart" | "doom" | "stream";
   readonly key?: string;
   readonly delayMs?: number;
 }
@@ -19,6 +19,10 @@ function invariants(): Invariant<Member>[] {
   const latest = new Map<number, number>();
   const ticks = new Map<number, number>();
   return [
+    {
+      name: "a stream ends with the whole output of one attempt, after a restart",
+      check: ({ wrongStreams }) => wrongStreams[0],
+    },
     {
       name: "a schedule adds one task for each time",
       check(member) {
@@ -68,7 +72,7 @@ export const suite: Suite<Member, Call> = {
   node: startMember,
   workload: {
     draw: (random, { index }) => ({
-      op: random.float() < 0.8 ? "add" : pick(random, ["run", "flow", "restart"] as const),
+      op: random.float() < 0.7 ? "add" : pick(random, ["run", "flow", "restart", "doom", "stream"] as const),
       isLarge: random.float() < 0.02,
       ...(random.float() < 0.1 && { key: "shared" }),
       ...(random.float() < 0.1 && { delayMs: random.between(0, 3_000) }),
@@ -79,8 +83,17 @@ export const suite: Suite<Member, Call> = {
     async perform(member, { op, key, delayMs, ...job }, wait) {
       const { tasks, added } = member;
       if (op === "restart") return void restartWorker(member);
+      if (op === "doom") {
+        await tasks.add("job", { ...job, fails: 1_000 }, { ...wait, id: job.name, attemptsMax: 2 });
+        return void added.push(`failure of ${job.name}`);
+      }
       const options = { key, delayMs, id: job.name };
       if (op === "add") await tasks.add("job", job, { ...wait, ...options });
+      else if (op === "stream")
+        void readStream(
+          member,
+          await tasks.add("job", { ...job, writes: true, fails: 1 }, { ...wait, ...options }),
+        );
       else if (op === "run") await tasks.run("job", job, wait).catch(unlessDone);
       else {
         const child = { ...job, name: `child of ${job.name}` };
@@ -117,10 +130,13 @@ export const suite: Suite<Member, Call> = {
   livenessMs: 240_000,
   // Only three of five nodes vote, so a majority of the nodes may have just one voter.
   heals: "all",
-  // In the end all that was handed over is done.
+  // In the end all that was handed over is done, onFailure has run for each task that cannot succeed, and all streams have ended.
   converged: (members) => {
     const all = [...worlds.get(members[0]!)!];
     const done = new Set(all.flatMap((member) => member.done));
-    return all.every(({ added }) => added.every((name) => done.has(name)));
+    return (
+      members.every(({ reading }) => reading === 0) &&
+      all.every(({ added }) => added.every((name) => done.has(name)))
+    );
   },
 };

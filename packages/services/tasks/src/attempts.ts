@@ -1,7 +1,9 @@
-import { StoppedError, withoutContext } from "@coterie/host";
-import { type Delivery, reasonOf } from "@coterie/queue";
+import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
+import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
 import { InvalidInputError, type StandardSchema, validateInput } from "@coterie/service-kit";
+import { AttemptReports } from "./attempt-reports.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "./definition.ts";
+import { TaskPostponedError } from "./errors.ts";
 import { type ChildResult, childResultOf } from "./flows.ts";
 import type { Replies } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
@@ -17,11 +19,11 @@ export interface Task<Input = unknown> {
    */
   readonly attempt: number;
   /**
-   * Aborted when the task may have been redelivered to another worker, or when the worker stops. If the handler has read
+   * Aborted when the task may have been redelivered to another worker, when it is cancelled, or when the worker stops. If the handler has read
    * this property, its result is then ignored, and the task is done again.
    */
   readonly signal: AbortSignal;
-  /** Reports progress to the caller of `run`. If there are many reports, only the latest are sent. */
+  /** Reports progress to the caller of `run`, and stores it for `get`. If there are many reports, only the latest are sent. */
   readonly progress: (progress: unknown) => void;
   /** How the children of this task have ended, in the order in which they were given. */
   readonly children: readonly ChildResult[];
@@ -33,6 +35,13 @@ export interface Task<Input = unknown> {
 export interface TaskContext<Input = unknown> extends Task<Input> {
   /** The option `key` of the task. */
   readonly key: string | undefined;
+  /**
+   * Adds a value of at most 64 KiB to the task's stream, which `stream` reads. Await the result if you write more than about
+   * 600 KiB a second. Throws `OptionError`, `NotKeptError` and `BusyError`.
+   */
+  readonly write: (chunk: unknown) => Promise<void>;
+  /** Ends this attempt without a failure, by throwing. The task runs again at the date, or after the delay in milliseconds. */
+  readonly postpone: (due: number | Date) => never;
 }
 
 export type TaskHandler<Input, Output = unknown> = (task: Task<Input>) => Output | Promise<Output>;
@@ -69,10 +78,13 @@ export class Attempts {
   /** The name of the tasks. */
   readonly name: string;
   readonly #schemas: Pick<AnyTaskDefinition, "input" | "output">;
+  readonly #host: Host;
   readonly #replies: Replies;
+  #warned = "";
   readonly #running: Set<AttemptSignal> = new Set();
 
-  constructor(task: string | AnyTaskDefinition, replies: Replies) {
+  constructor(host: Host, task: string | AnyTaskDefinition, replies: Replies) {
+    this.#host = host;
     this.name = nameOf(task);
     this.#schemas = isDefinition(task) ? task : {};
     this.#replies = replies;
@@ -81,6 +93,12 @@ export class Attempts {
   get areRunning(): boolean {
     return this.#running.size > 0;
   }
+
+  /** Warns only once about a problem that keeps recurring. */
+  readonly warn = (text: string): void => {
+    if (text !== this.#warned) this.#host.warn?.(text);
+    this.#warned = text;
+  };
 
   /** Returns the handler's output, or throws its error. The caller acknowledges or rejects the message, unless this method has settled it. */
   async run<Input>(
@@ -103,6 +121,13 @@ export class Attempts {
       : body.input;
     const own = new AttemptSignal(message);
     const reports = replyTo && this.#replies.reportsTo(replyTo, this.name);
+    const { clock } = this.#host;
+    let stored: AttemptReports | undefined;
+    let dueAt: number | undefined;
+    let isOver = false;
+    const store = (): AttemptReports => (stored ??= new AttemptReports(clock, message, this.warn));
+    const late = (call: string): string =>
+      `A handler of ${this.name} has called ${call} after it had ended. Is an await missing?`;
     const task: TaskContext<Input> = {
       input,
       id,
@@ -112,23 +137,45 @@ export class Attempts {
       get signal() {
         return own.read();
       },
-      progress: (latest) => reports?.add(latest),
+      progress(latest) {
+        if (isOver) return;
+        reports?.add(latest);
+        store().progress(latest);
+      },
+      write: (chunk) => {
+        return isOver ? Promise.resolve(this.warn(late("write"))) : store().write(chunk);
+      },
+      postpone(due) {
+        if (isOver) throw new OptionError(late("postpone"));
+        dueAt = clock.now() + delayOf(due, clock.wall());
+        throw new TaskPostponedError(`Task ${id} of ${message.queue} was postponed.`);
+      },
       ...(scheduledAt && { scheduledAt }),
     };
     let output: unknown;
+    let wasCancelled = false;
     this.#running.add(own);
     try {
       output = await handler(task);
+      isOver = true;
+      if (stored) await stored.close();
     } catch (error) {
-      if (!(own.signal?.reason instanceof StoppedError)) throw error;
+      isOver = true;
+      if (stored) await stored.close().catch(() => {});
+      wasCancelled = isCancelled(message);
+      if (dueAt === undefined && !(own.signal?.reason instanceof StoppedError) && !wasCancelled) throw error;
     } finally {
       this.#running.delete(own);
       reports?.close();
     }
+    if (dueAt !== undefined)
+      return void message.requeue({ delayMs: Math.max(0, Math.ceil(dueAt - clock.now())) }).catch(() => {});
     // The handler may have returned early, so the task is not done.
-    if (own.signal?.aborted) return void message.requeue().catch(() => {});
+    if (own.signal?.aborted || wasCancelled || stored?.isInterrupted)
+      return void message.requeue().catch(() => {});
     if (schemas.output) output = await parsed(schemas.output, output, `The output of ${this.name}`, message);
-    if (replyTo === undefined || message.signal.reason instanceof StoppedError) return output;
+    if (replyTo === undefined || message.signal.reason instanceof StoppedError || isCancelled(message))
+      return output;
     // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
     await this.#replies.sendOutput(replyTo, output, { task: this.name, id, attempts: attempt });
     return output;
@@ -138,6 +185,19 @@ export class Attempts {
   abortSignals(): void {
     for (const own of this.#running) own.stop();
   }
+}
+
+const isCancelled = ({ signal }: Delivery): boolean => signal.reason instanceof DeliveryCancelledError;
+
+/** A delay of 31 years, or a timestamp of 2001. */
+export const timestampMin = 1e12;
+
+function delayOf(due: number | Date, wall: number): number {
+  if (isDate(due) && Number.isFinite(due.getTime())) return due.getTime() - wall;
+  if (typeof due === "number" && due >= 0 && due < timestampMin) return due;
+  throw new OptionError(
+    `postpone takes a Date or a delay in milliseconds, not ${String(due)}. For a timestamp, pass new Date(timestamp).`,
+  );
 }
 
 /** A value that its schema refuses fails the task at once, because another attempt would not change it. */

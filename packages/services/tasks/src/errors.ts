@@ -1,4 +1,5 @@
 import { type ErrorInfo, rebuildError } from "@coterie/host";
+import type { MessageLife } from "@coterie/queue";
 
 /** What is known about a task without an output. */
 export type Outcome = "failed" | "done" | "unknown";
@@ -54,4 +55,44 @@ export class TaskCancelledError extends Error {
     super(`Task ${id} of ${task} was cancelled.`);
     this.mayCommit = attempts > 0 || hasChildren;
   }
+}
+
+/**
+ * The cluster knows no such task. The id is wrong or belongs to a task of another name, or the task has ended and is no longer kept.
+ * - May have happened: not applicable
+ * - What to do: Use the id that `add` has returned. To keep finished tasks longer, raise `keepMs` and `keepMax`.
+ */
+export class TaskNotFoundError extends Error {
+  readonly code = "TASK_NOT_FOUND";
+  override readonly name = "TaskNotFoundError";
+  constructor(id: number, task?: string) {
+    super(
+      `There is no task ${id}${task === undefined ? "" : ` of ${task}`}. If it has ended, it is no longer kept: see keepMs and keepMax.`,
+    );
+  }
+}
+
+/**
+ * `postpone` throws this error to end the handler.
+ * - May have happened: not applicable
+ * - What to do: Nothing. The task is postponed even if the handler catches the error.
+ */
+export class TaskPostponedError extends Error {
+  readonly code = "TASK_POSTPONED";
+  override readonly name = "TaskPostponedError";
+}
+
+/** Why a task that has ended has no output. Undefined if it has one. */
+export function errorOf({ queue, id, state, reason, attempt, cause }: MessageLife): Error | undefined {
+  if (state === "cancelled") return new TaskCancelledError(queue, id, attempt);
+  if (state !== "done")
+    return new TaskFailedError(
+      queue,
+      id,
+      state === "expired" ? "it has expired." : (reason ?? ""),
+      attempt,
+      "failed",
+      cause,
+    );
+  return reason === undefined ? undefined : new TaskFailedError(queue, id, `${reason}.`, attempt, "done");
 }

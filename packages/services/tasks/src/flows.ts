@@ -25,7 +25,7 @@ export interface ChildResult {
   readonly id: number;
   readonly isDone: boolean;
   readonly output: unknown;
-  /** The child's last error, `deleted` or `expired`. If the child is done: why its output could not be sent. */
+  /** The child's last error, `deleted`, `cancelled` or `expired`. If the child is done: why its output could not be sent. */
   readonly error: string | undefined;
   /** What the handler of a failed child has thrown, with its stack and causes. */
   readonly cause?: ErrorInfo;
@@ -71,7 +71,14 @@ export function flowsOf(tasks: readonly NewTask[]): {
       check?.catch(() => {});
       if (check) checks.push(check);
       const body: TaskMessage<unknown> = onChildFailure === "fail" ? { input } : { input, onChildFailure };
-      return { ...options, keyOrder, queue: name, body, children: convert(children, depth + 1) };
+      return {
+        ...options,
+        keep: options.keep ?? true,
+        keyOrder,
+        queue: name,
+        body,
+        children: convert(children, depth + 1),
+      };
     });
   };
   return { flows: convert(tasks, 1), names, checks };

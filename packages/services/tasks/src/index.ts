@@ -1,5 +1,5 @@
 export { type ErrorInfo, FlowConflictError } from "@coterie/queue";
-export { InvalidInputError, type StandardSchema } from "@coterie/service-kit";
+export { eventStream, InvalidInputError, type StandardSchema, type StreamEvent } from "@coterie/service-kit";
 export * from "./assignment/policies.ts";
 export type { Task, TaskContext } from "./attempts.ts";
 export { type Act, type Balancer, createBalancer } from "./balancer.ts";
@@ -12,18 +12,21 @@ export {
   type TaskInput,
   type TaskOutput,
 } from "./definition.ts";
-export { TaskCancelledError, TaskFailedError } from "./errors.ts";
+export { TaskCancelledError, TaskFailedError, TaskNotFoundError, TaskPostponedError } from "./errors.ts";
+export type { FailedTask } from "./failure-hook.ts";
 export type { AddedTask, ChildResult, NewTask } from "./flows.ts";
 export { createTasks } from "./node-tasks.ts";
 export type {
   BalancerOptions,
   ScheduleOptions,
   TasksOptions,
+  TaskWorkOptions,
   WorkerOptions,
   WorkOptions,
 } from "./options.ts";
 export type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
 export type {
+  CancelOptions,
   ListTasksOptions,
   TaskCounts,
   TaskInfo,
@@ -31,6 +34,14 @@ export type {
   TaskState,
   TasksPage,
 } from "./stored-tasks.ts";
+export type {
+  SearchTasksOptions,
+  StreamOptions,
+  TaskAttempt,
+  TaskRecord,
+  TaskRecordState,
+  TaskRecordsPage,
+} from "./task-history.ts";
 export type { AddAllOptions } from "./task-producer.ts";
 export type {
   RunOptions,

@@ -1,15 +1,27 @@
 import { warnOfUnknown } from "@coterie/host";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
-import type { WorkOptions } from "./options.ts";
+import type { TaskWorkOptions } from "./options.ts";
 
 /** The compiler reports a missing name when an option is added to the type. */
 type Names<Options> = Readonly<Record<keyof Options, true>>;
 
 const wait = { timeoutMs: true, signal: true } as const;
-const message = { delayMs: true, at: true, priority: true, key: true, keyOrder: true, ttlMs: true } as const;
+const read = { consistency: true, maxStalenessMs: true, ...wait } as const;
+const message = {
+  delayMs: true,
+  at: true,
+  priority: true,
+  key: true,
+  keyOrder: true,
+  ttlMs: true,
+  attemptsMax: true,
+  tags: true,
+  keep: true,
+  keepMs: true,
+} as const;
 const addAll = { whenFull: true, ...wait } as const;
 
-const add: Names<PutOptions> = { id: true, ...message, ...addAll };
+const add: Names<PutOptions> = { id: true, replace: true, ...message, ...addAll };
 
 const task = {
   name: true,
@@ -18,14 +30,16 @@ const task = {
   children: true,
   onChildFailure: true,
   id: true,
+  replace: true,
   ...message,
 };
 
-const work: Names<WorkOptions> = {
+const work: Names<TaskWorkOptions> = {
   concurrency: true,
   prefetch: true,
   retryAfterMs: true,
   onError: true,
+  onFailure: true,
   weight: true,
   startTimeoutMs: true,
 };
@@ -45,12 +59,23 @@ const queue: Names<QueueOptions> = {
   rateMax: true,
   rateWindowMs: true,
   ageingMs: true,
+  keyConcurrencyMax: true,
+  keyRateMax: true,
+  keyRateWindowMs: true,
+  failureQueue: true,
+  keepMs: true,
+  keepMax: true,
 };
 
 export type AddingCall = "add" | "addAll" | "addFlow" | "run" | "runFlow";
 type Call =
   | AddingCall
   | "defineTask"
+  | "get"
+  | "result"
+  | "search"
+  | "stream"
+  | "cancel"
   | "work"
   | "configure"
   | "storedSchedules"
@@ -65,6 +90,20 @@ const namesOf: Readonly<Record<Call, object>> = {
   work,
   configure: { ...queue, ...wait },
   defineTask: { ...queue, input: true, output: true, key: true, priority: true },
+  get: read,
+  result: wait,
+  search: {
+    name: true,
+    state: true,
+    tags: true,
+    since: true,
+    until: true,
+    after: true,
+    limit: true,
+    ...read,
+  },
+  stream: { after: true, signal: true },
+  cancel: { running: true, ...wait },
   storedSchedules: { name: true, ...wait },
   "A task of a batch or flow": task,
 };

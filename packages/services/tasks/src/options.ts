@@ -8,6 +8,7 @@ import {
 } from "@coterie/host";
 import type { Delivery, NotifyOptions, Queues } from "@coterie/queue";
 import type { Policy } from "./assignment/policies.ts";
+import type { FailedTask } from "./failure-hook.ts";
 
 export const isPolicy = (value: unknown): boolean => typeof (value as Policy | null)?.choose === "function";
 
@@ -32,8 +33,17 @@ export const tasksTable: OptionTable<TasksOptions> = {
 /** Options of a worker. `weight`: its speed compared with other workers, for `assign: weightedRoundRobin`. */
 export interface WorkOptions extends NotifyOptions<Delivery> {
   readonly weight?: number;
-  /** How long `work` waits for a majority if it must create the queue. Default: the `timeoutMs` of the queues. */
+  /** How long `work` waits for a majority if it must create the queue, and for a thread's module. Default: 10,000. */
   readonly startTimeoutMs?: number;
+}
+
+/** Options of a worker, with its hook. */
+export interface TaskWorkOptions<Input = unknown> extends WorkOptions {
+  /**
+   * Called at least once for each task that has failed permanently, in any process with this hook. If it throws, it is called
+   * again later. Default: none.
+   */
+  readonly onFailure?: ((task: FailedTask<Input>) => unknown) | undefined;
 }
 
 export interface ScheduleOptions {
@@ -135,8 +145,10 @@ export function checkParts(host: Host, queues: Queues): void {
 }
 
 export function checkHandler(name: string, handler: unknown): void {
-  if (typeof handler !== "function")
-    throw new OptionError(`work needs a handler for ${JSON.stringify(name)}: work(name, ({ input }) => …).`);
+  if (typeof handler !== "function" && typeof (handler as URL | undefined)?.href !== "string")
+    throw new OptionError(
+      `work needs a handler for ${JSON.stringify(name)}: work(name, ({ input }) => …). For a thread, pass new URL("./handler.js", import.meta.url).`,
+    );
 }
 
 export function checkOptions(call: string, options: unknown, example: string): void {

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import { type Clock, OptionError, withoutContext } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
 
@@ -9,16 +9,25 @@ const smallBytesMax = 1_000;
 
 const reports = values<unknown>();
 
+interface Pacing {
+  /** The least time between two reports. */
+  readonly pauseMs?: number;
+  /** Called for a report that can never be sent. */
+  readonly onInvalid?: (error: unknown) => void;
+}
+
 /** Sends the progress of one attempt, one report at a time. Keeps only the latest of the reports that wait. */
 export class ProgressReports {
   readonly #clock: Clock;
-  readonly #send: (progress: unknown) => Promise<void>;
+  readonly #send: (progress: unknown) => Promise<unknown>;
+  readonly #pacing: Pacing;
   readonly #closing: ChangeWaiter;
   #latest: { readonly progress: unknown } | undefined;
   #isSending = false;
   #isClosed = false;
 
-  constructor(clock: Clock, send: (progress: unknown) => Promise<void>) {
+  constructor(clock: Clock, send: (progress: unknown) => Promise<unknown>, pacing: Pacing = {}) {
+    this.#pacing = pacing;
     this.#clock = clock;
     this.#send = send;
     this.#closing = new ChangeWaiter(clock);
@@ -27,7 +36,7 @@ export class ProgressReports {
   add(progress: unknown): void {
     if (this.#isClosed) return;
     this.#latest = { progress };
-    if (!this.#isSending) void this.#sendAll();
+    if (!this.#isSending) void withoutContext(() => this.#sendAll());
   }
 
   async #sendAll(): Promise<void> {
@@ -35,17 +44,32 @@ export class ProgressReports {
     // Combines the reports that the handler makes without waiting in between.
     await Promise.resolve();
     while (this.#latest !== undefined) {
-      const { progress } = this.#latest;
-      this.#latest = undefined;
-      try {
-        const { length } = reports.encode(progress);
-        await this.#send(progress);
-        if (length > smallBytesMax) await this.#closing.next([], this.#clock.now() + length / bytesPerMs, 0);
-      } catch {
-        // Progress that cannot be sent is dropped.
-      }
+      const bytes = await this.#sendLatest();
+      const pauseMs = Math.max(this.#pacing.pauseMs ?? 0, bytes > smallBytesMax ? bytes / bytesPerMs : 0);
+      if (pauseMs > 0) await this.#closing.next([], this.#clock.now() + pauseMs, 0);
     }
     this.#isSending = false;
+  }
+
+  /** Resolves with the size of the report. Progress that cannot be sent is dropped. */
+  async #sendLatest(): Promise<number> {
+    const { progress } = this.#latest!;
+    this.#latest = undefined;
+    let bytes: number | undefined;
+    try {
+      bytes = reports.encode(progress).length;
+      await this.#send(progress);
+      return bytes;
+    } catch (error) {
+      if (bytes === undefined || error instanceof OptionError) this.#pacing.onInvalid?.(error);
+      return 0;
+    }
+  }
+
+  /** Like `close`, but sends the waiting report now, even if another one is in flight. */
+  flush(): void {
+    this.close();
+    if (this.#latest !== undefined) void this.#sendLatest();
   }
 
   /** Accepts no further reports. A report that waits is still sent. */

@@ -1,16 +1,19 @@
 import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
-import type { Consumer, Delivery, PutOptions, QueueOptions, Queues } from "@coterie/queue";
+import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
+import type { StreamEvent } from "@coterie/service-kit";
 import type { Assigner } from "./assigner.ts";
-import { Attempts, type TaskContext } from "./attempts.ts";
+import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
 import { type AnyTaskDefinition, checkInput, isDefinition, nameOf, withDefaults } from "./definition.ts";
+import { consumeFailures, failureQueueOf } from "./failure-hook.ts";
 import type { AddedTask, NewTask } from "./flows.ts";
+import { HandlerThreads } from "./handler-threads.ts";
 import { type AddingCall, knownOptions } from "./known-options.ts";
 import {
   checkedListener,
   checkHandler,
   checkOptions,
   type ScheduleOptions,
-  type WorkOptions,
+  type TaskWorkOptions,
 } from "./options.ts";
 import { Replies, type ReplyRoute } from "./replies.ts";
 import {
@@ -21,6 +24,7 @@ import {
   type Storing,
 } from "./schedules/schedules.ts";
 import {
+  type CancelOptions,
   type ListTasksOptions,
   StoredTasks,
   type TaskCounts,
@@ -29,14 +33,19 @@ import {
   type TaskReadOptions,
   type TasksPage,
 } from "./stored-tasks.ts";
+import {
+  type Lookup,
+  type SearchTasksOptions,
+  type StreamOptions,
+  TaskHistory,
+  type TaskRecord,
+  type TaskRecordsPage,
+} from "./task-history.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
 import { TaskWorker } from "./task-worker.ts";
 import type { RunOptions, StoredSchedulesOptions } from "./tasks.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
 import { UnservedTasks } from "./unserved.ts";
-
-/** A delay of 31 years, or a timestamp of 2001. */
-const timestampMin = 1e12;
 
 type Named = string | AnyTaskDefinition;
 
@@ -54,6 +63,7 @@ export class QueuedTasks implements TasksHandle {
   readonly #replies: Replies;
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
+  readonly #history: TaskHistory;
   readonly #producer: TaskProducer;
   readonly #schedules: Schedules;
   readonly #assigner: Assigner | null;
@@ -70,6 +80,7 @@ export class QueuedTasks implements TasksHandle {
     this.#unserved = new UnservedTasks(host, queues);
     this.#replies = new Replies(host, queues, replies);
     this.#stored = new StoredTasks(host.clock, queues, this.#replies);
+    this.#history = new TaskHistory(host.clock, queues);
     this.#producer = new TaskProducer(host.clock, queues, this.#replies);
     this.#schedules = new Schedules(host.clock, queues, (text) => this.#warn(text), storing);
   }
@@ -82,28 +93,43 @@ export class QueuedTasks implements TasksHandle {
 
   async work(
     task: Named,
-    handler: (task: TaskContext<never>) => unknown,
-    options: WorkOptions = {},
+    handler: ((task: TaskContext<never>) => unknown) | URL,
+    options: TaskWorkOptions<never> = {},
   ): Promise<Consumer> {
     const name = nameOf(task);
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
-    const { startTimeoutMs, ...own } = knownOptions("work", options);
-    const queue = await this.#queues.open<TaskMessage<never>>(name, {
-      ...queueOptionsOf(task),
-      timeoutMs: startTimeoutMs,
-    });
-    if (this.#isClosing) throw stopped();
-    const attempts = new Attempts(task, this.#replies);
-    const handle = (message: Delivery<TaskMessage<never>>): Promise<unknown> =>
-      attempts.run(handler, message);
-    const { weight: _, ...others } = own;
-    const consumer = this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others);
-    const worker: Consumer = new TaskWorker(this.#host, consumer, attempts, () =>
-      this.#consumers.delete(worker),
-    );
-    this.#consumers.add(worker);
-    return worker;
+    const { startTimeoutMs: timeoutMs, onFailure, ...own } = knownOptions("work", options);
+    if (onFailure !== undefined && typeof onFailure !== "function")
+      throw new OptionError(`onFailure must be a function, not ${String(onFailure)}.`);
+    const threads = typeof handler === "function" ? undefined : new HandlerThreads(this.#host, name, handler);
+    try {
+      if (threads) await threads.start(timeoutMs);
+      const open = (queue: string, settings?: QueueOptions): Promise<Queue<TaskMessage<never>>> =>
+        this.#queues.open(queue, { ...settings, timeoutMs });
+      const failures =
+        onFailure && (await open(failureQueueOf(name), { attemptsMax: Number.POSITIVE_INFINITY }));
+      const queue = await open(name, {
+        ...queueOptionsOf(task),
+        ...(failures && { failureQueue: failures.name }),
+      });
+      if (this.#isClosing) throw stopped();
+      const attempts = new Attempts(this.#host, task, this.#replies);
+      const run = typeof handler === "function" ? handler : threads!.run;
+      const handle = (message: Delivery<TaskMessage<never>>): Promise<unknown> => attempts.run(run, message);
+      const { weight: _, ...others } = own;
+      const consumers = [this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others)];
+      if (failures) consumers.push(consumeFailures(failures, onFailure, own.concurrency ?? 1, attempts.warn));
+      const worker: Consumer = new TaskWorker(this.#host, consumers, attempts, () => {
+        threads?.[Symbol.dispose]();
+        this.#consumers.delete(worker);
+      });
+      this.#consumers.add(worker);
+      return worker;
+    } catch (error) {
+      threads?.[Symbol.dispose]();
+      throw error;
+    }
   }
 
   async add(task: Named, input: unknown, options: PutOptions = {}): Promise<number> {
@@ -123,6 +149,8 @@ export class QueuedTasks implements TasksHandle {
     input: unknown,
     given: RunOptions<Progress> = {},
   ): Promise<Output> {
+    if ((given as PutOptions | null)?.replace)
+      throw new OptionError("run cannot replace a task. Call add with replace, and wait with result(id).");
     const { onProgress, ...options } = this.#checkAdding("run", given);
     return (await this.#producer.run(task, input, options, checkedListener(onProgress))) as Output;
   }
@@ -193,8 +221,24 @@ export class QueuedTasks implements TasksHandle {
     return this.#stored.inspect(id, options);
   }
 
-  cancel(id: number, wait: Wait = {}): Promise<boolean> {
-    return this.#stored.cancel(id, wait);
+  get<Input, Output>(...args: Lookup<TaskReadOptions>): Promise<TaskRecord<Input, Output> | null> {
+    return this.#history.get(args) as Promise<TaskRecord<Input, Output> | null>;
+  }
+
+  result<Output>(...args: Lookup<Wait>): Promise<Output> {
+    return this.#history.result(args) as Promise<Output>;
+  }
+
+  search<Input, Output>(options: SearchTasksOptions = {}): Promise<TaskRecordsPage<Input, Output>> {
+    return this.#history.search(options) as Promise<TaskRecordsPage<Input, Output>>;
+  }
+
+  stream<Chunk>(...args: Lookup<StreamOptions>): AsyncIterable<StreamEvent<Chunk>> {
+    return this.#history.stream(args) as AsyncIterable<StreamEvent<Chunk>>;
+  }
+
+  cancel(id: number, options: CancelOptions = {}): Promise<boolean> {
+    return this.#stored.cancel(id, options);
   }
 
   reschedule(id: number, due: Date | number, wait: Wait = {}): Promise<boolean> {

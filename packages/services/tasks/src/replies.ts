@@ -12,7 +12,7 @@ import {
 import { type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
-import { TaskCancelledError, TaskFailedError } from "./errors.ts";
+import { errorOf, TaskCancelledError, TaskFailedError } from "./errors.ts";
 import { isPassing } from "./passing.ts";
 import { ProgressReports } from "./progress.ts";
 
@@ -165,7 +165,8 @@ export class Replies {
       // The link of a client stops for good if its token is revoked.
       if (this.#host.failed?.aborted) return this.#outputs.refuse(call, stoppedBy(this.#host.failed.reason));
       const found = await this.#queues.find(id, { consistency: "stale" }).catch(() => undefined);
-      if (found === null) missing++;
+      // A reply is sent before its task leaves the queue, so it has had a second to arrive.
+      if (found === null && ++missing > 1 && (await this.#answerFromHistory(id, call))) return;
       if (!found?.death) continue;
       const { reason, attempts } = found.death;
       const dead = await this.#queues.inspect(id, { consistency: "stale" }).catch(() => undefined);
@@ -175,6 +176,19 @@ export class Replies {
       );
     }
     this.#outputs.refuse(call, new TaskFailedError(task, id, lostReason, 0, "unknown"));
+  }
+
+  /** No reply comes for a task that has expired or was replaced, or whose reply was lost. */
+  async #answerFromHistory(id: number, call: number): Promise<boolean> {
+    const life = await this.#queues.history?.get(id, { consistency: "stale" }).catch(() => null);
+    // `cancel` sends its own reply, and a task that was deleted from its queue counts as lost.
+    if (life?.endedAt === undefined || life.state === "cancelled") return false;
+    const error = errorOf(life);
+    if (error) this.#outputs.refuse(call, error);
+    // A worker of an earlier release stores no output.
+    else if (life.result === undefined) return false;
+    else this.#outputs.answer(call, life.result);
+    return true;
   }
 
   /**

@@ -8,6 +8,7 @@ import type {
   Queue,
   Queues,
 } from "@coterie/queue";
+import { knownOptions } from "./known-options.ts";
 import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";
 import { ignoreMissing } from "./queue-tail.ts";
@@ -25,6 +26,11 @@ export interface TaskMessage<Input> {
 export type TaskState = "waiting" | "delayed" | "running" | "failed";
 
 export type TaskReadOptions = Omit<ListMessagesOptions, "state" | "after" | "limit">;
+
+export interface CancelOptions extends Wait {
+  /** Also cancels a task that is running, and aborts its signal. Default: false. */
+  readonly running?: boolean | undefined;
+}
 
 export interface ListTasksOptions extends Omit<ListMessagesOptions, "state"> {
   readonly state: TaskState;
@@ -130,13 +136,22 @@ export class StoredTasks {
     return message && taskOf(message);
   }
 
-  async cancel(id: number, wait: Wait): Promise<boolean> {
+  async cancel(id: number, options: CancelOptions): Promise<boolean> {
+    checkOptions("cancel", options, "{ running: true }");
+    const { running = false, ...wait } = knownOptions("cancel", options);
+    if (typeof running !== "boolean")
+      throw new OptionError(`running must be true or false, not ${String(running)}.`);
     const time = new Deadline(this.#clock, wait);
     for (;;) {
       const message = await this.#find(id, time.left);
-      if (message === null || message.state === "held") return false;
+      if (message === null || (message.state === "held" && !running)) return false;
+      const queue = this.#queues.existing(message.queue);
       // If nothing was deleted, the task has started or moved in the meantime.
-      if ((await this.#queues.existing(message.queue).delete([id], time.left)).length === 0) continue;
+      const isDeleted =
+        message.state === "held"
+          ? await queue.cancel!(id, time.left)
+          : (await queue.delete([id], time.left)).length > 0;
+      if (!isDeleted) continue;
       const { replyTo } = message.body;
       const done = {
         task: taskOf(message).name,

@@ -84,5 +84,10 @@ function awaitSchema(time: Deadline, check: Promise<unknown>): Promise<unknown> 
 }
 
 function put(queue: Queue, body: TaskMessage<unknown>, options: PutOptions, time: Deadline): Promise<number> {
-  return queue.put(body, { ...options, keyOrder: options.keyOrder ?? "due", ...time.left });
+  return queue.put(body, {
+    ...options,
+    keep: options.keep ?? true,
+    keyOrder: options.keyOrder ?? "due",
+    ...time.left,
+  });
 }

@@ -10,32 +10,40 @@ const graceMs = 5_000;
 export class TaskWorker implements Consumer {
   readonly closed: Promise<void>;
   readonly #host: Host;
-  readonly #consumer: Consumer;
+  /** The consumer of the tasks, and perhaps that of their failures. */
+  readonly #consumers: readonly Consumer[];
   readonly #attempts: Attempts;
   readonly #onClosed: () => void;
 
-  constructor(host: Host, consumer: Consumer, attempts: Attempts, onClosed: () => void) {
-    this.closed = consumer.closed;
+  constructor(host: Host, consumers: readonly Consumer[], attempts: Attempts, onClosed: () => void) {
+    this.closed = Promise.all(consumers.map(({ closed }) => closed)).then(
+      () => {},
+      (error) => {
+        // A consumer has ended by itself. The others and the threads must not stay.
+        void this.close({ timeoutMs: Number.POSITIVE_INFINITY });
+        throw error;
+      },
+    );
     this.#host = host;
-    this.#consumer = consumer;
+    this.#consumers = consumers;
     this.#attempts = attempts;
     this.#onClosed = onClosed;
   }
 
   get running(): number {
-    return this.#consumer.running;
+    return this.#consumers.reduce((sum, { running }) => sum + running, 0);
   }
 
   // Callers may pass this function on without the worker.
   readonly close = async (wait: Wait = {}): Promise<void> => {
     checkOptions("close", wait, "{ timeoutMs: 8_000 }");
-    const ended = this.#consumer.close(wait);
+    const ended = Promise.all(this.#consumers.map((consumer) => consumer.close(wait)));
     if (wait.timeoutMs === undefined && wait.signal === undefined) await this.#abortLongTasks(ended);
     await ended;
     this.#onClosed();
   };
 
-  async #abortLongTasks(ended: Promise<void>): Promise<void> {
+  async #abortLongTasks(ended: Promise<unknown>): Promise<void> {
     const endsInTime = (): Promise<boolean> => endsWithin(this.#host.clock, ended, { timeoutMs: graceMs });
     if (await endsInTime()) return;
     this.#attempts.abortSignals();

@@ -1,11 +1,19 @@
 import type { NoFaults, Storable, Wait } from "@coterie/host";
 import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
+import type { StreamEvent } from "@coterie/service-kit";
 import type { TaskContext } from "./attempts.ts";
 import type { AnyTaskDefinition, DefinedTask, ParsedInput, TaskInput, TaskOutput } from "./definition.ts";
 import type { NewTask } from "./flows.ts";
-import type { ScheduleOptions, WorkOptions } from "./options.ts";
+import type { ScheduleOptions, TaskWorkOptions } from "./options.ts";
 import type { Schedule, StoredScheduleInfo } from "./schedules/schedules.ts";
-import type { ListTasksOptions, TaskCounts, TaskReadOptions, TasksPage } from "./stored-tasks.ts";
+import type {
+  CancelOptions,
+  ListTasksOptions,
+  TaskCounts,
+  TaskReadOptions,
+  TasksPage,
+} from "./stored-tasks.ts";
+import type { SearchTasksOptions, StreamOptions, TaskRecord, TaskRecordsPage } from "./task-history.ts";
 import type { AddAllOptions } from "./task-producer.ts";
 import type { RunOptions, StoredSchedulesOptions, Tasks } from "./tasks.ts";
 
@@ -27,16 +35,15 @@ export type HandlerOf<Definition extends AnyTaskDefinition> = (
 export interface TasksHandle extends Tasks {
   /**
    * Starts a worker. If the handler throws, the task is retried according to its queue's options. A task may run twice if a
-   * process crashes while working on it. With a definition, the call also sets the definition's options of the queue.
+   * process crashes while working on it. With a definition, the call also sets the definition's options of the queue. With a URL as
+   * the handler, worker threads run the default export of that module.
    */
   work<Input, Output, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
     task: string | Definition,
-    handler: Either<
-      Definition,
-      HandlerOf<Definition>,
-      (task: TaskContext<Input>) => Output | Promise<Output>
-    >,
-    options?: WorkOptions,
+    handler:
+      | Either<Definition, HandlerOf<Definition>, (task: TaskContext<Input>) => Output | Promise<Output>>
+      | URL,
+    options?: TaskWorkOptions<Either<Definition, TaskInput<Definition>, NoInfer<Input>>>,
   ): Promise<Consumer>;
   /** Adds a task, and resolves with its id once it is stored. Throws `InvalidInputError`, and like a queue's `put`. */
   add<Input, Check = NoFaults, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
@@ -87,6 +94,43 @@ export interface TasksHandle extends Tasks {
     options: ListTasksOptions,
   ): Promise<TasksPage<Either<Definition, TaskInput<Definition>, Input>>>;
   counts(task: string | AnyTaskDefinition, options?: TaskReadOptions): Promise<TaskCounts>;
+  /** Returns a task in any state; null if it is unknown, or has ended and is no longer kept. */
+  get(id: number, options?: TaskReadOptions): Promise<TaskRecord | null>;
+  /** Also returns null if the task has another name. */
+  get<Definition extends AnyTaskDefinition>(
+    task: string | Definition,
+    id: number,
+    options?: TaskReadOptions,
+  ): Promise<TaskRecord<TaskInput<Definition>, TaskOutput<Definition>> | null>;
+  /**
+   * Waits until a task has ended, by default without a time limit, and resolves with its output. Throws `TaskFailedError`,
+   * `TaskCancelledError`, `TaskNotFoundError` and `TimeoutError`.
+   */
+  result(id: number, wait?: Wait): Promise<unknown>;
+  result<Definition extends AnyTaskDefinition>(
+    task: string | Definition,
+    id: number,
+    wait?: Wait,
+  ): Promise<TaskOutput<Definition>>;
+  /** Finds queued and finished tasks, newest first, in pages. */
+  search<Definition extends AnyTaskDefinition>(
+    options?: SearchTasksOptions<Definition>,
+  ): Promise<TaskRecordsPage<TaskInput<Definition>, TaskOutput<Definition>>>;
+  /**
+   * Reads what a task's handler writes, until the task has ended in any way. Call `result` to learn how it has ended. The
+   * iteration throws `TaskNotFoundError`, and the signal's reason.
+   */
+  stream<Chunk = unknown>(id: number, options?: StreamOptions): AsyncIterable<StreamEvent<Chunk>>;
+  stream<Chunk = unknown>(
+    task: string | AnyTaskDefinition,
+    id: number,
+    options?: StreamOptions,
+  ): AsyncIterable<StreamEvent<Chunk>>;
+  /**
+   * Deletes a task, and returns whether it did. It cancels a running task only with `running: true`. Callers of `run` and
+   * `result` get a `TaskCancelledError`. The queue still remembers the task's option `id` for its `rememberMs`.
+   */
+  cancel(id: number, options?: CancelOptions): Promise<boolean>;
   /** Retries all failed tasks with this name, and returns their number. */
   retryAll(task: string | AnyTaskDefinition, wait?: Wait): Promise<number>;
   /** Pauses delivery of tasks with this name until `resume`. Running tasks continue, and you can still add tasks. */

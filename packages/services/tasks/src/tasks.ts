@@ -13,7 +13,7 @@ export interface StoredSchedulesOptions extends Wait {
 }
 
 /** Options of `run`. `timeoutMs` limits the wait for the output. Default: no limit. */
-export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id"> {
+export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id" | "replace"> {
   readonly onProgress?: (progress: Progress) => void;
 }
 
@@ -82,7 +82,7 @@ export interface Tasks extends AsyncDisposable {
   /**
    * Deletes a task that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. The queue
    * still remembers the option `id` of the task for its `rememberMs`: `add` with that `id` returns the old number, and adds
-   * nothing. To change the time, call `reschedule` instead. To replace the task, add it with a new `id`.
+   * nothing. To change the time, call `reschedule` instead. To replace the task, add it with `replace`.
    */
   cancel(id: number, wait?: Wait): Promise<boolean>;
   /**

@@ -33,6 +33,12 @@ export async function accepted(tasks: TasksHandle): Promise<void> {
   await tasks.work(defineTask<null, void>("clean"), async () => {});
   (await tasks.list(email, { state: "failed" })).tasks[0]?.input satisfies Mail | undefined;
   await Promise.all([tasks.configure(email), tasks.pause(email), tasks.counts(remind)]);
+  (await tasks.result(remind, 1)) satisfies number;
+  (await tasks.get(email, 1))?.output?.sent satisfies boolean | undefined;
+  (await tasks.search({ name: resize, tags: ["a"] })).tasks[0]?.input.width satisfies number | undefined;
+  await tasks.search({ name: "resize" });
+  await tasks.work(remind, new URL("file:///remind.js"), { onFailure: ({ input }) => input.at.length });
+  await tasks.work(remind, ({ attempt, postpone }) => (attempt > 1 ? 1 : postpone(1_000)));
   ({ width: 1 }) satisfies TaskInput<typeof resize>;
 }
 
@@ -78,6 +84,10 @@ export async function refused(tasks: TasksHandle): Promise<void> {
   tasks.every(email, "* * * * *", null);
   // @ts-expect-error A wrong use of the output.
   (await tasks.run(email, { to: "ada" })).id;
+  // @ts-expect-error A wrong use of a result.
+  (await tasks.result(remind, 1)).length;
+  // @ts-expect-error Without a definition, the result is unknown.
+  (await tasks.result(1)).length;
   // @ts-expect-error The caller cannot claim another output.
   const _claimed: string = await tasks.run(remind, { at: "" });
   // @ts-expect-error Nor that of a flow.

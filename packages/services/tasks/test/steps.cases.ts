@@ -225,7 +225,7 @@ test("an attempt sends its output before it ends, and none if it was told to sto
   const attemptWith = async (handler, { stops, reason } = {}) => {
     const [log, lost] = [[], new AbortController()];
     const sendOutput = () => tick().then(() => log.push("output"));
-    const attempts = new Attempts("job", {
+    const attempts = new Attempts({}, "job", {
       sendOutput,
       reportsTo: () => ({ close: () => log.push("closed") }),
     });

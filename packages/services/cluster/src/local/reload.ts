@@ -5,7 +5,7 @@ import type { Coordination } from "@coterie/coordination";
 import type { Host, Wait } from "@coterie/host";
 import { type Definitions, drainObjects, type Objects } from "@coterie/objects";
 import type { Queue, Queues } from "@coterie/queue";
-import type { Schedule, Tasks } from "@coterie/tasks";
+import type { Schedule, TasksHandle } from "@coterie/tasks";
 import type { ClusterHandle, ClusterObjectsOptions } from "../cluster.ts";
 import { type Handler, Handlers } from "./handles.ts";
 import { replaceableConsumer, replaceableLead, replaceableLoop } from "./replaceable.ts";
@@ -99,10 +99,10 @@ const namesOf = (definitions: Definitions): Handler["names"] =>
 /** A class, because a process may have 100,000 schedules, and closures would double their memory. */
 class ScheduleHandler implements Handler {
   schedule: Schedule;
-  readonly #every: Tasks["every"];
-  readonly #args: Parameters<Tasks["every"]>;
+  readonly #every: TasksHandle["every"];
+  readonly #args: Parameters<TasksHandle["every"]>;
 
-  constructor(every: Tasks["every"], args: Parameters<Tasks["every"]>) {
+  constructor(every: TasksHandle["every"], args: Parameters<TasksHandle["every"]>) {
     this.schedule = every(...args);
     this.#every = every;
     this.#args = args;
@@ -128,16 +128,16 @@ class ScheduleHandler implements Handler {
   }
 }
 
-function adaptTasks(tasks: Tasks, { handlers, taskNames }: Own): void {
+function adaptTasks(tasks: TasksHandle, { handlers, taskNames }: Own): void {
   const [work, every] = [tasks.work.bind(tasks), tasks.every.bind(tasks)];
   Object.assign(tasks, {
-    async work(...args: Parameters<Tasks["work"]>) {
-      const start = (): ReturnType<Tasks["work"]> => work(...args);
+    async work(...args: Parameters<TasksHandle["work"]>) {
+      const start = (): ReturnType<TasksHandle["work"]> => work(...args);
       const name = nameOf(args[0]);
-      taskNames.add(name);
+      taskNames.add(name).add(`${name}.failures`);
       return replaceableConsumer(`the worker of ${name}`, await start(), start, handlers);
     },
-    every(...args: Parameters<Tasks["every"]>): Schedule {
+    every(...args: Parameters<TasksHandle["every"]>): Schedule {
       const handler = new ScheduleHandler(every, args);
       const remove = handlers.add(handler);
       return {

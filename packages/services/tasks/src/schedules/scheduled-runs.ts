@@ -262,7 +262,7 @@ export class ScheduledRuns implements Timed, Due {
     const { input, overlap, priority, ttlMs, key: given } = this.declaration;
     const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
     if (overlap === "skip" && (await queue.list({ key, limit: 1 })).messages.length > 0) return;
-    await queue.put({ input, ...about }, { id, key, priority, ttlMs });
+    await queue.put({ input, ...about }, { id, key, priority, ttlMs, keep: true });
   }
 
   /**

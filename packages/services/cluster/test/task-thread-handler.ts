@@ -1,0 +1,20 @@
+// The handler that task-threads.test.ts runs in worker threads.
+import { threadId } from "node:worker_threads";
+
+export default async function handle({ input, attempt, progress, write, postpone }) {
+  if (input === "spin") for (progress("spinning"); ; );
+  if (input === "exit" && attempt === 1) process.exit(3);
+  if (input === "stray" && attempt === 1) await new Promise(() => setImmediate(() => null.stray));
+  if (input === "postpone" && attempt === 1) postpone(20);
+  if (input === "large") await write("x".repeat(100_000));
+  if (input === "throw")
+    throw Object.assign(new RangeError("Too wide", { cause: new Error("Inner") }), {
+      code: "WIDE",
+      status: 413,
+    });
+  if (input === "report") {
+    for (let i = 1; i <= 100_000; i++) progress(i);
+    for (const word of ["a", "b"]) await write(word);
+  }
+  return { threadId, attempt };
+}

@@ -1,0 +1,96 @@
+// Handlers in real worker threads, on a node and in a client.
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test from "ava";
+import { defineTask, openCluster } from "../src/index.ts";
+
+const url = new URL("./task-thread-handler.ts", import.meta.url);
+const directory = mkdtempSync(join(tmpdir(), "task-threads-"));
+const handles = {};
+const threads = new Set();
+process.on("worker", (thread) => {
+  threads.add(thread.once("exit", () => threads.delete(thread)));
+});
+const allExited = () => Promise.all([...threads].map((thread) => once(thread, "exit")));
+
+test.before(async () => {
+  for (const role of ["node", "client"]) handles[role] = await openCluster({ directory, log: () => {} });
+});
+test.after.always(async () => {
+  for (const role of ["client", "node"]) await handles[role].close();
+  rmSync(directory, { recursive: true });
+});
+
+for (const role of ["node", "client"]) {
+  const setUp = async (name, settings, options) => {
+    const tasks = await handles[role].tasks();
+    const task = defineTask(`${name} ${role}`, { backoffMs: 0, ...settings });
+    const errors = [];
+    const worker = await tasks.work(task, url, { onError: (error) => errors.push(error), ...options });
+    return { tasks, task, errors, [Symbol.asyncDispose]: () => worker.close({ timeoutMs: 0 }) };
+  };
+
+  test.serial(`progress, chunks, postponing and errors pass through a thread: ${role}`, async (t) => {
+    await using own = await setUp("reports", { attemptsMax: 1 }, { concurrency: 2 });
+    const { tasks, task, errors } = own;
+    const id = await tasks.add(task, "report");
+    t.deepEqual(
+      (await Array.fromAsync(tasks.stream(id))).map(({ value }) => value),
+      ["a", "b"],
+    );
+    t.like(await tasks.get(id), { state: "done", progress: 100_000 });
+    t.like(await tasks.run(task, "postpone"), { attempt: 2 });
+    const { cause } = await t.throwsAsync(tasks.run(task, "throw"), { code: "TASK_FAILED" });
+    t.regex(cause.stack, /^RangeError: Too wide\n.*task-thread-handler\.ts/);
+    t.like(errors, [{ code: "WIDE", status: 413, cause: { message: "Inner" } }]);
+    const outputs = await Promise.all(Array.from({ length: 20 }, () => tasks.run(task, null)));
+    const used = new Set(outputs.map(({ threadId }) => threadId));
+    t.true(used.size <= 2 && !used.has(0));
+    await t.throwsAsync(tasks.result(await tasks.add(task, "large")), { message: /smaller chunks/ });
+  });
+
+  test.serial(`a thread that crashes fails only its attempt: ${role}`, async (t) => {
+    await using own = await setUp("crashes");
+    for (const input of ["exit", "stray"]) t.like(await own.tasks.run(own.task, input), { attempt: 2 });
+    t.regex(own.errors.join(), /exited with code 3.*stray/);
+  });
+
+  test.serial(
+    `a thread that computes is ended by a cancellation, its time limit and close: ${role}`,
+    async (t) => {
+      {
+        await using own = await setUp("spins", { attemptsMax: 1 });
+        const { tasks, task } = own;
+        const spin = () =>
+          new Promise((onProgress) => tasks.run(task, "spin", { onProgress }).catch(() => {}));
+        await spin();
+        const [{ id }] = (await tasks.list(task, { state: "running" })).tasks;
+        t.true(await tasks.cancel(id, { running: true }));
+        // The worker runs one task at a time, so the next one starts only if the thread has ended.
+        await tasks.run(task, null);
+        await tasks.configure(task, { holdMsMax: 200 });
+        await t.throwsAsync(tasks.result(await tasks.add(task, "spin")), { message: /held for too long/ });
+        await tasks.configure(task, { holdMsMax: Number.POSITIVE_INFINITY });
+        await spin();
+        t.true(threads.size > 0);
+      }
+      await allExited();
+    },
+  );
+}
+
+test.serial("work explains a module that cannot be loaded, and leaves no thread", async (t) => {
+  const tasks = await handles.node.tasks();
+  const code = (text) => new URL(`data:text/javascript,${text}`);
+  for (const [handler, message, options] of [
+    [new URL("./missing.js", import.meta.url), /cannot load the handler of broken .*Cannot find module/],
+    [code("export const handle = () => {}"), /default export is not a function/],
+    [code("throw new Error('No licence')"), /No licence/],
+    [code("for (;;);"), /not loaded within 100 ms/, { startTimeoutMs: 100 }],
+    ["./handler.js", /pass new URL/],
+  ])
+    await t.throwsAsync(tasks.work("broken", handler, options), { name: "OptionError", message });
+  await allExited();
+});

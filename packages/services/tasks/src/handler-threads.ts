@@ -1,0 +1,221 @@
+import { Worker } from "node:worker_threads";
+import { type ErrorInfo, errorText, type Host, OptionError, rebuildError, within } from "@coterie/host";
+import type { TaskContext } from "./attempts.ts";
+
+/** A thread that computes may report progress faster than this process can receive it. */
+const progressMs = 50;
+
+// The program is text, so that bundlers need no entry file for it. `postMessage` would drop an error's name and code.
+const program = `
+  const { parentPort, workerData: url } = process.getBuiltinModule("node:worker_threads");
+  const post = (type, value) => parentPort.postMessage({ type, value });
+  const isPlain = ([, value]) => ["string", "number", "boolean"].includes(typeof value);
+  const describe = (thrown, depth = 0) => {
+    if (typeof thrown !== "object" || thrown === null) return { name: "Error", message: String(thrown), fields: {} };
+    const fields = Object.fromEntries(Object.entries(thrown).filter(isPlain));
+    const { name = "Error", message = JSON.stringify(fields), stack, cause, errors } = thrown;
+    const inner = (error) => describe(error, depth + 1);
+    return {
+      name: String(name), message: String(message), code: fields.code, stack: stack && String(stack), fields,
+      cause: cause != null && depth < 4 ? inner(cause) : undefined,
+      errors: thrown instanceof AggregateError && depth < 2 ? errors.slice(0, 8).map(inner) : undefined,
+    };
+  };
+  const writes = [];
+  const run = async (handler, task) => {
+    let isOver = false, latest, timer, nextAt = 0;
+    const report = () => {
+      clearTimeout(timer);
+      const waiting = latest;
+      [latest, timer, nextAt] = [undefined, undefined, performance.now() + ${progressMs}];
+      try { if (waiting) post("progress", waiting.value); } catch (error) { process.emitWarning(error); }
+    };
+    const late = (call) => "A handler has called " + call + " after it had ended. Is an await missing?";
+    try {
+      const output = await handler({
+        ...task,
+        signal: new AbortController().signal,
+        progress(value) {
+          if (isOver) return;
+          latest = { value };
+          if (performance.now() >= nextAt) report();
+          else timer ??= setTimeout(report, ${progressMs});
+        },
+        write(chunk) {
+          if (isOver) return Promise.resolve(process.emitWarning(late("write")));
+          post("write", chunk);
+          return new Promise((resolve) => writes.push(resolve));
+        },
+        postpone(due) {
+          if (isOver) throw new Error(late("postpone"));
+          post("postpone", due);
+          throw new Error("The task was postponed.");
+        },
+      });
+      report();
+      post("output", output);
+    } catch (error) {
+      report();
+      post("error", describe(error));
+    }
+    isOver = true;
+  };
+  import(url).then((module) => {
+    // TypeScript compiles a default export to this form of CommonJS.
+    const handler = module.default?.__esModule ? module.default.default : module.default;
+    if (typeof handler !== "function") throw new Error("Its default export is not a function.");
+    parentPort.on("message", (task) => (task === "written" ? writes.shift()() : void run(handler, task)));
+    post("output");
+  }).catch((error) => post("error", describe(error)));`;
+
+type Report =
+  | { readonly type: "output" | "progress" | "write"; readonly value: unknown }
+  | { readonly type: "postpone"; readonly value: number | Date }
+  | { readonly type: "error"; readonly value: ErrorInfo & { readonly fields: object } };
+
+/** One thread, which loads the module and then runs one attempt at a time. */
+class HandlerThread {
+  /** Resolves when the module has loaded. */
+  readonly loaded: Promise<unknown>;
+  readonly #worker: Worker;
+  readonly #onEnd: (unreported: unknown) => void;
+  #call: PromiseWithResolvers<unknown> | undefined = Promise.withResolvers();
+  #task: TaskContext | undefined;
+  #ended: Promise<unknown> | undefined;
+
+  constructor(url: string, name: string, onEnd: (unreported: unknown) => void) {
+    this.loaded = this.#call!.promise;
+    this.#onEnd = onEnd;
+    this.#worker = new Worker(program, { eval: true, workerData: url, name });
+    this.#worker.on("message", (report: Report) => this.#receive(report));
+    this.#worker.on("messageerror", (error) => void this.end(error));
+    this.#worker.on("error", (error) => void this.end(error));
+    this.#worker.on(
+      "exit",
+      (code) => void this.end(new Error(`The thread of ${name} has exited with code ${code}.`)),
+    );
+  }
+
+  get hasEnded(): boolean {
+    return this.#ended !== undefined;
+  }
+
+  run(task: TaskContext): Promise<unknown> {
+    const { signal: _, progress: _progress, write: _write, postpone: _postpone, ...data } = task;
+    this.#worker.postMessage(data);
+    this.#task = task;
+    this.#call = Promise.withResolvers();
+    return this.#call.promise;
+  }
+
+  #receive(report: Report): void {
+    const call = this.#call;
+    if (call === undefined) return;
+    try {
+      if (report.type === "progress") return this.#task!.progress(report.value);
+      if (report.type === "write")
+        return void this.#task!.write(report.value).then(() => this.#worker.postMessage("written"));
+    } catch (error) {
+      return void this.end(error);
+    }
+    if (report.type === "postpone") return this.#postpone(report.value);
+    [this.#call, this.#task] = [undefined, undefined];
+    if (report.type === "error") call.reject(Object.assign(rebuildError(report.value), report.value.fields));
+    else call.resolve(report.value);
+  }
+
+  /** `postpone` always throws. The thread has thrown an error of its own, and ends the attempt. */
+  #postpone(due: number | Date): void {
+    try {
+      this.#task!.postpone(due);
+    } catch (error) {
+      if (error instanceof OptionError) void this.end(error);
+    }
+  }
+
+  /** Terminates the thread. The current call rejects with the reason once the thread has stopped. */
+  async end(reason: unknown): Promise<void> {
+    if (this.#ended === undefined) {
+      const call = this.#call;
+      this.#call = undefined;
+      this.#ended = this.#worker.terminate().finally(() => call?.reject(reason));
+      this.#onEnd(call ? undefined : reason);
+    }
+    await this.#ended;
+  }
+}
+
+/**
+ * Runs the default export of a module in worker threads. Each running attempt has a thread, so the worker's `concurrency` limits
+ * their number. A thread is used again unless it has crashed or was terminated.
+ */
+export class HandlerThreads implements Disposable {
+  readonly #host: Host;
+  readonly #name: string;
+  readonly #url: string;
+  readonly #all: Set<HandlerThread> = new Set();
+  readonly #idle: Set<HandlerThread> = new Set();
+
+  constructor(host: Host, name: string, url: URL) {
+    this.#host = host;
+    this.#name = name;
+    this.#url = url.href;
+  }
+
+  /** Starts the first thread, so that `work` reports a module that cannot be loaded. Throws `OptionError`. */
+  async start(timeoutMs = 10_000): Promise<void> {
+    const thread = this.#add();
+    const late = (): Error =>
+      new Error(`It has not loaded within ${timeoutMs} ms. See the option startTimeoutMs.`);
+    await within(this.#host.clock, thread.loaded, { timeoutMs }, late).catch((cause) =>
+      this.#failLoading(thread, cause),
+    );
+    if (!thread.hasEnded) this.#idle.add(thread);
+  }
+
+  #add(): HandlerThread {
+    const thread = new HandlerThread(this.#url, this.#name, (unreported) => {
+      this.#all.delete(thread);
+      if (this.#idle.delete(thread))
+        this.#host.warn?.(
+          `A thread of ${this.#name} has crashed between two tasks: ${errorText(unreported, "stack")}`,
+        );
+    });
+    this.#all.add(thread);
+    return thread;
+  }
+
+  #failLoading(thread: HandlerThread, cause: unknown): never {
+    void thread.end(cause);
+    throw new OptionError(
+      `A thread cannot load the handler of ${this.#name} from ${this.#url}: ${errorText(cause)}\nThe URL must name a file that Node.js can import, with the handler as its default export.`,
+      { cause },
+    );
+  }
+
+  readonly run = async (task: TaskContext): Promise<unknown> => {
+    const { signal } = task;
+    signal.throwIfAborted();
+    const [idle] = this.#idle;
+    const thread = idle ?? this.#add();
+    this.#idle.delete(thread);
+    const end = (): void => void thread.end(signal.reason);
+    signal.addEventListener("abort", end);
+    try {
+      await thread.loaded.catch((cause) =>
+        signal.aborted ? Promise.reject(cause) : this.#failLoading(thread, cause),
+      );
+      signal.throwIfAborted();
+      return await thread.run(task);
+    } finally {
+      signal.removeEventListener("abort", end);
+      if (!thread.hasEnded) this.#idle.add(thread);
+    }
+  };
+
+  /** Does not wait for the threads, because native code may delay their end without a limit. */
+  [Symbol.dispose](): void {
+    this.#idle.clear();
+    for (const thread of this.#all) void thread.end(new Error(`The worker of ${this.#name} has stopped.`));
+  }
+}

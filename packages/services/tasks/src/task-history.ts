@@ -1,0 +1,187 @@
+import { type Clock, Deadline, OptionError, type Wait } from "@coterie/host";
+import { type Attempt, type ErrorInfo, type MessageLife, NoMessageError, type Queues } from "@coterie/queue";
+import { abortableStream, type StreamEvent } from "@coterie/service-kit";
+import { type AnyTaskDefinition, nameOf } from "./definition.ts";
+import { errorOf, TaskNotFoundError } from "./errors.ts";
+import { knownOptions } from "./known-options.ts";
+import { checkOptions } from "./options.ts";
+import { isTaskMessage, type TaskMessage, type TaskReadOptions, type TaskState } from "./stored-tasks.ts";
+
+/** The state of a task that is queued or has ended. */
+export type TaskRecordState = TaskState | "done" | "cancelled" | "expired";
+
+/** One delivery of a task to a worker. */
+export type TaskAttempt = Attempt;
+
+/** All that the cluster knows about a task. */
+export interface TaskRecord<Input = unknown, Output = unknown> {
+  readonly id: number;
+  readonly name: string;
+  readonly state: TaskRecordState;
+  readonly input: Input;
+  /** What the handler has returned, once the task is done. */
+  readonly output: Output | undefined;
+  /** The latest report of `progress`. */
+  readonly progress: unknown;
+  /** Why the latest attempt has failed. For a task that is done: why its output was not kept. */
+  readonly error: string | undefined;
+  /** What the handler has thrown in that attempt, with its stack and causes. */
+  readonly cause: ErrorInfo | undefined;
+  /** The latest 20 attempts, oldest first. */
+  readonly attempts: readonly TaskAttempt[];
+  readonly tags: readonly string[];
+  readonly key: string | undefined;
+  readonly priority: number;
+  /** The task that waits for this task. */
+  readonly parent: number | undefined;
+  readonly addedAt: Date | undefined;
+  readonly endedAt: Date | undefined;
+}
+
+/** Options of `search`. A task must match all of them. */
+export interface SearchTasksOptions<Definition = AnyTaskDefinition> extends TaskReadOptions {
+  /** A name or a definition. Default: all tasks. */
+  readonly name?: string | Definition | undefined;
+  readonly state?: TaskRecordState | undefined;
+  /** The task must have each of these tags. */
+  readonly tags?: readonly string[] | undefined;
+  /** Finds only tasks that were added at or after this time. */
+  readonly since?: Date | undefined;
+  /** Finds only tasks that were added before this time. */
+  readonly until?: Date | undefined;
+  /** `next` of the previous page. */
+  readonly after?: string | undefined;
+  /** The maximum number of tasks in the page, up to 1,000. Default: 100. */
+  readonly limit?: number | undefined;
+}
+
+export interface TaskRecordsPage<Input = unknown, Output = unknown> {
+  readonly tasks: readonly TaskRecord<Input, Output>[];
+  /** Pass this cursor as `after` to get the next page. Undefined on the last page. */
+  readonly next: string | undefined;
+}
+
+export interface StreamOptions extends Pick<Wait, "signal"> {
+  /** The cursor of the last event that the reader has. Default: the stream's beginning. */
+  readonly after?: string | null | undefined;
+}
+
+/** The arguments of a call that takes an id, perhaps after a name or definition. */
+export type Lookup<Options> =
+  | [id: number, options?: Options | undefined]
+  | [task: string | AnyTaskDefinition, id: number, options?: Options | undefined];
+
+const states = ["waiting", "delayed", "running", "done", "failed", "cancelled", "expired"];
+const isQueued = ({ state }: MessageLife): boolean => ["waiting", "delayed", "held"].includes(state);
+
+/** Reads the queues' history as tasks. */
+export class TaskHistory {
+  readonly #clock: Clock;
+  readonly #queues: Queues;
+
+  constructor(clock: Clock, queues: Queues) {
+    this.#clock = clock;
+    this.#queues = queues;
+  }
+
+  get #history(): NonNullable<Queues["history"]> {
+    if (this.#queues.history) return this.#queues.history;
+    throw new OptionError("These queues keep no history. Update @coterie/queue.");
+  }
+
+  async get(args: Lookup<TaskReadOptions>): Promise<TaskRecord | null> {
+    const { name, id, options } = lookupOf("get", args);
+    const life = await this.#find(name, id, options);
+    return life && recordOf(life);
+  }
+
+  async result(args: Lookup<Wait>): Promise<unknown> {
+    const { name, id, options } = lookupOf("result", args);
+    const time = new Deadline(this.#clock, options);
+    let life = await this.#find(name, id, time.left);
+    if (life && isQueued(life)) life = await this.#history.waitFor(id, time.left);
+    if (life === null) throw new TaskNotFoundError(id, name);
+    const error = errorOf(life);
+    if (error) throw error;
+    return life.result;
+  }
+
+  async search(given: SearchTasksOptions): Promise<TaskRecordsPage> {
+    checkOptions("search", given, '{ state: "failed" }');
+    const { name, state, ...options } = knownOptions("search", given);
+    if (state !== undefined && !states.includes(state))
+      throw new OptionError(`state must be one of ${states.join(", ")}, not ${String(state)}.`);
+    const { messages, next } = await this.#history.search({
+      ...options,
+      queue: name && nameOf(name),
+      state: state === "running" ? "held" : state,
+    });
+    return { tasks: messages.filter(({ body }) => isTaskMessage(body)).map(recordOf), next };
+  }
+
+  stream(args: Lookup<StreamOptions>): AsyncIterable<StreamEvent> {
+    const { name, id, options } = lookupOf("stream", args);
+    return abortableStream(
+      (signal) => this.#read(name, id, options.after || undefined, signal),
+      options.signal,
+    );
+  }
+
+  async *#read(
+    name: string | undefined,
+    id: number,
+    after: string | undefined,
+    signal: AbortSignal,
+  ): AsyncIterable<StreamEvent> {
+    if (name !== undefined && (await this.#find(name, id, { signal })) === null)
+      throw new TaskNotFoundError(id, name);
+    try {
+      yield* this.#history.read(id, { after, signal });
+    } catch (error) {
+      throw error instanceof NoMessageError ? new TaskNotFoundError(id, name) : error;
+    }
+  }
+
+  async #find(name: string | undefined, id: number, read: TaskReadOptions): Promise<MessageLife | null> {
+    const life = await this.#history.get(id, read);
+    return life && isTaskMessage(life.body) && (name ?? life.queue) === life.queue ? life : null;
+  }
+}
+
+function lookupOf<Options extends object>(
+  call: "get" | "result" | "stream",
+  args: Lookup<Options>,
+): { name: string | undefined; id: number; options: Options } {
+  const isNamed = typeof args[0] !== "number" && args.length > 1 && typeof args[1] !== "object";
+  const [task, id, options = {}] = isNamed ? args : [undefined, ...args];
+  if (!(typeof id === "number" && Number.isSafeInteger(id) && id >= 1))
+    throw new OptionError(
+      `${call} needs the number that add has returned, not ${typeof id === "string" ? JSON.stringify(id) : String(id)}.`,
+    );
+  checkOptions(call, options, "{ signal }");
+  const name = isNamed ? nameOf(task as string | AnyTaskDefinition) : undefined;
+  if (isNamed && typeof name !== "string")
+    throw new OptionError(`${call} takes a definition or a name before the id, not ${String(task)}.`);
+  return { name, id, options: knownOptions(call, options as Options) };
+}
+
+function recordOf(life: MessageLife): TaskRecord {
+  const { id, state, progress, cause, attempts, tags, key, priority, parent, endedAt } = life;
+  return {
+    id,
+    name: life.queue,
+    state: state === "held" ? "running" : state,
+    input: (life.body as TaskMessage<unknown>).input,
+    output: life.result,
+    progress,
+    error: life.reason,
+    cause,
+    attempts,
+    tags,
+    key,
+    priority,
+    parent,
+    addedAt: life.putAt,
+    endedAt,
+  };
+}
