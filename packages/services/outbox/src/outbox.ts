@@ -1,11 +1,18 @@
 import { chooseOptions, type Host } from "@coterie/host";
+import { parseInput, type StandardSchema } from "@coterie/service-kit";
 import type { Services } from "./destination.ts";
-import { checkId, type ListOptions, listTable, type MessageOptions, type RelayOptions } from "./options.ts";
+import {
+  checkId,
+  checkMessage,
+  type ListOptions,
+  listTable,
+  type MessageOptions,
+  type RelayOptions,
+} from "./options.ts";
 import { type Relay, TableRelay } from "./relay.ts";
 import {
   type Database,
   type FailedRow,
-  type Kind,
   type Layout,
   type OutboxCounts,
   type Statement,
@@ -32,27 +39,74 @@ export interface Outbox<Client, Done> {
   discard(id: number): Promise<boolean>;
 }
 
-/** `insert` runs the statement that `statement` returns, on the caller's client. Throws `OutboxTableError`. */
+/** What the outbox uses of the result of `defineTask`. */
+export interface OutboxTask<Input = unknown> {
+  readonly name: string;
+  readonly input?: StandardSchema | undefined;
+  readonly defaults: Pick<MessageOptions, "key" | "priority" | "ttlMs">;
+  readonly types?: { readonly input: Input };
+}
+
+/** The writes of an outbox through one kind of client. */
+export interface OutboxWrites<Client, Done> {
+  /**
+   * Writes a task in the client's transaction. A definition checks the input, and supplies `key`, `priority` and `ttlMs`. Throws
+   * `OptionError`, `InvalidInputError`, `NotKeptError`, and the database's errors.
+   */
+  add<Input = unknown>(
+    client: Client,
+    task: string | OutboxTask<Input>,
+    input: NoInfer<Input>,
+    options?: MessageOptions,
+  ): Done;
+  /** Writes a message for a queue in the client's transaction. Throws like `add`. */
+  put(client: Client, queue: string, body: unknown, options?: MessageOptions): Done;
+}
+
+/** A row to insert. `checked` is set if a schema checks the input asynchronously. */
+export interface Write {
+  readonly statement: Statement;
+  readonly checked?: Promise<unknown> | undefined;
+}
+
+function taskWrite(
+  layout: Layout,
+  task: string | OutboxTask,
+  input: unknown,
+  options: MessageOptions,
+): Write {
+  if (typeof task !== "object" || !task?.defaults)
+    return { statement: layout.insert("task", task as string, input, options) };
+  const { name, defaults } = task;
+  checkMessage("add", name, options);
+  const { key = defaults.key, priority = defaults.priority, ttlMs = defaults.ttlMs, delayMs, at } = options;
+  // Like `tasks.add`, this stores the caller's value. The worker parses it again.
+  const statement = layout.insert("task", name, input, { key, priority, ttlMs, delayMs, at });
+  const parsed = task.input && parseInput(task.input, input, `The input of ${name}`);
+  return { statement, checked: parsed instanceof Promise ? parsed : undefined };
+}
+
+/** `insert` inserts the row that `write` returns, through the caller's client. Throws `OutboxTableError`. */
 export async function openOutbox<Client, Done>(
   database: Database,
   layout: Layout,
-  insert: (client: Client, statement: () => Statement) => Done,
-): Promise<Outbox<Client, Done>> {
+  insert: (client: Client, write: () => Write) => Done,
+): Promise<OutboxWrites<Client, Done> & Outbox<Client, Done>> {
   const table = new Table(database, layout);
   await table.check(queryMs);
   const relays = new Set<TableRelay>();
   const wake = (): void => {
     for (const relay of relays) relay.onWritten();
   };
-  const writer =
-    (kind: Kind) =>
-    (client: Client, queue: string, body: unknown, options: MessageOptions = {}): Done => {
-      wake();
-      return insert(client, () => layout.insert(kind, queue, body, options));
-    };
   return {
-    add: writer("task"),
-    put: writer("message"),
+    add(client: Client, task: string | OutboxTask, input: unknown, options: MessageOptions = {}) {
+      wake();
+      return insert(client, () => taskWrite(layout, task, input, options));
+    },
+    put(client: Client, queue: string, body: unknown, options: MessageOptions = {}) {
+      wake();
+      return insert(client, () => ({ statement: layout.insert("message", queue, body, options) }));
+    },
     relay(host, services, options = {}) {
       const relay: TableRelay = new TableRelay(host, table, services, options, () => relays.delete(relay));
       relays.add(relay);

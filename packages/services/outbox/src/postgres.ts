@@ -1,6 +1,7 @@
 import { chooseOptions, OptionError } from "@coterie/host";
+import { isAdapter, type TransactionAdapter } from "./adapters.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
-import { type Outbox, openOutbox, queryMs } from "./outbox.ts";
+import { type Outbox, type OutboxWrites, openOutbox, queryMs } from "./outbox.ts";
 import { type Database, type Dialect, Layout, type Rows, type Statement } from "./table.ts";
 
 /** A client of `pg` on which the application has begun a transaction. */
@@ -15,6 +16,10 @@ export interface PostgresPool {
 }
 
 export type PostgresOutbox = Outbox<PostgresClient, Promise<void>>;
+
+/** What `openPostgresOutbox` resolves with. It also takes adapters and the definitions of tasks. */
+export type OpenedPostgresOutbox = OutboxWrites<PostgresClient | TransactionAdapter, Promise<void>> &
+  PostgresOutbox;
 
 interface Result {
   readonly rows: Rows;
@@ -73,7 +78,7 @@ function isPool(given: unknown): boolean {
 export async function openPostgresOutbox(
   pool: PostgresPool,
   options: OutboxOptions = {},
-): Promise<PostgresOutbox> {
+): Promise<OpenedPostgresOutbox> {
   const { table } = chooseOptions("openPostgresOutbox", options, outboxTable);
   // On a single client, the relay would read the rows of transactions that are not committed.
   if (!isPool(pool)) throw new OptionError("openPostgresOutbox needs a Pool of pg, not a single client.");
@@ -96,12 +101,14 @@ export async function openPostgresOutbox(
   // Even with IF NOT EXISTS, the statements need the right to create, and wait for all open transactions on the table.
   const [found] = await database.query(["SELECT to_regclass(?)::text AS name", [layout.name]], queryMs);
   if (found!.name === null) await database.write(layout.create, queryMs);
-  return openOutbox(database, layout, async (client: PostgresClient, statement) => {
-    if (typeof client?.query !== "function" || isPool(client))
+  return openOutbox(database, layout, async (client: PostgresClient | TransactionAdapter, write) => {
+    if (!isAdapter(client) && (typeof client?.query !== "function" || isPool(client)))
       throw new OptionError(
-        "The first argument must be the client of your transaction, from pool.connect().",
+        "The first argument must be the client of your transaction, from pool.connect(). Wrap the transaction of a library in fromDrizzle, fromKysely, fromKnex or fromPrisma.",
       );
-    const [sql, values] = statement();
-    await client.query(numbered(sql), [...values]);
+    const { statement, checked } = write();
+    if (checked) await checked;
+    const [sql, values] = [numbered(statement[0]), [...statement[1]]];
+    await (isAdapter(client) ? client.runStatement(sql, values) : client.query(sql, values));
   });
 }

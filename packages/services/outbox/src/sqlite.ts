@@ -6,8 +6,9 @@ import {
   sleep,
   systemClock,
 } from "@coterie/host";
+import { isAdapter, type TransactionAdapter } from "./adapters.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
-import { type Outbox, openOutbox, queryMs } from "./outbox.ts";
+import { type Outbox, type OutboxWrites, openOutbox, queryMs, type Write } from "./outbox.ts";
 import { type Database, type Dialect, Layout, type Rows } from "./table.ts";
 
 /** A `DatabaseSync` of `node:sqlite`, or a `Database` of `better-sqlite3`. */
@@ -18,6 +19,11 @@ export interface SqliteDatabase {
 
 /** Its writes are synchronous, so they work in the transaction functions of `better-sqlite3`. */
 export type SqliteOutbox = Outbox<SqliteDatabase, void>;
+
+/** What `openSqliteOutbox` resolves with. It also takes the definitions of tasks, and adapters, whose writes may be asynchronous. */
+export type OpenedSqliteOutbox = OutboxWrites<TransactionAdapter, Promise<void>> &
+  OutboxWrites<SqliteDatabase | TransactionAdapter<unknown>, void> &
+  SqliteOutbox;
 
 const dialect: Dialect = {
   now: "CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER)",
@@ -30,9 +36,9 @@ const dialect: Dialect = {
 /** How long one write of a relay waits for the lock. The relay then checks whether it was closed, and tries again. */
 const writeMsMax = 100;
 
-function checkDatabase(database: SqliteDatabase): void {
+function checkDatabase(database: SqliteDatabase, advice = ""): void {
   if (typeof database?.prepare !== "function" || typeof database.exec !== "function")
-    throw new OptionError("The first argument must be a database of node:sqlite or better-sqlite3.");
+    throw new OptionError(`The first argument must be a database of node:sqlite or better-sqlite3.${advice}`);
 }
 
 /** Whether another connection has the lock, or the application has an open transaction on this connection. */
@@ -90,6 +96,30 @@ function write(database: SqliteDatabase, sql: string): Rows {
   }
 }
 
+/** Returns a promise only if the adapter does. */
+function insert(
+  client: SqliteDatabase | TransactionAdapter<unknown>,
+  write: () => Write,
+): Promise<void> | undefined {
+  if (!isAdapter(client))
+    checkDatabase(
+      client,
+      " Wrap the transaction of a library in fromDrizzle, fromKysely, fromKnex or fromPrisma.",
+    );
+  const { statement, checked } = write();
+  if (checked) {
+    checked.catch(() => {});
+    throw new OptionError(
+      "In SQLite, the task's schema must be synchronous. Check the input before the transaction, and pass the task's name.",
+    );
+  }
+  const [sql, values] = statement;
+  if (!isAdapter(client)) return void client.prepare(sql).run(...(values as never[]));
+  const result = client.runStatement(sql, [...values]) as PromiseLike<unknown> | undefined;
+  // Knex and Prisma run a statement only once its `then` is called.
+  return typeof result?.then === "function" ? Promise.resolve(result).then(() => {}) : undefined;
+}
+
 /**
  * Opens an outbox in SQLite 3.35 or newer, and creates its table if there is none. Throws `OptionError`, `OutboxTableError`,
  * and the driver's errors.
@@ -97,7 +127,7 @@ function write(database: SqliteDatabase, sql: string): Rows {
 export async function openSqliteOutbox(
   connection: SqliteDatabase,
   options: OutboxOptions = {},
-): Promise<SqliteOutbox> {
+): Promise<OpenedSqliteOutbox> {
   const { table } = chooseOptions("openSqliteOutbox", options, outboxTable);
   if (table.includes("."))
     throw new OptionError(`In SQLite, table must be a name without a dot, not ${table}.`);
@@ -123,9 +153,5 @@ export async function openSqliteOutbox(
     queryMs,
   );
   if (found.length === 0) await whenUnlocked(connection, queryMs, () => connection.exec(layout.create));
-  return openOutbox(database, layout, (client: SqliteDatabase, statement) => {
-    checkDatabase(client);
-    const [sql, values] = statement();
-    client.prepare(sql).run(...(values as never[]));
-  });
+  return (await openOutbox(database, layout, insert)) as OpenedSqliteOutbox;
 }

@@ -7,8 +7,8 @@ import { begin, checkRows, contract, host, services, until, withPut } from "./co
 
 const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
 
-let server: PostgresServer;
-let pool: Pool;
+export let server: PostgresServer;
+export let pool: Pool;
 test.before(async () => {
   if (postgresPrograms === undefined) return;
   server = await PostgresServer.create();
@@ -18,7 +18,7 @@ test.before(async () => {
 });
 test.after.always(() => server?.[Symbol.asyncDispose]());
 
-const database = {
+export const database = {
   open: (options: OutboxOptions) => openPostgresOutbox(pool, options),
   run: (sql: string) => pool.query(sql),
   async transaction(work: (client: PoolClient) => Promise<unknown>, end = "COMMIT") {
@@ -48,7 +48,7 @@ onPostgres("PostgreSQL: a pool with its own type parsers and binary results deli
 
 onPostgres("PostgreSQL: the example of the README pays an order and adds its task", async (t) => {
   const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");
-  const [, code] = /^```ts test=.*\nimport .*\n([\s\S]*?)^```$/m.exec(readme)!;
+  const [, code] = /^```ts .*test=.*\nimport .*\n([\s\S]*?)^```$/m.exec(readme)!;
   await pool.query("CREATE TABLE orders AS SELECT 7 AS id, false AS paid");
   const receipt = Promise.withResolvers();
   await using _ = await services.tasks.work("send receipt", ({ input }) => receipt.resolve(input));

@@ -3,3 +3,4 @@ import "./operations-faults.simulation.cases.ts";
 import "./postgres.cases.ts";
 import "./relay.cases.ts";
 import "./sqlite.cases.ts";
+import "./adapters.cases.ts";

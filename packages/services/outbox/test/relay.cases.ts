@@ -69,9 +69,10 @@ async function open() {
         { leaseMs: 1_000, onError: (error) => scene.errors.push(error.code ?? error.name), ...options },
       ),
   };
-  scene.outbox = await openOutbox(database, layout, (_, statement) =>
-    sqlite.prepare(statement()[0]).run(...statement()[1]),
-  );
+  scene.outbox = await openOutbox(database, layout, (_, write) => {
+    const [sql, values] = write().statement;
+    sqlite.prepare(sql).run(...values);
+  });
   return scene;
 }
 
