@@ -52,16 +52,28 @@ function outputOf({ code }: Block): string[] {
   return Array.from(code.matchAll(/console\.log\(.*; \/\/ (?!e\.g\.)(.+)$/gm), (match) => match[1]!);
 }
 
-export function programsOf(blocks: readonly Block[]): Program[] {
+/** The blocks of each program. */
+export function chainsOf(blocks: readonly Block[]): Block[][] {
   const chains: Block[][] = [];
   for (const block of blocks.filter(isRunHere))
     if (block.continued && chains.length > 0) chains.at(-1)!.push(block);
     else chains.push([block]);
-  return chains.map((chain) => {
-    const files = new Map<string, string>();
-    // If a page prints a file more than once, a program gets the last version above its end.
-    for (const { file, code, line } of blocks)
-      if (file !== undefined && (line < chain.at(-1)!.line || !files.has(file))) files.set(file, code);
+  return chains;
+}
+
+/** If a page prints a file more than once, a program gets the last version above its end. */
+export function filesOf(blocks: readonly Block[], chain: readonly Block[]): Map<string, Block> {
+  const files = new Map<string, Block>();
+  for (const block of blocks) {
+    const { file, line } = block;
+    if (file !== undefined && (line < chain.at(-1)!.line || !files.has(file))) files.set(file, block);
+  }
+  return files;
+}
+
+export function programsOf(blocks: readonly Block[]): Program[] {
+  return chainsOf(blocks).map((chain) => {
+    const files = new Map(Array.from(filesOf(blocks, chain), ([name, { code }]) => [name, code]));
     const uses = (letter: string): boolean => chain.some(({ language }) => language.includes(letter));
     const main = `example.${uses("t") ? "ts" : "js"}${uses("x") ? "x" : ""}`;
     files.set(main, sourceOf(chain));
