@@ -37,8 +37,7 @@ import type { PrismaClient } from "./postgresql/client.ts";
 declare const prisma: PrismaClient;
 await prisma.$transaction(async (tx) => fromPrisma(tx));
 await prisma.$extends({}).$transaction(async (tx) => fromPrisma(tx));
-// @ts-expect-error: this is not a transaction
-fromPrisma(prisma);`;
+const isAccepted: PrismaClient extends Parameters<typeof fromPrisma>[0] ? true : false = false;`;
 
 const folder = mkdtempSync(join(tmpdir(), "outbox-prisma-"));
 const require = createRequire(join(folder, "package.json"));
