@@ -158,10 +158,21 @@ async function pm2(project: Project): Promise<void> {
   }
 }
 
+async function testRunners(project: Project): Promise<void> {
+  const jest = "node --experimental-vm-modules node_modules/jest/bin/jest.js jest.test.js";
+  await project.run("node --test node.test.js");
+  await project.run("node early-fakes.js");
+  await project.run("npx ava ava.test.js --timeout=2m");
+  await project.run("npx vitest run vitest.test.js");
+  await project.run(jest);
+  await project.run(`${jest} --config={"fakeTimers":{"enableGlobally":true}}`);
+}
+
 /** By the name of the project's folder. */
 export const checks: Readonly<Record<string, Check>> = {
   "diskless-hosts": { installs: ["coterie"], run: disklessHosts },
   nestjs: { installs: ["coterie", "@coterie/client"], run: nestjs },
   nextjs: { installs: [], run: nextjs },
   pm2: { installs: [], run: pm2 },
+  "test-runners": { installs: [], run: testRunners },
 };
