@@ -92,9 +92,11 @@ function judgeEnd(history: readonly Operation<Call | Audit>[]): string | undefin
     for (const [i, key] of keys.entries()) {
       const value = (audit.output as readonly (number | null)[])[i]!;
       const writes = calls.filter(({ input }) => input.key === key && input.op !== "get");
-      const last = Math.max(
-        ...writes.filter(({ outcome }) => outcome === "ok").map(({ invokedAt }) => invokedAt),
+      // The simulation may repeat a write after the audit has begun to read.
+      const before = writes.filter(
+        ({ outcome, completedAt }) => outcome === "ok" && completedAt! < audit.invokedAt + restMs,
       );
+      const last = Math.max(...before.map(({ invokedAt }) => invokedAt));
       // The latest time at which the value was written. No value: from the beginning, or after a deletion.
       const ends = writes
         .filter(({ input }) => (input.value ?? null) === value)

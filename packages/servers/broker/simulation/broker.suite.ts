@@ -15,10 +15,12 @@ const probe: Call = { op: "publish", text: "probe" };
 
 /** Worlds run one at a time, so this is the state of the current one. */
 let known: Known = nothingKnown();
-let clients: Map<Server, Promise<Client>> = new Map();
+let usualClients: Map<Server, Promise<Client>> = new Map();
+/** These clients never leave, so that the queue has a consumer in the end. */
+let probeClients: Map<Server, Promise<Client>> = new Map();
 
 /** The node's client. Connects a new one if the last has lost its connection. */
-async function clientOf(server: Server): Promise<Client> {
+async function clientOf(server: Server, clients: Map<Server, Promise<Client>>): Promise<Client> {
   if (server.machine.state.rules < latestRules) throw new Error("the broker has no streams yet");
   const client = await clients.get(server)?.catch(() => undefined);
   if (client !== undefined && !client.isGone) return client;
@@ -54,7 +56,8 @@ export const suite: Suite<Server, Call> = {
   livenessMs: 400_000,
   invariants: () => {
     known = nothingKnown();
-    clients = new Map();
+    usualClients = new Map();
+    probeClients = new Map();
     return [
       {
         name: "an acknowledged message is never delivered again, and an offset keeps its message",
@@ -70,7 +73,7 @@ export const suite: Suite<Server, Call> = {
       return { op: form < 0.75 ? "publish" : form < 0.95 ? "settle" : "leave", text: `${client}/${index}` };
     },
     async perform(server, { op, text }) {
-      const client = await clientOf(server);
+      const client = await clientOf(server, text === probe.text ? probeClients : usualClients);
       // Some clients only publish, so that messages stay in the queue.
       if (op === "settle" || text === probe.text) client.consume();
       if (op === "publish") return client.publish(text);
