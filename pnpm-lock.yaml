@@ -2008,6 +2008,9 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/services/tasks:
     dependencies:

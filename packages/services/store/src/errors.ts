@@ -62,6 +62,28 @@ export class LeaseLostError extends Error {
 }
 
 /**
+ * A typed view has read a value that is not JSON, or that does not match the view's schema. `key` is the whole key.
+ * - May have happened: no
+ * - What to do: Overwrite or delete the key, or change the schema so that it also accepts earlier values.
+ */
+export class StoreValueError extends Error {
+  readonly code = "STORE_VALUE";
+  override readonly name = "StoreValueError";
+  readonly mayCommit = false;
+  readonly key: string;
+  readonly revision: number;
+  constructor(key: string, revision: number, cause: Error) {
+    const reason = cause.name === "SyntaxError" ? "It is not JSON" : cause.message;
+    super(
+      `The value of ${key} cannot be read. ${reason}. Overwrite or delete the key, or change the schema.`,
+      { cause },
+    );
+    this.key = key;
+    this.revision = revision;
+  }
+}
+
+/**
  * The store has reached a limit: its total size, the number of leases, or the number of keys in one transaction or lease.
  * - May have happened: no
  * - What to do: If the store is full, delete some keys, or raise the cluster's quota. Otherwise, split the transaction or share

@@ -8,8 +8,11 @@ export {
   StoreCorruptError,
   StoreLimitError,
   StoreOptionError,
+  StoreValueError,
 } from "./errors.ts";
 export { type HistorySource, historyId } from "./history-id.ts";
 export { createStore, type OpenLog, type StoreLogOptions, type StoreOptions } from "./node/open.ts";
 export type * from "./store.ts";
 export type { Condition, PutOptions, Step, StepResult, Txn, TxnResult } from "./transaction.ts";
+export type * from "./view/interface.ts";
+export { storeView } from "./view/view.ts";

@@ -12,3 +12,4 @@ import "./resuming.simulation.cases.ts";
 import "./sharded-clients.simulation.cases.ts";
 import "./store.simulation.cases.ts";
 import "./suite.simulation.cases.ts";
+import "./view.simulation.cases.ts";

@@ -4,7 +4,7 @@ import { Access, Gateway } from "@coterie/service-kit/gateway";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { createStore } from "../src/index.ts";
+import { createStore, storeView } from "../src/index.ts";
 import { remoteStore, storeMethods } from "../src/remote.ts";
 import { run } from "./support/run.ts";
 
@@ -156,4 +156,25 @@ test("shards: a client goes on when its store becomes sharded", async (t) => {
   await run(world, (store) => store.get("a"));
   await run(world, (store) => store.put("a", ""));
   t.is((await run(world, (store) => store.get("a"))).version, 2);
+});
+
+test("shards: a typed view lists, watches and updates keys in both shards", async (t) => {
+  const { world } = await cluster(9);
+  for (const node of ["n1", "g1"])
+    await run(
+      world,
+      async (store) => {
+        const counts = storeView(store, "");
+        await store.delete({});
+        await using changes = counts.watch({ from: (await counts.list()).revision + 1 });
+        for (const key of ["z", "a", "z"]) await counts.update(key, (count = 0) => count + 1);
+        const pair = ({ key, value }) => `${key}=${value}`;
+        const seen = [await changes.next(), await changes.next(), await changes.next()];
+        t.is(seen.map(({ value }) => pair(value)).join(), "z=1,a=1,z=2");
+        const first = await counts.list({ limit: 1 });
+        const second = await counts.list({ after: first.next, revision: first.revision });
+        t.is([...first.entries, ...second.entries].map(pair).join(), "a=1,z=2");
+      },
+      node,
+    );
 });

@@ -1,0 +1,61 @@
+import { kindOfValue } from "@coterie/host";
+import { parseInput, type StandardSchema } from "@coterie/service-kit";
+import type { Entry } from "../entry.ts";
+import { StoreOptionError, StoreValueError } from "../errors.ts";
+
+/** What JSON would silently change in this value, not counting its members. */
+function lossOf(value: unknown, isProperty: boolean, allowsToJson: boolean): string | undefined {
+  if (value === undefined) return isProperty ? undefined : "undefined";
+  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
+  if (value === null || typeof value === "string" || typeof value === "boolean") return undefined;
+  if (typeof value !== "object") return `a ${typeof value}`;
+  const hasToJson = typeof (value as { toJSON?: unknown }).toJSON === "function";
+  const kind = kindOfValue(value);
+  if (hasToJson ? allowsToJson : kind === "object" || kind === "array") return undefined;
+  return `an instance of ${value.constructor?.name}`;
+}
+
+/** Converts between the values of a view and their text. */
+export class JsonValues<Out> {
+  readonly #schema: StandardSchema<unknown, Out> | undefined;
+
+  constructor(schema: StandardSchema<unknown, Out> | undefined) {
+    this.#schema = schema;
+  }
+
+  /** A value such as a `Date` is allowed only with a schema, which `check` then asks whether it can read the result. */
+  textOf(key: string, value: unknown): string {
+    const allowsToJson = this.#schema !== undefined;
+    let isRoot = true;
+    try {
+      return JSON.stringify(value, function (this: Record<string, unknown>, name, converted: unknown) {
+        const loss = lossOf(this[name], !isRoot && !Array.isArray(this), allowsToJson);
+        if (loss !== undefined)
+          throw new TypeError(isRoot ? `it is ${loss}` : `its member ${name} is ${loss}`);
+        isRoot = false;
+        return converted;
+      });
+    } catch (cause) {
+      throw new StoreOptionError(
+        `The value of ${key} cannot be stored as JSON: ${(cause as Error).message}. Use plain objects, arrays, strings, finite numbers, booleans and null.`,
+        { cause },
+      );
+    }
+  }
+
+  /** Returns what a reader will get for a new text. Returns a promise only for an asynchronous schema. Throws `InvalidInputError`. */
+  check(key: string, text: string): Out | Promise<Out> {
+    const value = JSON.parse(text);
+    return this.#schema ? parseInput(this.#schema, value, `The value of ${key}, as JSON,`) : value;
+  }
+
+  /** Throws `StoreValueError`. */
+  async read({ key, value: text, revision }: Entry): Promise<Out> {
+    try {
+      const value = JSON.parse(text);
+      return this.#schema ? await parseInput(this.#schema, value, "It") : value;
+    } catch (cause) {
+      throw new StoreValueError(key, revision, cause as Error);
+    }
+  }
+}
