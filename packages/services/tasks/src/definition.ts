@@ -1,7 +1,6 @@
-import { type NoFaults, OptionError, type Storable } from "@coterie/host";
+import { type NoFaults, OptionError, type Storable, type Wait } from "@coterie/host";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-kit";
-import type { NewTask } from "./flows.ts";
 import { knownOptions } from "./known-options.ts";
 import { checkOptions } from "./options.ts";
 
@@ -16,6 +15,16 @@ export interface DefineTaskOptions<In = unknown, Out = unknown, Parsed = In>
   readonly input?: StandardSchema<In, Parsed> | undefined;
   /** Checks what the handler returns. The schema's output is the task's output. */
   readonly output?: StandardSchema<Out> | undefined;
+}
+
+/** A task for `addAll`, `addFlow` or `runFlow`, with the options of `add`. A child cannot have an `id`. */
+export interface NewTask extends Omit<PutOptions, keyof Wait | "whenFull"> {
+  readonly name: string;
+  readonly input?: unknown;
+  /** The task starts when all these tasks have ended, and gets their outputs. */
+  readonly children?: readonly NewTask[] | undefined;
+  /** If a child fails, is cancelled or expires, the task can `fail` without starting, or `continue`. Default: `fail`. */
+  readonly onChildFailure?: "fail" | "continue" | undefined;
 }
 
 /** A task for `addAll`, `addFlow` or `runFlow`, as `with` of a definition returns it. */

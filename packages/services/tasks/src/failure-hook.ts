@@ -1,15 +1,7 @@
 import { type Consumer, type Delivery, type Queue, reasonOf } from "@coterie/queue";
 import { TaskFailedError } from "./errors.ts";
+import type { FailedTask } from "./options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
-
-/** A task that has failed permanently, as `onFailure` gets it. */
-export interface FailedTask<Input = unknown> {
-  readonly id: number;
-  /** The value that was added. If the schema has refused it, it may have any shape. */
-  readonly input: Input;
-  /** What `run` would throw. Its `cause` is a copy of the handler's last error. */
-  readonly error: TaskFailedError;
-}
 
 /** The queue in which the failures of a name wait for `onFailure`. */
 export function failureQueueOf(name: string): string {

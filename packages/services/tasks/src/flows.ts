@@ -1,18 +1,8 @@
-import { OptionError, type Wait } from "@coterie/host";
-import type { ChildOutcome, ErrorInfo, Flow, PutOptions } from "@coterie/queue";
-import { checkInput, type DefinedTask } from "./definition.ts";
+import { OptionError } from "@coterie/host";
+import type { ChildOutcome, ErrorInfo, Flow } from "@coterie/queue";
+import { checkInput, type DefinedTask, type NewTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
-
-/** A task for `addAll`, `addFlow` or `runFlow`, with the options of `add`. A child cannot have an `id`. */
-export interface NewTask extends Omit<PutOptions, keyof Wait | "whenFull"> {
-  readonly name: string;
-  readonly input?: unknown;
-  /** The task starts when all these tasks have ended, and gets their outputs. */
-  readonly children?: readonly NewTask[] | undefined;
-  /** If a child fails, is cancelled or expires, the task can `fail` without starting, or `continue`. Default: `fail`. */
-  readonly onChildFailure?: "fail" | "continue" | undefined;
-}
 
 /** The ids of a task and its children, in the order in which they were given. */
 export interface AddedTask {

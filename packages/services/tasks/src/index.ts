@@ -8,16 +8,17 @@ export {
   type DefinedTask,
   type DefineTaskOptions,
   defineTask,
+  type NewTask,
   type TaskDefinition,
   type TaskInput,
   type TaskOutput,
 } from "./definition.ts";
 export { TaskCancelledError, TaskFailedError, TaskNotFoundError, TaskPostponedError } from "./errors.ts";
-export type { FailedTask } from "./failure-hook.ts";
-export type { AddedTask, ChildResult, NewTask } from "./flows.ts";
+export type { AddedTask, ChildResult } from "./flows.ts";
 export { createTasks } from "./node-tasks.ts";
 export type {
   BalancerOptions,
+  FailedTask,
   ScheduleOptions,
   TasksOptions,
   TaskWorkOptions,

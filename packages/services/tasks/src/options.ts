@@ -8,7 +8,7 @@ import {
 } from "@coterie/host";
 import type { Delivery, NotifyOptions, Queues } from "@coterie/queue";
 import type { Policy } from "./assignment/policies.ts";
-import type { FailedTask } from "./failure-hook.ts";
+import type { TaskFailedError } from "./errors.ts";
 
 export const isPolicy = (value: unknown): boolean => typeof (value as Policy | null)?.choose === "function";
 
@@ -35,6 +35,15 @@ export interface WorkOptions extends NotifyOptions<Delivery> {
   readonly weight?: number;
   /** How long `work` waits for a majority if it must create the queue, and for a thread's module. Default: 10,000. */
   readonly startTimeoutMs?: number;
+}
+
+/** A task that has failed permanently, as `onFailure` gets it. */
+export interface FailedTask<Input = unknown> {
+  readonly id: number;
+  /** The value that was added. If the schema has refused it, it may have any shape. */
+  readonly input: Input;
+  /** What `run` would throw. Its `cause` is a copy of the handler's last error. */
+  readonly error: TaskFailedError;
 }
 
 /** Options of a worker, with its hook. */

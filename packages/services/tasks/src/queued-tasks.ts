@@ -3,9 +3,16 @@ import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from
 import type { StreamEvent } from "@coterie/service-kit";
 import type { Assigner } from "./assigner.ts";
 import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
-import { type AnyTaskDefinition, checkInput, isDefinition, nameOf, withDefaults } from "./definition.ts";
+import {
+  type AnyTaskDefinition,
+  checkInput,
+  isDefinition,
+  type NewTask,
+  nameOf,
+  withDefaults,
+} from "./definition.ts";
 import { consumeFailures, failureQueueOf } from "./failure-hook.ts";
-import type { AddedTask, NewTask } from "./flows.ts";
+import type { AddedTask } from "./flows.ts";
 import { HandlerThreads } from "./handler-threads.ts";
 import { type AddingCall, knownOptions } from "./known-options.ts";
 import {

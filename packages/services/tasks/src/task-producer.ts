@@ -1,7 +1,7 @@
 import { type Clock, Deadline, type Wait } from "@coterie/host";
 import type { Flow, PutOptions, Queue, Queues } from "@coterie/queue";
-import { type AnyTaskDefinition, checkInput, nameOf, withDefaults } from "./definition.ts";
-import { type AddedTask, addedTasksOf, flowsOf, type NewTask } from "./flows.ts";
+import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
+import { type AddedTask, addedTasksOf, flowsOf } from "./flows.ts";
 import { openQueue } from "./open-queue.ts";
 import type { Replies, ReplyTo } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";

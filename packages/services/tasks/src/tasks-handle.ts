@@ -2,8 +2,14 @@ import type { NoFaults, Storable, Wait } from "@coterie/host";
 import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
 import type { StreamEvent } from "@coterie/service-kit";
 import type { TaskContext } from "./attempts.ts";
-import type { AnyTaskDefinition, DefinedTask, ParsedInput, TaskInput, TaskOutput } from "./definition.ts";
-import type { NewTask } from "./flows.ts";
+import type {
+  AnyTaskDefinition,
+  DefinedTask,
+  NewTask,
+  ParsedInput,
+  TaskInput,
+  TaskOutput,
+} from "./definition.ts";
 import type { ScheduleOptions, TaskWorkOptions } from "./options.ts";
 import type { Schedule, StoredScheduleInfo } from "./schedules/schedules.ts";
 import type {

@@ -1,7 +1,8 @@
 import type { NoFaults, Storable, Wait } from "@coterie/host";
 import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
 import type { TaskHandler } from "./attempts.ts";
-import type { AddedTask, NewTask } from "./flows.ts";
+import type { NewTask } from "./definition.ts";
+import type { AddedTask } from "./flows.ts";
 import type { ScheduleOptions, WorkOptions } from "./options.ts";
 import type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
 import type { ListTasksOptions, TaskCounts, TaskInfo, TaskReadOptions, TasksPage } from "./stored-tasks.ts";
