@@ -177,3 +177,20 @@ test.serial(
     ]);
   },
 );
+
+test("a dead letter from another cluster does not take a flow of this cluster for its own", (t) => {
+  const scene = new Scene();
+  const put = { queue: "q", body: Uint8Array.of(1) };
+  const [parent] = scene.do({
+    type: "put-flows",
+    version: 7,
+    at: 0,
+    flows: [[put, { ...put, parent: 0 }]],
+  }).values;
+  const death = { queue: "q", reason: "failed", attempts: 1, parent };
+  const messages = [{ number: 1, put, hops: 1, death }];
+  scene.open("dead");
+  scene.do({ type: "receive", queue: "dead", defaults: {}, origin: "paris", messages });
+  t.deepEqual(scene.do({ type: "move", version: 1, queue: "dead", to: "q" }).values, [1]);
+  t.is(scene.machine.state.messages.get(parent).children.left, 1);
+});

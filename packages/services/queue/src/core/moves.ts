@@ -19,9 +19,11 @@ export function moveMessage(state: State, first: Message, firstQueue: string): v
   }
 }
 
-/** The number of a dead letter's parent, if the parent is still queued. */
-function parentOf(state: State, { death }: Message): number | undefined {
-  return death?.parent !== undefined && state.messages.get(death.parent)?.children ? death.parent : undefined;
+/** The number of a dead letter's parent, if that is still queued. A dead letter from another cluster names a message there. */
+function parentOf(state: State, { id, death }: Message): number | undefined {
+  const parent = death?.parent === undefined ? undefined : state.messages.get(death.parent);
+  const isTold = parent?.children?.outcomes.some((outcome) => outcome.id === id);
+  return isTold || state.ended.some(({ outcome }) => outcome.id === id) ? parent?.id : undefined;
 }
 
 function waitAgain(state: State, parent: Message, child: number): void {
