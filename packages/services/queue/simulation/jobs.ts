@@ -57,6 +57,7 @@ function consume(member: JobsMember): void {
       member.faults.push(
         `${value} began when ${message.children.length} of ${childCount} children had ended`,
       );
+    message.report!({ chunks: [message.attempt] }).catch(() => {});
     await handle(member, message).catch(() => {
       throw new Error("x".repeat(errorLength));
     });
@@ -85,6 +86,8 @@ function drawFlow(random: Random, value: string, childCount: number): Flow {
     queue: "work",
     body,
     children,
+    keep: true,
+    tags: [value],
     priority: random.between(-1, 1),
     ...(isDelayed && { delayMs: random.between(1, 5_000) }),
     // A parent takes its place among the messages of its key later, so its number says nothing about the order.
@@ -123,6 +126,8 @@ export const workload: Workload<JobsMember, JobsCall> = {
     flow: {
       queue: "work",
       id: "probe",
+      keep: true,
+      tags: ["probe"],
       body: {
         value: "probe",
         fails: 0,

@@ -1,4 +1,5 @@
 import type { Suite } from "@coterie/simulation";
+import { historyInvariant } from "./history.ts";
 import { queueInvariants } from "./invariants.ts";
 import { type JobsCall, type JobsMember, limitsHold, startJobs, workload } from "./jobs.ts";
 import { suite as plain } from "./queue.suite.ts";
@@ -10,7 +11,7 @@ export const suite: Suite<JobsMember, JobsCall> = {
   settings: plain.settings!,
   node: startJobs,
   workload,
-  invariants: () => [...queueInvariants(true), limitsHold],
+  invariants: () => [...queueInvariants(true), limitsHold, historyInvariant()],
   livenessMs: 400_000,
   callTimeoutMs: 20_000,
   isChief: plain.isChief!,

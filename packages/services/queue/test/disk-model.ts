@@ -27,7 +27,9 @@ function observeAll(machine) {
       ];
     }),
   );
-  return [machine.digest(), machine.state.suspects, observe(machine), lists];
+  const history = [[], ["x"]].map((tags) => machine.query({ type: "search", tags, limit: 20 }));
+  history.push(history[0].messages.map(({ id }) => machine.query({ type: "events", id, from: 0 })));
+  return [machine.digest(), machine.state.suspects, observe(machine), lists, history];
 }
 
 const withoutVersion = ({ version: _, ...command }) => command;
@@ -56,7 +58,7 @@ export async function checkDisk(folder, seeds) {
   return counts;
 }
 
-async function play(path, steps, random, isOld, counts) {
+export async function play(path, steps, random, isOld, counts) {
   const sizes = {
     unwrittenMax: random.between(0, 12),
     unwrittenBytesMax: 2_000,

@@ -6,6 +6,7 @@ import "./consumers.cases.ts";
 import "./control.cases.ts";
 import "./disk.cases.ts";
 import "./gateway.cases.ts";
+import "./history.cases.ts";
 import "./inbox.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";

@@ -44,6 +44,7 @@ export const gauges: Readonly<Record<string, string>> = {
   queue_messages: "Number of stored messages in any state, including dead letters.",
   queue_bytes: "Total size of the stored messages, in bytes.",
   queue_id_bytes: "Total size of the remembered ids of puts, in bytes.",
+  queue_history_bytes: "Total size of the history of messages, in bytes.",
   queue_used_bytes:
     "The size that counts towards queue_bytes_max: messages, and remembered ids once a limit is set.",
   queue_bytes_max: "The limit for queue_used_bytes. Puts that would exceed it wait or fail.",

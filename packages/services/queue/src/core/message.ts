@@ -1,5 +1,5 @@
 import type { Body } from "./body.ts";
-import type { Life } from "./history/life.ts";
+import { type Life, tagBytesOf } from "./history/life.ts";
 import { limits } from "./limits.ts";
 
 /** Why a message became a dead letter, and in which queue. */
@@ -190,8 +190,8 @@ export function sizeOfOutcome({ result, reason }: Outcome): number {
   return outcomeBytes + result.length + reason.length;
 }
 
-export function sizeOf({ body, children }: Pick<Message, "body" | "children">): number {
-  return body.length + limits.messageBytes + (children?.bytes ?? 0);
+export function sizeOf({ body, children, life }: Pick<Message, "body" | "children" | "life">): number {
+  return body.length + limits.messageBytes + (children?.bytes ?? 0) + tagBytesOf(life?.tags);
 }
 
 /** Whether other messages with the same key wait for this message. */

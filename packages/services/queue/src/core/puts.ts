@@ -1,6 +1,7 @@
 import { bodyOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
+import { tagBytesOf } from "./history/life.ts";
 import { limits } from "./limits.ts";
 import { type Message, unrelated } from "./message.ts";
 import { moveMessage } from "./moves.ts";
@@ -50,7 +51,7 @@ export function refusalOf(
       if ((replace || attemptsMax || tags) && queue.settings.forwards !== undefined)
         return { refused: "elsewhere", queue: queue.name };
       if (!replace && queue.numberOf(id) !== undefined) continue;
-      bytes += body.length + limits.messageBytes;
+      bytes += body.length + limits.messageBytes + tagBytesOf(tags);
       if (id !== undefined && state.quota !== undefined) sum += idBytes(id);
     }
     const limit = bytesMaxOf(state, queue);

@@ -3,6 +3,7 @@ import type { ReplicatedLog, Session } from "@coterie/log-engine";
 import { Admission, ChangeWaiter } from "@coterie/service-kit";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
+import { tagBytesOf } from "../core/history/life.ts";
 import { limits } from "../core/limits.ts";
 import { idBytes } from "../core/put-ids.ts";
 import { QueueFullError, valuesOf } from "../errors.ts";
@@ -195,7 +196,10 @@ export class Producer {
 }
 
 function bytesOf(messages: readonly Put[]): number {
-  return messages.reduce((sum, { body }) => sum + body.length + limits.messageBytes, 0);
+  return messages.reduce(
+    (sum, { body, tags }) => sum + body.length + limits.messageBytes + tagBytesOf(tags),
+    0,
+  );
 }
 
 /** Undefined unless the call was refused for lack of room, and would fit into an empty queue. */

@@ -2,7 +2,7 @@ import type { Collections, Steps } from "../collections.ts";
 import type { QueueSettings } from "../settings.ts";
 import { Blobs, kinds } from "./blobs.ts";
 import { addBlock, appendRecord, Block, type Ended } from "./blocks.ts";
-import { type EndState, endStates, historyLimits, keepMsOf } from "./life.ts";
+import { type EndState, endStates, historyLimits, keepMsOf, tagBytesOf } from "./life.ts";
 import { Postings, terms } from "./postings.ts";
 import { deleteStream } from "./streams.ts";
 
@@ -43,15 +43,11 @@ interface Group {
 }
 
 const never = Number.POSITIVE_INFINITY;
-/** A block gets no more records beyond these limits. Its age limits how long an outdated record stays on disk. */
-const blockMax = { records: 256, bytes: 32_768, ms: 600_000 };
 /** Outdated blocks are dropped at multiples of this time, so that they cause few ticks. */
 const roundMs = 10_000;
 /** How many blobs a command may drop, in addition to as many as it has added. */
 const dropsMax = 4;
-/** The size with which an entry of the index counts. */
-const entryBytes = 100;
-/** A record has two entries, which it usually shares with other records. */
+/** A record has two entries in the index, which it usually shares with other records. */
 const recordIndexBytes = 40;
 
 /**
@@ -100,9 +96,11 @@ export class Archive {
   add(queue: string, { keepMax = historyLimits.keepMax }: QueueSettings, ended: Ended): void {
     const { time } = this.#group;
     const lane = this.#lanes.get(queue) ?? this.#addLane(queue);
-    const isOpen = lane.count - lane.blockFrom < blockMax.records && time - lane.blockTime < blockMax.ms;
+    const isOpen =
+      lane.count - lane.blockFrom < historyLimits.blockRecords &&
+      time - lane.blockTime < historyLimits.blockMs;
     let block = isOpen ? this.blobs.all.get(lane.block) : undefined;
-    if (block === undefined || block.length >= blockMax.bytes) {
+    if (block === undefined || block.length >= historyLimits.blockBytes) {
       lane.block = addBlock(this.blobs, queue, lane.count);
       lane.blockFrom = lane.count;
       lane.blockTime = time;
@@ -112,7 +110,7 @@ export class Archive {
     const tags = ended.extras?.tags;
     appendRecord(this.blobs, lane.block, block, ended);
     this.#index(queue, ended.state, ended.id, tags, lane.block);
-    this.blobs.bytes += indexBytesOf(tags);
+    this.blobs.bytes += recordIndexBytes + tagBytesOf(tags);
     lane.from = Math.max(lane.from, ++lane.count - keepMax);
     if (lane.from >= lane.oldestEnd) this.#lookAt(lane);
   }
@@ -191,7 +189,7 @@ export class Archive {
       }
     }
     // A few large blobs may have to replace many small ones, so these count by their work.
-    for (let work = 0; this.blobs.bytes > this.bytesMax && work < left * blockMax.records; ) {
+    for (let work = 0; this.blobs.bytes > this.bytesMax && work < left * historyLimits.blockRecords; ) {
       const number = this.blobs.all.minKey()!;
       const blob = this.blobs.all.get(number)!;
       const block = blob[0] === kinds.block ? new Block(blob) : undefined;
@@ -237,15 +235,11 @@ export class Archive {
     }
     for (const [i, id] of ids.entries()) {
       const { tags, stream } = block.extrasOf(i) ?? {};
-      this.blobs.bytes -= indexBytesOf(tags);
+      this.blobs.bytes -= recordIndexBytes + tagBytesOf(tags);
       if (!tags && !stream) continue;
       for (const tag of tags ?? []) this.postings.delete(terms.tag(tag), id, number);
       deleteStream(this.blobs, stream);
       yield;
     }
   }
-}
-
-function indexBytesOf(tags: readonly string[] | undefined): number {
-  return tags?.reduce((sum, tag) => sum + entryBytes + tag.length, recordIndexBytes) ?? recordIndexBytes;
 }

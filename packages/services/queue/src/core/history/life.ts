@@ -71,6 +71,12 @@ export const historyLimits = {
   streamBytesMax: 2_097_152,
   /** A message with a stream is kept for at least this time, so that readers get its last chunks. */
   streamKeepMs: 60_000,
+  /** A block gets no more records beyond these limits. Its age limits how long an outdated record stays on disk. */
+  blockRecords: 256,
+  blockBytes: 32_768,
+  blockMs: 600_000,
+  /** A page of a stream gets no more events beyond this size, because a commit writes the whole last page again. */
+  pageBytes: 16_384,
 } as const;
 
 /** How long a queue keeps ended messages, and how many. Either setting turns the history on. */
@@ -83,6 +89,11 @@ export function retentionOf({
 
 export function keepMsOf({ keepMs, keepMax }: Pick<QueueSettings, "keepMs" | "keepMax">): number {
   return keepMs ?? (keepMax === undefined ? 0 : historyLimits.keepMs);
+}
+
+/** The size with which tags count, including their entries in the index. */
+export function tagBytesOf(tags: readonly string[] | undefined): number {
+  return tags?.reduce((sum, tag) => sum + 100 + tag.length, 0) ?? 0;
 }
 
 /** Whether the message has failed and waits for a retry by hand. The copies in a `failureQueue` have lives of their own. */

@@ -38,6 +38,10 @@ export class Postings {
     this.#all = all;
   }
 
+  get size(): number {
+    return this.#all.size;
+  }
+
   add(term: string, id: number, block: number): void {
     const key = { term, rank: rankOf(id), block };
     this.#all.set(key, (this.#all.get(key) ?? 0) | bitOf(id));

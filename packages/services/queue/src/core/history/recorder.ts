@@ -47,8 +47,8 @@ const correctionMs = 60_000;
 const attemptLists = values<readonly StoredAttempt[]>();
 
 /**
- * Records the lives of messages, from the `upgrade` to version 7 on. No result of a command and no delivery depends on the history,
- * and its size does not count towards any quota.
+ * Records the lives of messages, from the `upgrade` to version 7 on. Only the tags of queued messages count towards the
+ * quota. Apart from that, no result of a command and no delivery depends on the history.
  */
 export class Recorder {
   readonly archive: Archive;

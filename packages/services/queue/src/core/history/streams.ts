@@ -16,8 +16,6 @@ export interface StoredEvent {
 }
 
 const headBytes = 5;
-/** A commit writes the whole last page again. */
-const pageBytes = 16_384;
 /** One read ends after the page that reaches this size. */
 const readBytes = 65_536;
 const nothing = new Uint8Array();
@@ -27,6 +25,7 @@ export const emptyStream: Stream = { pages: [], length: 0, written: 0 };
 type Added = readonly [type: StoredEvent["type"], value: Uint8Array];
 
 function append(blobs: Blobs, stream: Stream, events: readonly Added[], written: number): Stream {
+  const { pageBytes, streamBytesMax } = historyLimits;
   const pages: Page[] = [...stream.pages];
   let { length } = stream;
   for (const [type, value] of events) {
@@ -44,7 +43,7 @@ function append(blobs: Blobs, stream: Stream, events: readonly Added[], written:
   // A page that the history has dropped early counts as full, so that the list stays short.
   const sizeOf = (page: Page): number => Math.max(pageBytes, page[2]);
   let bytes = pages.reduce((sum, page) => sum + sizeOf(page), 0);
-  for (; bytes > historyLimits.streamBytesMax; bytes -= sizeOf(pages.shift()!)) blobs.delete(pages[0]![0]);
+  for (; bytes > streamBytesMax; bytes -= sizeOf(pages.shift()!)) blobs.delete(pages[0]![0]);
   return { pages, length, written };
 }
 

@@ -1,13 +1,14 @@
 import { RowCache } from "@coterie/service-kit/disk";
 import { byNumber } from "../../core/collections.ts";
+import { tagBytesOf } from "../../core/history/life.ts";
 import type { Message } from "../../core/message.ts";
 import { DiskSorted, type Shelf } from "./disk-sorted.ts";
 import { readMessage, removeMessage, writeMessage } from "./message-rows.ts";
 import { lastNumberOf } from "./sort-keys.ts";
 
 /** About the memory that a message takes. It does not depend on `limits`, unlike the size with which the message counts. */
-const memoryOf = ({ body, children, error }: Message): number =>
-  400 + body.length + error.length + (children?.bytes ?? 0);
+const memoryOf = ({ body, children, error, life }: Message): number =>
+  400 + body.length + error.length + (children?.bytes ?? 0) + tagBytesOf(life?.tags);
 
 /** The messages by their numbers. Each has a row, and the index has the row's checksum. Held messages also stay in memory. */
 export class DiskMessages extends DiskSorted<number, Message> {
