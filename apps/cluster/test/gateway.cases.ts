@@ -39,6 +39,13 @@ test.serial("jobs and tokens use a gateway, and a job whose answer is lost is ad
   t.is(await coterie("jobs", "add", "echo", "--id", "later"), id);
   t.is(await coterie("jobs", "get", "echo", id), "delayed");
   t.deepEqual([await coterie("jobs", "get", "echo", id, "--timeout", "20ms"), process.exitCode], ["", 1]);
+  const tagged = await coterie("jobs", "add", "echo", "7", "--delay", "1h", "--tags", "a,b");
+  t.is(await coterie("jobs", "cancel", "echo", tagged), "cancelled");
+  t.is(await coterie("jobs", "list", "echo", "--tags", "b"), `${tagged} cancelled`);
+  t.regex(
+    await coterie("jobs", "get", "echo", `${id - 1}`, "--details"),
+    /input: \{"a":1\}\nattempt 1 on .*: done/,
+  );
   await t.throwsAsync(coterie("jobs", "add", "echo", "text"), { message: /not JSON/ });
   process.env.COTERIE_TOKEN = await coterie("tokens", "create", "admin", "--scope", "all", "--ttl", "2h");
   const [{ createdAt, expiresAt }] = JSON.parse(await coterie("tokens", "list", "--json"));

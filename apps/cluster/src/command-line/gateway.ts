@@ -42,11 +42,21 @@ export function gatewayCommands(program: Command): void {
     .argument("[json]", "the job's input; -: read it from standard input")
     .option("--id <text>", "an idempotency key: a second job with the same name and key is not added")
     .option("--delay <duration>", "start the job after this time, such as 30s or 2h", duration)
-    .option("--keep <duration>", "keep the result for this time after the job is due; default: 1d", duration)
+    .option("--keep <duration>", "keep the job for this time after its end; default: 1d", duration)
+    .option("--tags <list>", "tags by which the job can be found, separated by commas")
     .action(async (name, input, options) => (await jobs()).addJob(name, input, options));
   withWait(gatewayCommand(ofJobs, "get <name>", "print a job's state and output"))
     .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
+    .option("--details", "also print the job's input, and its attempts with their errors")
     .action(async (name, id, options) => (await jobs()).getJob(name, id, options));
+  gatewayCommand(ofJobs, "list <name>", "print the newest jobs with their states")
+    .option("--state <state>", "only waiting, delayed, running, done, failed or cancelled jobs")
+    .option("--tags <list>", "only jobs with all of these tags, separated by commas")
+    .option("--limit <count>", "the maximum number of jobs; default: 100", whole(1, 1_000))
+    .action(async (name, options) => (await jobs()).listJobs(name, options));
+  gatewayCommand(ofJobs, "cancel <name>", "cancel a job, even if it is running, and print its state")
+    .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
+    .action(async (name, id, options) => (await jobs()).cancelJob(name, id, options));
 
   const ofTokens = program.command("tokens").description("manage the tokens of a cluster of coterie serve");
   gatewayCommand(ofTokens, "create <name>", "create a token, and print its text, which cannot be shown again")

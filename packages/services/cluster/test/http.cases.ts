@@ -74,15 +74,81 @@ test("HTTP: a job is added once, and keeps its output, its error or its cancella
   while ((await ask(`GET /jobs/a%2Fb/${brief.id}`)).status === 200) await sleep(200);
 });
 
-test("HTTP: the oldest results make room when a name has too many", async (t) => {
+test("HTTP: jobs have tags and details, and can be listed and cancelled while they run", async (t) => {
   const { cluster, ask } = await start(t);
-  await (await cluster.tasks()).work("big", () => new Uint8Array(260_000), { concurrency: 20 });
-  const added = await Promise.all(Array.from({ length: 132 }, () => ask("POST /jobs/big?timeoutMs=60000")));
-  const ids = added.map(({ value }) => value.id).sort((a, b) => a - b);
-  const stateOf = async (id) => (await ask(`GET /jobs/big/${id}?waitMs=60000&timeoutMs=60000`)).value.state;
-  await stateOf(ids.at(-1));
-  while (await stateOf(ids[0])) await ask("POST /jobs/big?delayMs=60000").then(() => sleep(100));
-  t.is(await stateOf(ids[60]), "done");
+  const tasks = await cluster.tasks();
+  await tasks.configure("a", { backoffMs: 0, rememberMs: 1 });
+  const started = Promise.withResolvers();
+  const handler = async ({ input, attempt, signal }) => {
+    if (attempt === 1) throw new Error("no luck");
+    if (input === "slow") await Promise.all([once(signal, "abort"), started.resolve()]);
+  };
+  await tasks.work("a", handler, { onError() {} });
+  const add = (id) => ask(`POST /jobs/a?id=${id}&tags=x,y&waitMs=60000`, '"quick"');
+  const done = (await add("one")).value;
+  t.like(done, { state: "done", tags: ["x", "y"] });
+  // The queue has forgotten the id by then, but the history has not.
+  for (const id of ["two", "three"]) await sleep(5).then(() => add(id));
+  t.deepEqual((await add("one")).value, done);
+  const { details } = (await ask(`GET /jobs/a/${done.id}?details=true`)).value;
+  t.like(details, { input: "quick", attempts: [{ error: "no luck" }, { outcome: "done" }] });
+  t.regex(details.attempts[0].stack, /http\.cases/);
+  const { id } = (await ask("POST /jobs/a?tags=y", '"slow"')).value;
+  await started.promise;
+  const idsOf = async (query) => (await ask(`GET /jobs/a?${query}`)).value.jobs.map((job) => job.id);
+  t.deepEqual(await idsOf("tags=y&state=running"), [id]);
+  const { next } = (await ask("GET /jobs/a?tags=x&limit=2")).value;
+  t.deepEqual(await idsOf(`tags=x&after=${next}`), [done.id]);
+  t.is((await ask(`DELETE /jobs/other/${id}`)).status, 404);
+  t.is((await ask(`DELETE /jobs/a/${id}?waitMs=60000`)).value.state, "cancelled");
+  t.is((await ask(`DELETE /jobs/a/${done.id}`)).value.state, "done");
+  for (const query of ["state=held", "since=x", "tags=,", "details=1"])
+    t.is((await ask(`GET /jobs/a?${query}`)).status, 400, query);
+});
+
+test("HTTP: until all nodes are upgraded, results go to receipts, which can be read afterwards", async (t) => {
+  const { cluster, ask } = await start(t);
+  const { tasks, queues } = await cluster.services(["tasks", "queues"]);
+  await tasks.configure("a", { keepMs: 0 });
+  await tasks.work("a", ({ input }) => input);
+  Object.defineProperty(queues.view.upgradeTo7, "isDone", { value: false, configurable: true });
+  const done = (await ask("POST /jobs/a?id=one&waitMs=60000", "1")).value;
+  t.like(done, { state: "done", output: 1 });
+  t.is(await queues.history.get(done.id), null);
+  delete queues.view.upgradeTo7.isDone;
+  t.deepEqual((await ask("POST /jobs/a?id=one", "2")).value, done);
+  t.is((await ask("POST /jobs/a?id=two&waitMs=60000", "2")).value.output, 2);
+  t.is((await queues.existing("a.http-results").counts()).put, 1);
+});
+
+test("HTTP: a job's stream arrives as it is written, also through a client, and can be resumed", async (t) => {
+  const { cluster, url, ask } = await start(t);
+  const client = await serve(t, await openCluster({ url, token: admin }));
+  const { token } = (await ask("POST /tokens", { name: "reader", scopes: ["jobs:read:a"] })).value;
+  const { id } = (await ask("POST /jobs/a")).value;
+  const open = async (base, bearer) => {
+    const headers = { authorization: `Bearer ${bearer}` };
+    const { body } = await fetch(`${base}/coterie/v1/jobs/a/${id}/stream`, { headers });
+    const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+    let text = "";
+    return async (wanted) => {
+      while (!text.includes(wanted)) text += (await reader.read()).value ?? t.fail(text);
+      return text.replaceAll(":\n\n", "");
+    };
+  };
+  const [until, untilRevoked] = [await open(client.url, admin), await open(url, token)];
+  const message = await (await cluster.queues()).existing("a").get();
+  await message.report({ chunks: [1n] });
+  await Promise.all([until('"1"'), untilRevoked('"1"')]);
+  await ask("DELETE /tokens/reader");
+  await t.throwsAsync(untilRevoked("end"), { message: "terminated" });
+  await message.report({ chunks: ["two"] });
+  await message.acknowledge();
+  const rest = 'id: 2\ndata: {"type":"chunk","value":"two","cursor":"2"}\n\ndata: {"type":"end"}\n\n';
+  t.is(await until('"end"'), `id: 1\ndata: {"type":"chunk","value":"1","cursor":"1"}\n\n${rest}`);
+  const resumed = await ask(`GET /jobs/a/${id}/stream`, undefined, { "last-event-id": "1" });
+  t.is(resumed.value.replaceAll(":\n\n", ""), rest);
+  t.is((await ask(`GET /jobs/other/${id}/stream`)).code, "JOB_NOT_FOUND");
 });
 
 test("HTTP: each route demands its scope, and a revocation ends a request that waits", async (t) => {
@@ -92,6 +158,9 @@ test("HTTP: each route demands its scope, and a revocation ends a request that w
   const refused = [
     "POST /jobs/other",
     "GET /jobs/other/1",
+    "GET /jobs/other",
+    "GET /jobs/other/1/stream",
+    "DELETE /jobs/other/1",
     "PUT /kv/shared/a",
     "DELETE /kv/shared/a",
     "GET /kv/other",
@@ -224,7 +293,7 @@ test("HTTP: after a lost connection, a client passes a job on again, but not the
     };
   };
   const { store, tasks } = await cluster.services(["store", "tasks"]);
-  cutAfter(tasks, "addFlow");
+  cutAfter(tasks, "add");
   t.is((await ask("POST /jobs/a")).status, 201);
   t.is((await tasks.counts("a")).waiting, 1);
   cutAfter(store, "txn");

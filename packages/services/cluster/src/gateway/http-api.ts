@@ -81,8 +81,15 @@ export class HttpApi {
       storeKeys((wait) => this.#cluster.store(wait)),
     );
     return {
-      "/jobs/{name}": { POST: (request) => jobs.add(access, request) },
-      "/jobs/{name}/{number}": { GET: (request) => jobs.get(access, request) },
+      "/jobs/{name}": {
+        POST: (request) => jobs.add(access, request),
+        GET: (request) => jobs.search(access, request),
+      },
+      "/jobs/{name}/{number}": {
+        GET: (request) => jobs.get(access, request),
+        DELETE: (request) => jobs.cancel(access, request),
+      },
+      "/jobs/{name}/{number}/stream": { GET: (request) => jobs.stream(access, request) },
       "/kv/": keyRoutes({ clock: this.#cluster.host.clock, keys })["/kv/"]!,
       "/workflows/{type}/{run}": {
         POST: (request) => workflows.start(access, request),

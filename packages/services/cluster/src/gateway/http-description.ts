@@ -29,7 +29,7 @@ const named = (place: Parameter["in"], description: string, schema: object = tex
 });
 
 export const parameters: Readonly<
-  Record<"timeoutMs" | "waitMs" | "delayMs" | "keepMs" | "priority", Bounded>
+  Record<"timeoutMs" | "waitMs" | "delayMs" | "keepMs" | "priority" | "limit", Bounded>
 > = {
   timeoutMs: bounded(1, 60_000, 5_000, "How long each step may wait for the cluster."),
   waitMs: bounded(
@@ -39,14 +39,35 @@ export const parameters: Readonly<
     "How long to wait for the end. After that, the answer has the current state.",
   ),
   delayMs: bounded(0, 3_650 * dayMs, 0, "How long the job waits before it may start."),
-  keepMs: bounded(1_000, 30 * dayMs, dayMs, "How long the result is kept, counted from when the job is due."),
+  keepMs: bounded(1_000, 30 * dayMs, dayMs, "How long the job is kept after its end."),
   priority: bounded(-(2 ** 31), 2 ** 31 - 1, 0, "Jobs with a higher priority start first."),
+  limit: bounded(1, 1_000, 100, "The maximum number of jobs in the answer."),
 };
+
+export const jobStates = ["waiting", "delayed", "running", "done", "failed", "cancelled"] as const;
 
 const all = {
   ...parameters,
   id: named("query", "An idempotency key: a repeated request with the same id has no further effect."),
   key: named("query", "Jobs with the same key run one at a time, in order."),
+  tags: named("query", "Up to nine tags of 100 characters, separated by commas."),
+  state: named("query", "Lists only jobs in this state.", { enum: jobStates }),
+  since: named(
+    "query",
+    "Lists only jobs that were added at this time or later, in milliseconds since 1970.",
+    integer,
+  ),
+  until: named(
+    "query",
+    "Lists only jobs that were added before this time, in milliseconds since 1970.",
+    integer,
+  ),
+  after: named("query", "Continues behind this cursor: the next of a page, or the cursor of an event."),
+  details: named("query", "Adds each job's input, times and attempts.", { ...flag, default: false }),
+  "Last-Event-ID": named(
+    "header",
+    "Replaces the parameter after. An EventSource sends it when it reconnects.",
+  ),
   consistency: named("query", "A stale read may lack the latest writes.", {
     enum: ["linearizable", "stale"],
     default: "linearizable",
@@ -71,10 +92,30 @@ const schemas = {
   Job: object(["name", "id", "state"], {
     name: text,
     id: { ...integer, description: "The job's number." },
-    state: { enum: ["waiting", "delayed", "running", "done", "failed", "cancelled"] },
+    state: { enum: jobStates },
     attempts: integer,
     output: { description: "What the handler has returned." },
     error: { ...text, description: "Why the latest attempt has failed, or why the output was not kept." },
+    tags: texts,
+    progress: { description: "What the handler has reported last." },
+    details: object(["addedAt", "endedAt", "attempts"], {
+      input: {},
+      addedAt: time,
+      endedAt: time,
+      attempts: {
+        type: "array",
+        description: "The latest 20 attempts, oldest first.",
+        items: object(["attempt", "worker", "outcome", "startedAt", "endedAt"], {
+          attempt: integer,
+          worker: text,
+          outcome: { enum: ["running", "done", "failed", "lost", "requeued", "cancelled"] },
+          startedAt: time,
+          endedAt: time,
+          error: text,
+          stack: text,
+        }),
+      },
+    }),
   }),
   Run: object(["id", "status"], {
     id: text,
@@ -144,15 +185,43 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     post: operation(
       "addJob",
       "Adds a job.",
-      [...once, "waitMs", "delayMs", "keepMs", "priority", "key"],
+      [...once, "waitMs", "delayMs", "keepMs", "priority", "key", "tags"],
       { 201: json("The job, or the earlier job with this idempotency key.", schema("Job")) },
       json("The job's input."),
     ),
+    get: operation(
+      "searchJobs",
+      "Lists the jobs that have all given tags, newest first.",
+      ["state", "tags", "since", "until", "after", "limit", "details"],
+      {
+        200: json(
+          "A page. The last page has no next.",
+          object(["jobs"], { jobs: { type: "array", items: schema("Job") }, next: text }),
+        ),
+      },
+    ),
   },
   "/jobs/{name}/{number}": {
-    get: operation("getJob", "Reads a job's state and result.", ["waitMs"], {
+    get: operation("getJob", "Reads a job's state and result.", ["waitMs", "details"], {
       200: json("The job.", schema("Job")),
     }),
+    delete: operation("cancelJob", "Cancels a job, unless it has ended.", ["waitMs"], {
+      200: json("The job. A running job ends as cancelled once its handler has ended.", schema("Job")),
+    }),
+  },
+  "/jobs/{name}/{number}/stream": {
+    get: operation(
+      "streamJob",
+      "Follows what a job writes, until the job has ended.",
+      ["after", "Last-Event-ID"],
+      {
+        200: {
+          description:
+            "Server-sent events. The data of each is JSON with the type chunk, restart, gap or end.",
+          content: { "text/event-stream": {} },
+        },
+      },
+    ),
   },
   "/kv/{key}": {
     get: operation("getKey", "Reads a key.", ["consistency", ...conditions], {

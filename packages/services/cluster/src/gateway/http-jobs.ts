@@ -1,70 +1,68 @@
-// A job that is done leaves no record. So each job is the only child of a flow whose parent, the receipt, never runs. The queues
-// store the job's outcome in the receipt with the same command that ends the job, and delete the receipt when it expires.
+import { createHash } from "node:crypto";
 import { errorText, type Wait } from "@coterie/host";
-import type { Queues } from "@coterie/queue";
+import type { ChildOutcome, LifeState, MessageLife, Queues } from "@coterie/queue";
+import { recordsHistory } from "@coterie/queue/remote";
 import type { Access } from "@coterie/service-kit/gateway";
 import { type ApiAnswer, type ApiRequest, json, Problem, wholeNumber } from "@coterie/service-kit/http-api";
-import type { TaskReadOptions, TaskState } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
-import { idempotencyKey, jsonBody, malformed, numberOf, plain, waitForEnd } from "./http-values.ts";
+import { jobStates } from "./http-description.ts";
+import { streamPart } from "./http-job-stream.ts";
+import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "./http-receipts.ts";
+import { idempotencyKey, jsonBody, malformed, numberOf, plain } from "./http-values.ts";
+import { isReserved } from "./reserved-queues.ts";
 
 interface Job {
   readonly name: string;
   readonly id: number;
-  readonly state: TaskState | "done" | "cancelled";
-  readonly attempts?: number;
+  readonly state: (typeof jobStates)[number];
+  readonly attempts?: number | undefined;
   readonly output?: unknown;
   readonly error?: string | undefined;
+  readonly tags?: readonly string[] | undefined;
+  readonly progress?: unknown;
+  readonly details?: object | undefined;
 }
 
-const receiptsOf = (name: string): string => `${name}.http-results`;
 /** Leaves room for the suffixes in a queue's name. */
 const nameLengthMax = 200;
-/** Beyond this size, a name's oldest results are deleted early, so that they cannot fill the queues. */
-const resultsBytesMax: number = 32 * 1024 * 1024;
-/** At least the size of a receipt without an outcome. */
-const receiptBytes = 350;
-const trimEveryMs = 100;
+const keyLengthMax = 255;
+/** A queue forgets the id of a put soon after the job's end. So the idempotency key is also a tag, which begins like this. */
+const keyPrefix = "http-id:";
+const tagsMax = 9;
+
+const states: Readonly<Record<LifeState, Job["state"]>> = {
+  waiting: "waiting",
+  delayed: "delayed",
+  held: "running",
+  done: "done",
+  failed: "failed",
+  expired: "failed",
+  cancelled: "cancelled",
+};
 
 const hasEnded = (job: Job | undefined): boolean =>
   !["waiting", "delayed", "running"].includes(job?.state ?? "");
 
-/** Adds jobs, and reads their results. */
+/** Adds, reads and cancels jobs. */
 export class HttpJobs {
   readonly #cluster: Cluster;
-  /** The names whose results were trimmed a moment ago. */
-  readonly #trimming: Set<string> = new Set();
+  readonly #receipts: HttpReceipts;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+    this.#receipts = new HttpReceipts(cluster);
   }
 
   async add(access: Access, request: ApiRequest): Promise<ApiAnswer> {
-    const { name, query, wait } = request;
+    const { name } = request;
     access.demand("queues", "write", name);
     if (name.length > nameLengthMax || /^(coterie|replies)\./.test(name))
       throw malformed(
         `A job's name has at most ${nameLengthMax} characters, and begins with neither coterie. nor replies.`,
       );
-    const [delayMs, priority, waitMs] = [
-      numberOf(request, "delayMs"),
-      numberOf(request, "priority"),
-      numberOf(request, "waitMs"),
-    ];
-    const ttlMs = delayMs + numberOf(request, "keepMs");
-    const job = { name, input: await jsonBody(request), delayMs, priority, key: query.key };
-    // The receipt expires before it is due, so it never looks like work that waits for a worker.
-    const receipt = {
-      name: receiptsOf(name),
-      id: idempotencyKey(request),
-      ttlMs,
-      delayMs: 2 * ttlMs,
-      children: [job],
-    };
-    const tasks = await this.#cluster.tasks(wait);
-    const { id } = (await tasks.addFlow(receipt, { ...wait, whenFull: "refuse" })).children[0]!;
-    this.#trimSoon(name);
-    const added = await this.#read(name, id, waitMs, request).catch((error: unknown) => {
+    const waitMs = numberOf(request, "waitMs");
+    const id = await this.#add(request);
+    const added = await this.#read(id, waitMs, request).catch((error: unknown) => {
       const message = `Job ${id} was added, but its state is unknown. ${errorText(error)}`;
       throw new Problem(503, "STORE_UNAVAILABLE", message, { mayHaveHappened: true, id });
     });
@@ -73,75 +71,177 @@ export class HttpJobs {
     return json(added, { location: `${encodeURIComponent(name)}/${id}` }, 201);
   }
 
+  /** Returns the number of the job, or of the earlier job with the same idempotency key. */
+  async #add(request: ApiRequest): Promise<number> {
+    const { name, query, wait } = request;
+    const [key, tags, keepMs] = [idempotencyKey(request), tagsOf(request), numberOf(request, "keepMs")];
+    if (key !== undefined && (key === "" || key.length > keyLengthMax))
+      throw malformed(`An idempotency key has 1 to ${keyLengthMax} characters.`);
+    const options = {
+      delayMs: numberOf(request, "delayMs"),
+      priority: numberOf(request, "priority"),
+      key: query.key,
+    };
+    const input = await jsonBody(request);
+    const [tasks, queues] = [await this.#cluster.tasks(wait), await this.#cluster.queues(wait)];
+    if (tags.length === 0 && !(await recordsHistory(queues)))
+      return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, wait);
+    const id = key && keyPrefix + createHash("sha256").update(key).digest("base64url").slice(0, 27);
+    if (id !== undefined) {
+      const { messages } = await queues.history!.search({ tags: [id], queue: name, limit: 1, ...wait });
+      const known = messages[0]?.id ?? jobOfReceipt(queues, name, key!);
+      if (known !== undefined) return known;
+    }
+    const kept = { id, tags: id === undefined ? tags : [...tags, id], keepMs };
+    return tasks.add(name, input, { ...options, ...kept, ...wait, whenFull: "refuse" });
+  }
+
   async get(access: Access, request: ApiRequest): Promise<ApiAnswer> {
-    const { name, moreNames } = request;
+    access.demand("queues", "read", request.name);
+    return json(await this.#demand(request, numberOf(request, "waitMs")));
+  }
+
+  async cancel(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    const { name, wait } = request;
+    access.demand("queues", "write", name);
+    const waitMs = numberOf(request, "waitMs");
+    const job = await this.#demand(request, 0);
+    if (hasEnded(job)) return json(job);
+    const { tasks } = await this.#cluster.services(["tasks"], wait);
+    await tasks.cancel(job.id, { ...wait, running: true });
+    // The queue may keep no ended jobs.
+    return json((await this.#read(job.id, waitMs, request)) ?? { name, id: job.id, state: "cancelled" });
+  }
+
+  async stream(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    const { name, wait } = request;
     access.demand("queues", "read", name);
-    const id = wholeNumber("A job's id", moreNames![0]!, [1, Number.MAX_SAFE_INTEGER], "MALFORMED_REQUEST");
-    const job = await this.#read(name, id, numberOf(request, "waitMs"), request);
-    if (job === undefined) throw notFound(name, id);
-    return json(job);
-  }
-
-  async #read(
-    name: string,
-    id: number,
-    waitMs: number,
-    { wait, disconnected }: ApiRequest,
-  ): Promise<Job | undefined> {
-    const job = await this.#find(name, id, wait);
-    if (waitMs === 0 || hasEnded(job)) return job;
-    const isOver = async (): Promise<boolean> =>
-      hasEnded(await this.#find(name, id, { ...wait, consistency: "stale" }));
-    await waitForEnd(this.#cluster.host.clock, waitMs, disconnected, isOver);
-    return this.#find(name, id, wait);
-  }
-
-  async #find(name: string, id: number, read: TaskReadOptions): Promise<Job | undefined> {
-    const wait: Wait = { signal: read.signal, timeoutMs: read.timeoutMs };
-    const task = await (await this.#cluster.tasks(wait)).inspect(id, read);
-    if (task)
-      return task.name === name
-        ? { name, id, state: task.state, attempts: task.attempts, error: task.error }
-        : undefined;
-    // The messages of a flow have consecutive numbers.
+    const id = idOf(request);
     const queues = await this.#cluster.queues(wait);
-    const receipt = id > 1 ? await queues.inspect(id - 1, { consistency: "stale" }) : null;
-    const outcome = receipt?.queue === receiptsOf(name) ? receipt.outcomes?.[0] : undefined;
-    if (outcome?.id !== id) return undefined;
-    const { isDone, result, reason } = outcome;
-    if (isDone) return { name, id, state: "done", output: plain(result) ?? null, error: reason };
-    return reason === "deleted" && !outcome.cause
-      ? { name, id, state: "cancelled" }
-      : { name, id, state: "failed", error: reason };
+    if ((await lifeOf(queues, name, id, wait)) === undefined) throw notFound(name, id);
+    return streamPart(queues.history!, this.#cluster.host.clock, id, request);
   }
 
-  #trimSoon(name: string): void {
-    if (this.#trimming.has(name)) return;
-    this.#trimming.add(name);
-    const { clock } = this.#cluster.host;
-    // After an error, the next job tries again.
-    void this.#cluster
-      .queues()
-      .then((queues) => trim(queues, name))
-      .catch(() => {})
-      .then(() => clock.wake(clock.now() + trimEveryMs, () => this.#trimming.delete(name)));
+  async search(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    const { name, query, wait } = request;
+    access.demand("queues", "read", name);
+    const state = (Object.keys(states) as LifeState[]).filter(
+      (one) => (query.state ?? states[one]) === states[one],
+    );
+    if (state.length === 0) throw malformed(`state must be one of ${jobStates.join(", ")}.`);
+    const filter = {
+      queue: name,
+      state,
+      tags: tagsOf(request),
+      since: timeOf(request, "since"),
+      until: timeOf(request, "until"),
+    };
+    const page = { after: query.after, limit: numberOf(request, "limit") };
+    const hasDetails = wantsDetails(request);
+    if (isReserved(name)) return json({ jobs: [] });
+    const { history } = await this.#cluster.queues(wait);
+    const { messages, next } = await history!.search({ ...filter, ...page, ...wait });
+    return json({ jobs: messages.map((life) => jobOf(life, hasDetails)), next });
+  }
+
+  async #demand(request: ApiRequest, waitMs: number): Promise<Job> {
+    const id = idOf(request);
+    const job = await this.#read(id, waitMs, request);
+    if (job === undefined) throw notFound(request.name, id);
+    return job;
+  }
+
+  async #read(id: number, waitMs: number, request: ApiRequest): Promise<Job | undefined> {
+    const { name, wait, disconnected } = request;
+    const hasDetails = wantsDetails(request);
+    const queues = await this.#cluster.queues(wait);
+    const find = async (): Promise<Job | undefined> => {
+      const life = await lifeOf(queues, name, id, wait);
+      if (life !== undefined) return jobOf(life, hasDetails);
+      const outcome = await outcomeInReceipt(queues, name, id);
+      return outcome && jobOfOutcome(name, outcome);
+    };
+    const job = await find();
+    if (waitMs === 0 || hasEnded(job)) return job;
+    const ended = await queues
+      .history!.waitFor(id, { signal: disconnected, timeoutMs: waitMs })
+      .catch((error: Error) => {
+        if (disconnected.aborted || error.name !== "TimeoutError") throw error;
+      });
+    return ended?.queue === name ? jobOf(ended, hasDetails) : find();
   }
 }
 
-async function trim(queues: Queues, name: string): Promise<void> {
-  const receipts = queues.existing(receiptsOf(name));
-  for (;;) {
-    const { bytes, waiting, delayed: ended } = await receipts.counts({ consistency: "stale" });
-    if (ended === 0 || bytes - (waiting - ended) * receiptBytes <= resultsBytesMax) return;
-    const limit = Math.min(1_000, Math.ceil(ended / 20));
-    const { messages } = await receipts.list({ state: "delayed", limit, consistency: "stale" });
-    await receipts.delete(messages.map(({ id }) => id));
-  }
+async function lifeOf(
+  queues: Queues,
+  name: string,
+  id: number,
+  wait: Wait,
+): Promise<MessageLife | undefined> {
+  const life = await queues.history!.get(id, wait);
+  return life?.queue === name && !isReserved(name) ? life : undefined;
+}
+
+function jobOf(life: MessageLife, hasDetails: boolean): Job {
+  const { queue: name, id, state, reason } = life;
+  const tags = life.tags.filter((tag) => !tag.startsWith(keyPrefix));
+  return {
+    name,
+    id,
+    state: states[state],
+    attempts: state === "done" || state === "cancelled" ? undefined : life.attempt,
+    output: state === "done" ? (plain(life.result) ?? null) : undefined,
+    error: state === "cancelled" ? undefined : reason,
+    tags: tags.length > 0 ? tags : undefined,
+    progress: plain(life.progress),
+    details: hasDetails ? detailsOf(life) : undefined,
+  };
+}
+
+function detailsOf({ body, putAt, endedAt, attempts }: MessageLife): object {
+  const ms = (date: Date | undefined): number | null => date?.getTime() ?? null;
+  return {
+    input: plain((body as { readonly input?: unknown } | null)?.input),
+    addedAt: ms(putAt),
+    endedAt: ms(endedAt),
+    attempts: attempts.map(({ attempt, worker, outcome, reason, cause, ...times }) => {
+      const [startedAt, endedAt] = [ms(times.startedAt), ms(times.endedAt)];
+      return { attempt, worker, outcome, startedAt, endedAt, error: reason, stack: cause?.stack };
+    }),
+  };
+}
+
+function jobOfOutcome(name: string, { id, isDone, result, reason, cause }: ChildOutcome): Job {
+  if (isDone) return { name, id, state: "done", output: plain(result) ?? null, error: reason };
+  return (reason === "deleted" || reason === "cancelled") && !cause
+    ? { name, id, state: "cancelled" }
+    : { name, id, state: "failed", error: reason };
+}
+
+const idOf = ({ moreNames }: ApiRequest): number =>
+  wholeNumber("A job's id", moreNames![0]!, [1, Number.MAX_SAFE_INTEGER], "MALFORMED_REQUEST");
+
+function tagsOf({ query }: ApiRequest): readonly string[] {
+  const tags = query.tags?.split(",") ?? [];
+  if (tags.length <= tagsMax && !tags.some((tag) => tag.startsWith(keyPrefix))) return tags;
+  throw malformed(`A job has at most ${tagsMax} tags, and none of them begins with ${keyPrefix}.`);
+}
+
+function timeOf({ query }: ApiRequest, name: "since" | "until"): Date | undefined {
+  const text = query[name];
+  return text === undefined
+    ? undefined
+    : new Date(wholeNumber(name, text, [0, 8.64e15], "MALFORMED_REQUEST"));
+}
+
+function wantsDetails({ query: { details = "false" } }: ApiRequest): boolean {
+  if (details !== "true" && details !== "false") throw malformed("details must be true or false.");
+  return details === "true";
 }
 
 const notFound = (name: string, id: number): Problem =>
   new Problem(
     404,
     "JOB_NOT_FOUND",
-    `There is no job ${id} with the name ${name.slice(0, nameLengthMax)}. The result of a job is kept only if it was added over HTTP, and only for keepMs.`,
+    `There is no job ${id} with the name ${name.slice(0, nameLengthMax)}. A job that has ended is kept only for its keepMs.`,
   );

@@ -1,4 +1,3 @@
-import { type Clock, sleep } from "@coterie/host";
 import { type ApiRequest, Problem, wholeNumber } from "@coterie/service-kit/http-api";
 import { parameters } from "./http-description.ts";
 
@@ -19,7 +18,7 @@ export async function jsonBody({ body }: ApiRequest): Promise<unknown> {
 }
 
 /** Reads a parameter within the bounds that the description gives. Throws `Problem`. */
-export function numberOf({ query }: ApiRequest, name: "waitMs" | "delayMs" | "keepMs" | "priority"): number {
+export function numberOf({ query }: ApiRequest, name: keyof typeof parameters): number {
   const { minimum, maximum, default: usual } = parameters[name].schema;
   return wholeNumber(name, query[name] ?? usual, [minimum, maximum], "MALFORMED_REQUEST");
 }
@@ -41,20 +40,4 @@ export function plain(value: unknown): unknown {
     return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
   if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, plain);
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, plain(inner)]));
-}
-
-const pauseMsMax = 250;
-
-/** Resolves once `hasEnded` returns true, or `waitMs` has passed. Throws the signal's reason. */
-export async function waitForEnd(
-  clock: Clock,
-  waitMs: number,
-  signal: AbortSignal,
-  hasEnded: () => Promise<boolean>,
-): Promise<void> {
-  const until = clock.now() + waitMs;
-  for (let pauseMs = 5; clock.now() < until; pauseMs = Math.min(pauseMsMax, 1.5 * pauseMs)) {
-    await sleep(clock, Math.min(pauseMs, until - clock.now()), signal);
-    if (await hasEnded()) return;
-  }
 }

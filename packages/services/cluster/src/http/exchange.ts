@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type ApiAnswer,
   answerSafely,
@@ -31,7 +32,15 @@ export interface HttpCall extends HttpHead {
 
 export type HttpService = (call: HttpCall) => Promise<ApiAnswer>;
 
-export const headerNames = ["if-match", "if-none-match", "idempotency-key"] as const;
+/** An answer with this header is a part of a stream. The request for the next part sends the header's value back. */
+export const nextPartHeader = "coterie-next-part";
+export const headerNames = [
+  "if-match",
+  "if-none-match",
+  "idempotency-key",
+  "last-event-id",
+  "coterie-next-part",
+] as const;
 export const descriptionPath = "/openapi.json";
 
 /** Passes on other errors. */
@@ -80,7 +89,25 @@ async function answer(
   const headers = Object.fromEntries(headerNames.map((name) => [name, all[name]]));
   const declared = all["transfer-encoding"] ? bodyBytesMax : Number(all["content-length"]) || 0;
   const bodyBytes = Math.min(declared, bodyBytesMax);
-  return service({ method, target, headers, hash, bodyBytes, body: () => bodyOf(request, target), signal });
+  const call = { method, target, headers, hash, bodyBytes, body: () => bodyOf(request, target), signal };
+  const first = await service(call);
+  const { [nextPartHeader]: next, ...others } = first.headers;
+  return next === undefined ? first : { ...first, headers: others, body: partsOf(first, call, service) };
+}
+
+/** Each part is a request of its own. So a client can pass it on, and the token's limits and its revocation apply to the stream. */
+async function* partsOf(first: ApiAnswer, call: HttpCall, service: HttpService): AsyncIterable<Uint8Array> {
+  const empty = { bodyBytes: 0, body: async () => new Uint8Array() };
+  for (let part = first; ; ) {
+    yield Buffer.from(part.body as string);
+    const next = part.headers[nextPartHeader];
+    if (next === undefined) return;
+    const ask = (): Promise<ApiAnswer> => service({ ...call, ...empty, headers: { [nextPartHeader]: next } });
+    for (part = await ask(); part.status === 429; part = await ask())
+      // biome-ignore lint/plugin: An HTTP server never runs in virtual time.
+      await sleep(1_000 * Number(part.headers["retry-after"]), undefined, { signal: call.signal });
+    if (part.status !== 200) throw new Error(`The stream has broken off with status ${part.status}.`);
+  }
 }
 
 /** Answers one request of a server from `node:http`. */

@@ -1,0 +1,53 @@
+import { addAbortListener } from "node:events";
+import type { Clock } from "@coterie/host";
+import type { History } from "@coterie/queue";
+import type { ApiAnswer, ApiRequest } from "@coterie/service-kit/http-api";
+import { nextPartHeader } from "../http/exchange.ts";
+import { plain } from "./http-values.ts";
+
+/** A part without events ends after this time, so that proxies keep the connection. */
+const idleMs = 15_000;
+/** The first part ends early, because the headers go with it. */
+const firstMs = 100;
+/** A part ends this long after its first event, or at this size. */
+const collectMs = 5;
+const partBytes = 262_144;
+
+const headers = {
+  "content-type": "text/event-stream",
+  "cache-control": "no-store, no-transform",
+  // Otherwise, nginx holds the events back.
+  "x-accel-buffering": "no",
+};
+
+/** One part of a job's stream, as server-sent events. `exchange` joins the parts. */
+export async function streamPart(
+  history: History,
+  clock: Clock,
+  id: number,
+  { header, query, disconnected }: ApiRequest,
+): Promise<ApiAnswer> {
+  const continued = header(nextPartHeader);
+  let after = continued ?? header("last-event-id") ?? query.after ?? "0";
+  const over = new AbortController();
+  const endIn = (ms: number): (() => void) => clock.wake(clock.now() + ms, () => over.abort());
+  const listener = addAbortListener(disconnected, () => over.abort());
+  const timers = [endIn(continued === undefined ? firstMs : idleMs)];
+  let body = "";
+  try {
+    for await (const event of history.read(id, { after, signal: over.signal })) {
+      if (body === "") timers.push(endIn(collectMs));
+      after = event.cursor;
+      body += `id: ${after}\ndata: ${JSON.stringify(plain(event))}\n\n`;
+      if (body.length >= partBytes) over.abort();
+    }
+    return { status: 200, headers, body: `${body}data: {"type":"end"}\n\n` };
+  } catch (error) {
+    disconnected.throwIfAborted();
+    if (!over.signal.aborted) throw error;
+    return { status: 200, headers: { ...headers, [nextPartHeader]: after }, body: body || ":\n\n" };
+  } finally {
+    for (const cancel of timers) cancel();
+    listener[Symbol.dispose]();
+  }
+}
