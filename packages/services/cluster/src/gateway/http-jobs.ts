@@ -4,6 +4,7 @@ import type { ChildOutcome, LifeState, MessageLife, Queues } from "@coterie/queu
 import { recordsHistory } from "@coterie/queue/remote";
 import type { Access } from "@coterie/service-kit/gateway";
 import { type ApiAnswer, type ApiRequest, json, Problem, wholeNumber } from "@coterie/service-kit/http-api";
+import type { TasksHandle } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { jobStates } from "./http-description.ts";
 import { streamPart } from "./http-job-stream.ts";
@@ -107,7 +108,7 @@ export class HttpJobs {
     const waitMs = numberOf(request, "waitMs");
     const job = await this.#demand(request, 0);
     if (hasEnded(job)) return json(job);
-    const { tasks } = await this.#cluster.services(["tasks"], wait);
+    const tasks = (await this.#cluster.tasks(wait)) as TasksHandle;
     await tasks.cancel(job.id, { ...wait, running: true });
     // The queue may keep no ended jobs.
     return json((await this.#read(job.id, waitMs, request)) ?? { name, id: job.id, state: "cancelled" });

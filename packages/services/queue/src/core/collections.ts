@@ -1,4 +1,3 @@
-import { byPosting, type Posting } from "./history/postings.ts";
 import { limits } from "./limits.ts";
 import { byKey, type Keyed, type Message, type Order } from "./message.ts";
 import { type Tree, tree } from "./tree.ts";
@@ -19,6 +18,23 @@ export interface Sorted<Key, Value = undefined> {
   /** Begins at `from`, or at the next higher key. */
   keys(from?: Key): Iterable<Key>;
   values(): Iterable<Value>;
+}
+
+/**
+ * A key of the history's index. Its value has a bit for each of 32 consecutive ids. Messages end roughly in the order of their ids,
+ * so most of them share an entry.
+ */
+export interface Posting {
+  readonly term: string;
+  /** Which 32 ids. The highest ids have the lowest rank. */
+  readonly rank: number;
+  /** The block with the records; 0: the messages are still queued. */
+  readonly block: number;
+}
+
+export function byPosting(a: Posting, b: Posting): number {
+  if (a.term !== b.term) return a.term < b.term ? -1 : 1;
+  return a.rank - b.rank || a.block - b.block;
 }
 
 /** The collections at one moment. Call the first two methods before the state changes, and use their results at any time. */

@@ -35,7 +35,8 @@ export interface Located {
   readonly keptUntil: number;
 }
 
-interface Group {
+/** The parts of the state that the archive uses. */
+export interface ArchiveGroup {
   readonly collections: Collections;
   readonly time: number;
   readonly bytesMax: number;
@@ -57,7 +58,7 @@ const recordIndexBytes = 40;
 export class Archive {
   readonly blobs: Blobs;
   readonly postings: Postings;
-  readonly #group: Group;
+  readonly #group: ArchiveGroup;
   readonly #lanes: Map<string, Lane> = new Map();
   /** No block is outdated before this log time. */
   #nextDue: number = never;
@@ -66,7 +67,7 @@ export class Archive {
   /** Comparing the same string objects is faster. */
   #terms = { queue: "", state: "", inQueue: "" };
 
-  constructor(group: Group) {
+  constructor(group: ArchiveGroup) {
     this.#group = group;
     this.blobs = new Blobs(group.collections.blobs());
     this.postings = new Postings(group.collections.postings());

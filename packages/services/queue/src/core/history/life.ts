@@ -1,6 +1,4 @@
 // What the history knows of a message. Snapshots and files contain these field names, and the order of `endStates`.
-import type { Message } from "../message.ts";
-import type { QueueSettings } from "../settings.ts";
 
 export const endStates = ["done", "failed", "cancelled", "expired"] as const;
 export type EndState = (typeof endStates)[number];
@@ -79,15 +77,22 @@ export const historyLimits = {
   pageBytes: 16_384,
 } as const;
 
+interface Retention {
+  readonly keepMs?: number | undefined;
+  readonly keepMax?: number | undefined;
+}
+
+interface Placed {
+  readonly queue: string;
+  readonly death: { readonly queue: string; readonly id?: number } | null;
+}
+
 /** How long a queue keeps ended messages, and how many. Either setting turns the history on. */
-export function retentionOf({
-  keepMs,
-  keepMax,
-}: Pick<QueueSettings, "keepMs" | "keepMax">): Record<"keepMs" | "keepMax", number> {
+export function retentionOf({ keepMs, keepMax }: Retention): Record<"keepMs" | "keepMax", number> {
   return { keepMs: keepMsOf({ keepMs, keepMax }), keepMax: keepMax ?? historyLimits.keepMax };
 }
 
-export function keepMsOf({ keepMs, keepMax }: Pick<QueueSettings, "keepMs" | "keepMax">): number {
+export function keepMsOf({ keepMs, keepMax }: Retention): number {
   return keepMs ?? (keepMax === undefined ? 0 : historyLimits.keepMs);
 }
 
@@ -97,11 +102,11 @@ export function tagBytesOf(tags: readonly string[] | undefined): number {
 }
 
 /** Whether the message has failed and waits for a retry by hand. The copies in a `failureQueue` have lives of their own. */
-export function isDeadLetter({ death }: Pick<Message, "death">): boolean {
+export function isDeadLetter({ death }: Placed): boolean {
   return death !== null && death.id === undefined;
 }
 
 /** The queue to which the message's life belongs. */
-export function homeOf(message: Pick<Message, "death" | "queue">): string {
+export function homeOf(message: Placed): string {
   return isDeadLetter(message) ? message.death!.queue : message.queue;
 }

@@ -1,21 +1,4 @@
-import type { Sorted } from "../collections.ts";
-
-/**
- * A key of the history's index. Its value has a bit for each of 32 consecutive ids. Messages end roughly in the order of their ids,
- * so most of them share an entry.
- */
-export interface Posting {
-  readonly term: string;
-  /** Which 32 ids. The highest ids have the lowest rank. */
-  readonly rank: number;
-  /** The block with the records; 0: the messages are still queued. */
-  readonly block: number;
-}
-
-export function byPosting(a: Posting, b: Posting): number {
-  if (a.term !== b.term) return a.term < b.term ? -1 : 1;
-  return a.rank - b.rank || a.block - b.block;
-}
+import type { Posting, Sorted } from "../collections.ts";
 
 const width = 32;
 const rankMax = 2 ** 48;

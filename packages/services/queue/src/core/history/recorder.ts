@@ -1,11 +1,12 @@
 import { encodePooled, values } from "@coterie/state-machine";
 import type { Body } from "../body.ts";
+import type { Sorted } from "../collections.ts";
 import type { Put, Result } from "../commands.ts";
 import { limits } from "../limits.ts";
 import type { Message } from "../message.ts";
 import type { Queue } from "../queue.ts";
-import type { State } from "../state.ts";
-import { Archive } from "./archive.ts";
+import type { Session } from "../sessions.ts";
+import { Archive, type ArchiveGroup } from "./archive.ts";
 import { kinds } from "./blobs.ts";
 import type { Extras } from "./blocks.ts";
 import {
@@ -42,6 +43,15 @@ export interface HistoryClock {
   leadMs: number;
 }
 
+/** The parts of the state that the recorder uses. */
+export interface RecordedState extends ArchiveGroup {
+  readonly wall: number;
+  readonly isVersion7: boolean;
+  readonly sessions: ReadonlyMap<number, Session>;
+  readonly messages: Sorted<number, Message>;
+  change(before: Message, after: Message): void;
+}
+
 /** A time that is earlier by more than this shows that a clock was corrected. Smaller steps back are ignored. */
 const correctionMs = 60_000;
 const attemptLists = values<readonly StoredAttempt[]>();
@@ -56,9 +66,9 @@ export class Recorder {
   readonly clock: HistoryClock = { wall: 0, leadMs: 0 };
   /** The messages that have left a queue during the current command, or whose streams have grown. */
   readonly changed: number[] = [];
-  readonly #state: State;
+  readonly #state: RecordedState;
 
-  constructor(state: State) {
+  constructor(state: RecordedState) {
     this.#state = state;
     this.archive = new Archive(state);
   }

@@ -1,13 +1,14 @@
 import { type Bytes, KeyIndex, type SqliteFile } from "@coterie/service-kit/disk";
 import {
   byNumber,
+  byPosting,
   byText,
   type Collections,
+  type Posting,
   type Sorted,
   type Steps,
   type View,
 } from "../../core/collections.ts";
-import { byPosting, type Posting } from "../../core/history/postings.ts";
 import { byKey, type Keyed, type Message, type Order } from "../../core/message.ts";
 import { DiskBlobs, readBlob } from "./disk-blobs.ts";
 import { DiskMessages } from "./disk-messages.ts";
