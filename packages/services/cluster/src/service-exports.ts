@@ -106,8 +106,16 @@ export {
   type PutOptions as StorePutOptions,
   type Store,
   StoreLimitError,
+  StoreValueError,
+  type StoreView,
+  type StoreViewOptions,
+  storeView,
   type Txn,
   type TxnResult,
+  type ViewChange as StoreViewChange,
+  type ViewEntry as StoreViewEntry,
+  type ViewPage as StoreViewPage,
+  type ViewWatch as StoreViewWatch,
   type Watch,
 } from "@coterie/store";
 export {

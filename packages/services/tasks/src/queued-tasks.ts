@@ -50,7 +50,7 @@ import {
 } from "./task-history.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
 import { TaskWorker } from "./task-worker.ts";
-import type { RunOptions, StoredSchedulesOptions } from "./tasks.ts";
+import type { RunOptions } from "./tasks.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
 import { UnservedTasks } from "./unserved.ts";
 
@@ -205,10 +205,12 @@ export class QueuedTasks implements TasksHandle {
     return this.#schedules.list();
   }
 
-  async storedSchedules(options: StoredSchedulesOptions = {}): Promise<readonly StoredScheduleInfo[]> {
+  async storedSchedules(
+    options: Wait & { readonly name?: Named | undefined } = {},
+  ): Promise<readonly StoredScheduleInfo[]> {
     checkOptions("storedSchedules", options, '{ name: "report" }');
     const { name, ...wait } = knownOptions("storedSchedules", options);
-    return this.#schedules.listStored(name, wait);
+    return this.#schedules.listStored(name && nameOf(name), wait);
   }
 
   async removeSchedule(task: Named, id: string, wait: Wait = {}): Promise<boolean> {

@@ -21,7 +21,7 @@ import type {
 } from "./stored-tasks.ts";
 import type { SearchTasksOptions, StreamOptions, TaskRecord, TaskRecordsPage } from "./task-history.ts";
 import type { AddAllOptions } from "./task-producer.ts";
-import type { RunOptions, StoredSchedulesOptions, Tasks } from "./tasks.ts";
+import type { RunOptions, Tasks } from "./tasks.ts";
 
 /**
  * `Defined` for a call with a definition, and `Named` for a call with a name, for which the compiler infers the constraint.
@@ -91,7 +91,9 @@ export interface TasksHandle extends Tasks {
    */
   configure(task: string | AnyTaskDefinition, options?: QueueOptions & Wait): Promise<void>;
   /** The stored schedules of all processes, sorted by name and id. */
-  storedSchedules(options?: StoredSchedulesOptions): Promise<readonly StoredScheduleInfo[]>;
+  storedSchedules(
+    options?: Wait & { readonly name?: string | AnyTaskDefinition | undefined },
+  ): Promise<readonly StoredScheduleInfo[]>;
   /** Removes a stored schedule, and stops it in this process. Returns whether there was such a schedule. */
   removeSchedule(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<boolean>;
   /** Lists the queued or failed tasks with this name and state, in pages. Throws `OptionError`, and the log's errors. */
