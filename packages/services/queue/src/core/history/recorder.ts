@@ -186,7 +186,7 @@ export class Recorder {
     if (queue === undefined || (keepMs ?? queueMs) === 0)
       return deleteStream(this.archive.blobs, life?.stream);
     const isDone = state === "done";
-    this.archive.add(queue.name, queue.settings, {
+    this.archive.add(homeOf(message), queue.settings, {
       id: message.id,
       state,
       attempt: isDead ? message.death!.attempts : message.attempt,
