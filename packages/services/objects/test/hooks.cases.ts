@@ -215,3 +215,23 @@ test("broadcasts for other clients cause no gap after a reconnect", async (t) =>
   await until(() => ada.heard.length === 3);
   t.deepEqual(ada.heard.sort(), ["in for ada", "in for ada", "out for ada"]);
 });
+
+test("with only onDisconnect, a connection creates no object, and the hook can delete the object", async (t) => {
+  const counter = defineObject({
+    initial: 0,
+    onDisconnect: (object) => object.delete(),
+    methods: { add: (object) => ++object.state },
+    browser: { add: true },
+  });
+  await using objects = await testObjects({ counter });
+  const page = client(t, (await served(t, objects)).url).open("counter", "a");
+  await until(() => page.status === "online");
+  t.deepEqual(await objects.list("counter"), []);
+  t.is(await page.call("add"), 1);
+  page.close();
+  await until(async () => (await objects.list("counter")).length === 0);
+  t.deepEqual(
+    (await objects.store.range({ prefix: '$objects/presence/["counter"]/connections/' })).entries,
+    [],
+  );
+});
