@@ -115,12 +115,12 @@ function filesToCheck(
   return [...programs, ...others];
 }
 
-/** Resolves with the compiler's errors, as `page:line: message`. With `source`, the packages need not be built. */
-export async function typeErrorsOf(pages: readonly Page[], { source = false } = {}): Promise<string[]> {
+/** Resolves with the compiler's errors, as `page:line: message`. The packages need not be built. */
+export async function typeErrorsOf(pages: readonly Page[]): Promise<string[]> {
   const fixtures = await exportsOf(
     pages.flatMap(({ blocks }) => blocks.flatMap(({ fixture }) => fixture ?? [])),
   );
-  const files = new Map(
+  const files = new Map<string, { readonly page: string; readonly lines: readonly Line[] }>(
     pages.flatMap(({ page, blocks }, index) =>
       filesToCheck(blocks, fixtures).map(([name, lines]) => [`${index}/${name}`, { page, lines }] as const),
     ),
@@ -138,15 +138,13 @@ export async function typeErrorsOf(pages: readonly Page[], { source = false } = 
     skipLibCheck: true,
     types: ["node"],
     typeRoots: [join(root, "node_modules/@types")],
+    customConditions: ["@coterie/source"],
     // The package `coterie` has no sources of its own.
-    ...(source && {
-      customConditions: ["@coterie/source"],
-      paths: {
-        "coterie/*": ["foundation", "protocols", "services"].map((group) =>
-          join(root, "packages", group, "*/src/index.ts"),
-        ),
-      },
-    }),
+    paths: {
+      "coterie/*": ["foundation", "protocols", "services"].map((group) =>
+        join(root, "packages", group, "*/src/index.ts"),
+      ),
+    },
   };
   await using project = await createProject([
     ["tsconfig.json", JSON.stringify({ compilerOptions })],

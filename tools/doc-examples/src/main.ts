@@ -21,10 +21,7 @@ const faults = pages.flatMap((page) => faultsOf(blocksOf(page), page));
 for (const fault of faults) console.error(`examples: ${fault}`);
 
 if (values.types) {
-  const errors = await typeErrorsOf(
-    pages.map((page) => ({ page, blocks: blocksOf(page) })),
-    values,
-  );
+  const errors = await typeErrorsOf(pages.map((page) => ({ page, blocks: blocksOf(page) })));
   console.log([...errors, `examples: ${errors.length} type errors`].join("\n"));
   process.exit(errors.length + faults.length > 0 ? 1 : 0);
 }
