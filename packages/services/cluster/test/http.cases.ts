@@ -204,6 +204,25 @@ test("HTTP: a workflow starts without a worker, gets an event, and keeps its res
   t.is((await ask("POST /workflows/order/other/events/paid")).status, 404);
 });
 
+test("HTTP: a run has tags, is retried, and its stream is read from a cursor", async (t) => {
+  const { cluster, ask } = await start(t);
+  const talk = ({ write, attempt }) => {
+    write(new Date(attempt));
+    if (attempt === 1) throw new Error("cut off");
+  };
+  await cluster.objects({ chat: defineWorkflow({ run: (run) => run.step("talk", talk, { retries: 0 }) }) });
+  t.is((await ask("GET /workflows/chat/1/stream")).status, 404);
+  t.is((await ask("POST /workflows/chat/1?tags=a,")).status, 400);
+  await ask("POST /workflows/chat/1?tags=a,b&key=acme");
+  const run = (await ask("GET /workflows/chat/1?waitMs=60000")).value;
+  t.like(run, { status: "failed", tags: ["a", "b"], key: "acme" });
+  const [, cursor] = /id: (\S+)\ndata: .*00\.001Z/.exec((await ask("GET /workflows/chat/1/stream")).value);
+  t.is((await ask("POST /workflows/chat/1/retry", { from: "tlak" })).status, 400);
+  t.deepEqual((await ask("POST /workflows/chat/1/retry")).value, { isRetried: true });
+  const { value: text } = await ask("GET /workflows/chat/1/stream", undefined, { "last-event-id": cursor });
+  t.regex(text, /^[^{]*id: \S+\ndata: {"type":"restart"/);
+});
+
 test("HTTP: without tokens, only programs on this machine are served; bad requests get advice", async (t) => {
   const { ask, url } = await start(t, {});
   const local = (line, body?, headers?) => ask(line, body, { token: "", ...headers });

@@ -96,6 +96,8 @@ export class HttpApi {
         GET: (request) => workflows.get(access, request),
       },
       "/workflows/{type}/{run}/events/{event}": { POST: (request) => workflows.send(access, request) },
+      "/workflows/{type}/{run}/retry": { POST: (request) => workflows.retry(access, request) },
+      "/workflows/{type}/{run}/stream": { GET: (request) => workflows.stream(access, request) },
       "/tokens": {
         GET: async ({ wait }) => json({ tokens: await tokens.list(wait) }),
         POST: (request) => createToken(tokens, request),

@@ -49,8 +49,11 @@ export const jobStates = ["waiting", "delayed", "running", "done", "failed", "ca
 const all = {
   ...parameters,
   id: named("query", "An idempotency key: a repeated request with the same id has no further effect."),
-  key: named("query", "Jobs with the same key run one at a time, in order."),
-  tags: named("query", "Up to nine tags of 100 characters, separated by commas."),
+  key: named(
+    "query",
+    "Jobs with the same key run one at a time, in order. Runs with the same key share its limits.",
+  ),
+  tags: named("query", "Tags of up to 100 characters, separated by commas: nine for a job, ten for a run."),
   state: named("query", "Lists only jobs in this state.", { enum: jobStates }),
   since: named(
     "query",
@@ -180,6 +183,15 @@ function operation(
 const once = ["id", "Idempotency-Key"] as const;
 const conditions = ["If-Match", "If-None-Match"] as const;
 
+const streaming = (operationId: string, summary: string): Operation =>
+  operation(operationId, summary, ["after", "Last-Event-ID"], {
+    200: {
+      description:
+        "Server-sent events. The data of each is JSON with the type chunk, restart, gap or end. If the answer closes before end, ask again with the last id.",
+      content: { "text/event-stream": {} },
+    },
+  });
+
 const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {
   "/jobs/{name}": {
     post: operation(
@@ -209,20 +221,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
       200: json("The job. A running job ends as cancelled once its handler has ended.", schema("Job")),
     }),
   },
-  "/jobs/{name}/{number}/stream": {
-    get: operation(
-      "streamJob",
-      "Follows what a job writes, until the job has ended.",
-      ["after", "Last-Event-ID"],
-      {
-        200: {
-          description:
-            "Server-sent events. The data of each is JSON with the type chunk, restart, gap or end.",
-          content: { "text/event-stream": {} },
-        },
-      },
-    ),
-  },
+  "/jobs/{name}/{number}/stream": { get: streaming("streamJob", "Follows what a job writes.") },
   "/kv/{key}": {
     get: operation("getKey", "Reads a key.", ["consistency", ...conditions], {
       200: withTag(bytes("The value.")),
@@ -243,7 +242,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     post: operation(
       "startWorkflow",
       "Starts a run with this id, unless it exists.",
-      [],
+      ["key", "tags"],
       {
         200: json("The run exists already.", object(["id", "isNew"], { id: text, isNew: flag })),
         201: json("The run was started.", object(["id", "isNew"], { id: text, isNew: flag })),
@@ -265,6 +264,16 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
       json("The event's value."),
     ),
   },
+  "/workflows/{type}/{run}/retry": {
+    post: operation(
+      "retryWorkflow",
+      "Continues a failed or blocked run. A worker must be up.",
+      once,
+      { 200: json("isRetried is false for any other run.", object(["isRetried"], { isRetried: flag })) },
+      json("The step and the version to continue with.", object([], { from: text, version: integer })),
+    ),
+  },
+  "/workflows/{type}/{run}/stream": { get: streaming("streamWorkflow", "Follows what a run's steps write.") },
   "/tokens": {
     get: operation("listTokens", "Lists the valid tokens.", [], {
       200: json("The tokens.", object(["tokens"], { tokens: { type: "array", items: schema("Token") } })),

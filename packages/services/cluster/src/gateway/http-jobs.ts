@@ -7,8 +7,8 @@ import { type ApiAnswer, type ApiRequest, json, Problem, wholeNumber } from "@co
 import type { TasksHandle } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { jobStates } from "./http-description.ts";
-import { streamPart } from "./http-job-stream.ts";
 import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "./http-receipts.ts";
+import { streamPart } from "./http-streams.ts";
 import { idempotencyKey, jsonBody, malformed, numberOf, plain } from "./http-values.ts";
 import { isReserved } from "./reserved-queues.ts";
 
@@ -120,7 +120,7 @@ export class HttpJobs {
     const id = idOf(request);
     const queues = await this.#cluster.queues(wait);
     if ((await lifeOf(queues, name, id, wait)) === undefined) throw notFound(name, id);
-    return streamPart(queues.history!, this.#cluster.host.clock, id, request);
+    return streamPart((options) => queues.history!.read(id, options), this.#cluster.host.clock, request);
   }
 
   async search(access: Access, request: ApiRequest): Promise<ApiAnswer> {

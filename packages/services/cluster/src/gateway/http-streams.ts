@@ -1,6 +1,5 @@
 import { addAbortListener } from "node:events";
 import type { Clock } from "@coterie/host";
-import type { History } from "@coterie/queue";
 import type { ApiAnswer, ApiRequest } from "@coterie/service-kit/http-api";
 import { nextPartHeader } from "../http/exchange.ts";
 import { plain } from "./http-values.ts";
@@ -20,22 +19,26 @@ const headers = {
   "x-accel-buffering": "no",
 };
 
-/** One part of a job's stream, as server-sent events. `exchange` joins the parts. */
+type Read = (options: {
+  readonly after: string | undefined;
+  readonly signal: AbortSignal;
+}) => AsyncIterable<{ readonly cursor: string }>;
+
+/** One part of the stream of a job or a run, as server-sent events. `exchange` joins the parts. */
 export async function streamPart(
-  history: History,
+  read: Read,
   clock: Clock,
-  id: number,
   { header, query, disconnected }: ApiRequest,
 ): Promise<ApiAnswer> {
   const continued = header(nextPartHeader);
-  let after = continued ?? header("last-event-id") ?? query.after ?? "0";
+  let after = continued ?? header("last-event-id") ?? query.after ?? "";
   const over = new AbortController();
   const endIn = (ms: number): (() => void) => clock.wake(clock.now() + ms, () => over.abort());
   const listener = addAbortListener(disconnected, () => over.abort());
   const timers = [endIn(continued === undefined ? firstMs : idleMs)];
   let body = "";
   try {
-    for await (const event of history.read(id, { after, signal: over.signal })) {
+    for await (const event of read({ after: after || undefined, signal: over.signal })) {
       if (body === "") timers.push(endIn(collectMs));
       after = event.cursor;
       body += `id: ${after}\ndata: ${JSON.stringify(plain(event))}\n\n`;
