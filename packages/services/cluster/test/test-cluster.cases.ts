@@ -132,3 +132,32 @@ test("a test cluster refuses bad input", async (t) => {
   await first;
   await t.throwsAsync((await cluster.store()).lease({ ttlMs: 1 }), { message: /ttlMs/ });
 });
+
+test("a test cluster streams, reports, postpones, limits and forgets tasks by its clock", async (t) => {
+  await using cluster = await testCluster({ now, onWarning });
+  const tasks = await cluster.tasks();
+  await tasks.configure("talk", { keepMs: day, keyRateMax: 1, keyRateWindowMs: minute });
+  const [times, failed] = [[] as number[], [] as unknown[]];
+  await tasks.work(
+    "talk",
+    async ({ input, attempt, write, progress, postpone }) => {
+      if (input === "late" && attempt === 1) postpone(hour);
+      if (input === "bad") throw new Error("No");
+      for (const word of [1, 2, 3]) await write(word).then(() => progress(word));
+      times.push(cluster.now - now);
+    },
+    { onFailure: ({ input }) => sleep(20).then(() => failed.push(input)) },
+  );
+  const id = await tasks.add("talk", "first", { key: "ada" });
+  t.is((await Array.fromAsync(tasks.stream(id))).length, 3);
+  await tasks.add("talk", "second", { key: "ada" });
+  await tasks.add("talk", "late");
+  await tasks.add("talk", "bad", { attemptsMax: 1 });
+  await cluster.advance(0);
+  t.deepEqual(failed, ["bad"]);
+  await cluster.advance(hour);
+  t.deepEqual(times, [0, minute, hour]);
+  t.like(await tasks.get(id), { state: "done", progress: 3 });
+  await cluster.advance(2 * day);
+  t.is(await tasks.get(id), null);
+});

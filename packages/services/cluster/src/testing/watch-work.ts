@@ -15,8 +15,11 @@ export interface Work {
 /** Calls `run`, and settles like it. */
 export type Watcher = (work: Work, run: () => unknown) => Promise<unknown>;
 
+/** The queues that carry the results of jobs. */
+const ownQueues = /^(coterie\.|replies\.|workflow-results-)/;
+
 /** Changes a service once, before the cluster's own code or the application gets it. */
-export function adapt<Name extends "queues" | "store" | "coordination">(
+export function adapt<Name extends "queues" | "tasks" | "store" | "coordination">(
   cluster: ClusterHandle,
   name: Name,
   change: (service: Awaited<ReturnType<ClusterHandle[Name]>>) => void,
@@ -34,7 +37,16 @@ export function adapt<Name extends "queues" | "store" | "coordination">(
 
 /** Lets `watcher` make all calls of handlers of jobs and messages, of steps, and of work under locks. */
 export function watchWork(cluster: ClusterHandle, watcher: Watcher): void {
-  adapt(cluster, "queues", (queues) => watchQueues(queues, watcher));
+  const taskNames = new Set<string>();
+  adapt(cluster, "tasks", (tasks) => {
+    const work = tasks.work.bind(tasks) as (task: string | { name: string }, ...rest: unknown[]) => unknown;
+    const noting: typeof work = (task, ...rest) => {
+      taskNames.add(typeof task === "string" ? task : task?.name);
+      return work(task, ...rest);
+    };
+    Object.assign(tasks, { work: noting });
+  });
+  adapt(cluster, "queues", (queues) => watchQueues(queues, taskNames, watcher));
   adapt(cluster, "coordination", (coordination) => {
     const withLock = coordination.withLock.bind(coordination);
     coordination.withLock = (name, work, options) => {
@@ -51,21 +63,23 @@ export function watchWork(cluster: ClusterHandle, watcher: Watcher): void {
 }
 
 /** The workers of tasks are consumers of queues too. */
-function watchQueues(queues: Queues, watcher: Watcher): void {
+function watchQueues(queues: Queues, taskNames: ReadonlySet<string>, watcher: Watcher): void {
   const open = queues.open.bind(queues);
   queues.open = async <Body>(...args: Parameters<Queues["open"]>) => {
     const queue = await open<Body>(...args);
     const notify = queue.notify.bind(queue);
     queue.notify = (handler, options) =>
-      typeof handler !== "function" || queue.name.startsWith("coterie.")
+      typeof handler !== "function" || ownQueues.test(queue.name)
         ? notify(handler, options)
-        : notify((message) => watcher(workOf(message), () => handler(message)), options);
+        : notify((message) => watcher(workOf(message, taskNames), () => handler(message)), options);
     return queue;
   };
 }
 
-function workOf({ id, queue, body }: Delivery<unknown>): Work {
-  const isJob = typeof body === "object" && body !== null && "input" in body;
-  const kind = isJob ? "job" : "message";
-  return { kind, handler: queue, title: `${kind} ${id} of "${queue}"`, input: isJob ? body.input : body };
+function workOf({ id, queue, body, death }: Delivery<unknown>, taskNames: ReadonlySet<string>): Work {
+  const input = (body as { readonly input?: unknown } | null | undefined)?.input;
+  if (taskNames.has(queue)) return { kind: "job", handler: queue, title: `job ${id} of "${queue}"`, input };
+  if (death && taskNames.has(death.queue) && queue === `${death.queue}.failures`)
+    return { kind: "job", handler: queue, title: `onFailure for job ${death.id} of "${death.queue}"`, input };
+  return { kind: "message", handler: queue, title: `message ${id} of "${queue}"`, input: body };
 }
