@@ -641,6 +641,22 @@ importers:
         specifier: 'catalog:'
         version: 26.3.0
 
+  apps/shop:
+    dependencies:
+      '@coterie/cluster':
+        specifier: workspace:^
+        version: link:../../packages/services/cluster
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../packages/testing/simulation
+
   packages/coterie:
     dependencies:
       '@bufbuild/protobuf':

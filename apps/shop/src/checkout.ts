@@ -1,0 +1,43 @@
+import { defineWorkflow, StepFailedError } from "@coterie/cluster";
+import { z } from "zod";
+import { sendMail } from "./jobs.ts";
+import type { Providers } from "./providers.ts";
+import { dayOf, type Sales } from "./sales.ts";
+
+export const prices = { tea: 450, teapot: 2_900, unicorn: 99_900 };
+
+export const order = z.object({ customer: z.email(), product: z.enum(["tea", "teapot", "unicorn"]) });
+
+/** Takes the money and ships the product. If the product cannot be shipped, the customer gets the money back. */
+export function defineCheckout({ payments, warehouse }: Providers, sales: Sales) {
+  return defineWorkflow({
+    input: order,
+    async run(run, { customer, product }): Promise<"declined" | "refunded" | "shipped"> {
+      const cents = prices[product];
+      const tell = (text: string) => run.task(sendMail, { to: customer, text });
+
+      // `key` is the same in every attempt of a step.
+      const payment = await run.step("charge", ({ key }) => payments.charge(customer, cents, key));
+      if (payment === null) return "declined";
+
+      const isShipped = await run
+        .step("ship", ({ key }) => warehouse.ship(product, customer, key))
+        .catch((error: unknown) => {
+          if (error instanceof StepFailedError) return false;
+          throw error;
+        });
+      if (!isShipped) {
+        await run.step("refund", ({ key }) => payments.refund(payment, key), { retries: 30 });
+        await tell(`We cannot deliver order ${run.id}, and have refunded it.`);
+        return "refunded";
+      }
+
+      const day = dayOf(run.now);
+      await run.step("record", () => sales.record(day, { order: run.id, customer, cents }));
+      await tell(`Order ${run.id} is on its way.`);
+      return "shipped";
+    },
+    // `retry` continues such a run once the cause is removed.
+    onFailure: ({ id, error }) => console.error(`Order ${id} needs attention: ${error.message}`),
+  });
+}
