@@ -106,7 +106,8 @@ async function begin(member: Member): Promise<void> {
       member.worker = await tasks.work<Job, string>("job", (task) => perform(member, task), {
         concurrency,
         async onFailure({ input }) {
-          await sleep(host.clock, input.takesMs);
+          // Long enough that crashes interrupt the hook.
+          await sleep(host.clock, 2_000);
           member.done.push(`failure of ${input.name}`);
         },
       });
