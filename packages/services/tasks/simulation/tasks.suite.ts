@@ -84,7 +84,11 @@ export const suite: Suite<Member, Call> = {
       const { tasks, added } = member;
       if (op === "restart") return void restartWorker(member);
       if (op === "doom") {
-        await tasks.add("job", { ...job, fails: 1_000 }, { ...wait, id: job.name, attemptsMax: 2 });
+        await tasks.add(
+          "job",
+          { ...job, fails: 1_000 },
+          { ...wait, id: job.name, attemptsMax: 1, priority: 1 },
+        );
         return void added.push(`failure of ${job.name}`);
       }
       const options = { key, delayMs, id: job.name };

@@ -173,3 +173,23 @@ test("no malformed call stops a node or its stored schedules", async (t) => {
     [["OptionError", "done"], 2, []],
   );
 });
+
+test("onFailure runs although the last attempt and the first call of the hook kill their processes", async (t) => {
+  const { world, ask } = await start({ clients: 3 });
+  const calls = [];
+  const never = (what) => new Promise(() => calls.push(what));
+  const work = (at, onFailure) =>
+    ask(at, ({ tasks }) => tasks.work("crash", () => never("handler"), { onFailure }));
+  await work("n2", () => never("hook of a dead process"));
+  const id = await ask("n1", ({ tasks }) => tasks.add("crash", 7, { attemptsMax: 1 }));
+  await world.until(() => calls.length === 1, 5_000);
+  world.crash("n2");
+  await work("n3", () => never("first hook"));
+  await world.until(() => calls.length === 2, 30_000);
+  world.crash("n3");
+  await work("n4", (task) => calls.push(task));
+  await world.runFor(30_000);
+  t.deepEqual(calls.slice(0, -1), ["handler", "first hook"]);
+  t.like(calls[2], { id, input: 7 });
+  t.regex(calls[2].error.message, /the attempt was lost/);
+});
