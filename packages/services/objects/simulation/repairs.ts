@@ -41,6 +41,8 @@ export function defineRepairs({ observer, pause }: Surroundings) {
       };
       if (hasChild) await run.child("part", "job", { ...given, hasChild: false }, { key });
       else await run.step("check", check, { retries: 0 });
+      // The run may leave the memory here, and is then replayed after its retry.
+      await run.sleep("rest", 400);
       return said;
     },
     onFailure: ({ id }) => void observer.reported.add(id),

@@ -1,9 +1,10 @@
 import test from "ava";
 import fc from "fast-check";
+import { z } from "zod";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { defineObject } from "../src/index.ts";
 import { namedWorkflows } from "../src/remote/index.ts";
-import { defineWorkflow, resultOf } from "../src/workflows/index.ts";
+import { defineWorkflow, resultOf, searchRuns, streamOf } from "../src/workflows/index.ts";
 import { box, owners, withClients } from "./support/clients.ts";
 
 const denied = { code: "COTERIE_ACCESS_DENIED" };
@@ -124,6 +125,33 @@ test("clients: the scope objects is enough for its types, and allows nothing els
       ask("web", (_, { store }) => store.put(key, "")),
       denied,
     );
+});
+
+test("clients: limits, retries, searches and streams need only the scope of their type", async (t) => {
+  const scopes = { worker: { chat: "write" }, web: { chat: "write" }, reader: { chat: "read" } };
+  const { open, call, ask, world } = await withClients({ worker: "n1", web: "n2", reader: "n2" }, { scopes });
+  const talk = ({ write, attempt }) =>
+    write(attempt).then(() => attempt > 1 || Promise.reject(new Error("no")));
+  const chat = defineWorkflow({
+    input: z.string().transform((text) => `${text}!`),
+    keyConcurrencyMax: 1,
+    run: (run, text) => run.step("talk", talk, { retries: 0 }).then(() => text),
+  });
+  for (const id of ["web", "reader"]) await open(id, { chat }, calls);
+  await t.throwsAsync(call("web", "chat", "a", "start", 1), { code: "COTERIE_INVALID_INPUT" });
+  await call("web", "chat", "a", "start", "hi", { key: "acme", tags: ["new"] });
+  const found = (status) => ask("reader", (objects) => searchRuns(objects, { status, tags: ["new"] }));
+  const stream = () => ask("reader", (objects) => Array.fromAsync(streamOf(objects, "chat", "a")));
+  t.like(await found("running"), { runs: [{ id: "a" }] });
+  await open("worker", { chat });
+  t.like(await stream(), [{ value: 1 }]);
+  await world.runFor(11_000);
+  t.truthy(await ask("n1", (_, { store }) => store.get("$objects/runs/chat/mark")));
+  t.like(await found("failed"), { runs: [{ id: "a" }] });
+  await t.throwsAsync(call("reader", "chat", "a", "retry"), denied);
+  t.true(await call("web", "chat", "a", "retry"));
+  t.like(await stream(), [{ value: 1 }, { type: "restart" }, { value: 2 }]);
+  t.is(await ask("reader", (objects) => resultOf(objects, "chat", "a")), "hi!");
 });
 
 const prefix = "$objects/";

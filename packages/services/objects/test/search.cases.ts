@@ -1,6 +1,7 @@
+import { readFileSync } from "node:fs";
 import test, { type ExecutionContext } from "ava";
 import { defineObject } from "../src/index.ts";
-import { defineWorkflow, listRuns, searchRuns } from "../src/workflows/index.ts";
+import { defineWorkflow, listRuns, resultOf, searchRuns } from "../src/workflows/index.ts";
 import { testObjects } from "./support/test-objects.ts";
 
 const start = 1_800_000_000_000;
@@ -124,4 +125,27 @@ test("searchRuns and listRuns: a status filters, and mistakes are refused", asyn
   await t.throwsAsync(ids({ type: "ordre" }), { message: /There is no type ordre/ });
   for (const options of [{ tags: [""] }, { tags: Array(11).fill("a") }, { key: 7 }])
     await t.throwsAsync(objects.get("order", "x").start("end", options), { message: /must be a/ });
+});
+
+test("stored runs of the commit before the index are found, retried and continued under new limits", async (t) => {
+  const stored = JSON.parse(readFileSync(new URL("stored/runs-before-index.json", import.meta.url), "utf8"));
+  const order = defineWorkflow({
+    concurrencyMax: 1,
+    async run(run) {
+      const paid = await run.step("charge", () => "paid twice");
+      await run.step("ship", () => {});
+      return `${paid} ${await run.waitForEvent("address")}`;
+    },
+  });
+  await using objects = await testObjects({ order }, { now: start + 5_000 });
+  for (const [key, value] of Object.entries(stored)) await objects.store.put(key, value);
+  await objects.store.put("$objects/reserve", " ".repeat(16_384));
+  const ids = async (status) => (await searchRuns(objects, { status })).runs.map(({ id }) => id);
+  t.deepEqual([await ids("failed"), await ids("running")], [["failed"], ["waiting"]]);
+  await objects.get("order", "failed").retry();
+  for (const id of ["failed", "waiting"]) {
+    await objects.get("order", id).send("address", id);
+    t.is(await resultOf(objects, "order", id), `paid ${id}`);
+  }
+  t.deepEqual(await ids("completed"), ["waiting", "failed"]);
 });
