@@ -194,13 +194,6 @@ export const planted: readonly PlantedBug[] = [
     "unlimited",
   ),
   bug(
-    "slot-returned-twice",
-    "A repeated request takes a second slot.",
-    "workflows/scheduler.ts",
-    "else if (isReturned) {",
-    "else {",
-  ),
-  bug(
     "parent-keeps-slot",
     "A parent keeps its slot while it waits for its child.",
     "workflows/advance.ts",

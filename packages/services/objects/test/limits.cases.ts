@@ -31,7 +31,7 @@ async function limited(t: ExecutionContext, limits, body = (run, work) => run.st
         input,
       ),
   });
-  const objects = await testObjects({ flow }, { now: start, workWaitMs: 2_000 });
+  const objects = await testObjects({ flow }, { now: start, workWaitMs: 300 });
   t.teardown(() => objects[Symbol.asyncDispose]());
   const keys = async (prefix: string) =>
     (await objects.store.range({ prefix: `$objects/${prefix}` })).entries;
@@ -103,6 +103,43 @@ test("limits: a forced cancellation frees a slot or a place in the queue, and a 
   await objects.advance(10_000);
   await finish(["c1", "d1"]);
   t.deepEqual(began, ["a1", "c1", "c1", "d1"]);
+});
+
+test("limits: repeated and late messages neither take nor free a second slot", async (t) => {
+  const { objects, began, seen, keys, open, queue, finish } = await limited(t, { concurrencyMax: 1 });
+  await queue(["a1", "b1", "c1"]);
+  const ticket = JSON.parse((await keys("limits/flow/held/"))[0].value);
+  const repeat = async (method: string) => {
+    await objects.call("flow", limiterName, method, [ticket]);
+    await until(async () => (await keys(`data/flow/${limiterName}\0i`)).length === 0);
+  };
+  await repeat("_acquire");
+  t.is((await keys("limits/flow/waiting/")).length, 2);
+  open();
+  await finish(["a1"]);
+  for (const method of ["_release", "_acquire"]) await repeat(method);
+  await finish(["b1", "c1"]);
+  await objects.advance(5_000);
+  t.deepEqual([began, seen.most, await keys("limits/")], [["a1", "b1", "c1"], 1, []]);
+});
+
+test("limits: a step that ignores its cancellation does not keep the slot from a cleanup child", async (t) => {
+  const { objects, began, queue } = await limited(
+    t,
+    { concurrencyMax: 1, recoveryMs: 600_000 },
+    (run, work, isChild) =>
+      isChild
+        ? run.step("undo", () => "undone")
+        : Promise.all([
+            run.step("work", work, { timeoutMs: 1e9 }),
+            run.child("undo", "flow", true, { cleanup: true }),
+          ]),
+  );
+  await queue(["a1"]);
+  await until(() => began.length === 1);
+  await objects.get("flow", "a1").cancel();
+  await objects.advance(600_000);
+  t.like(await objects.get("flow", "a1").inspect(), { status: "cancelled" });
 });
 
 test("limits: the slot of a run that has vanished is found", async (t) => {

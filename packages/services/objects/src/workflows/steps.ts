@@ -66,6 +66,7 @@ export class Steps {
   /** Whether a step or a task is running. Sleeps, events and children are not work of this run. */
   get isWorking(): boolean {
     return this.#run.open.some((step) => {
+      if (step.isStopping && step.until! <= this.now) return false;
       if (step.kind === "step") {
         const job = this.attempts.jobOf(step);
         return job !== undefined && job.ending === undefined && !step.isBackingOff;

@@ -19,6 +19,7 @@ export interface WorkflowTasks {
     id: string;
     input: unknown;
     onChildFailure: "continue";
+    keep?: boolean;
     children: { name: string; input: unknown }[];
   }): Promise<{ readonly children: readonly { readonly id: number }[] }>;
   work(
@@ -92,6 +93,8 @@ export async function addTask(
     id: keyOf(to.runKey, to.step),
     input: to,
     onChildFailure: "continue",
+    // Searches for tasks should not find this report.
+    keep: false,
     children: [{ name, input, ...(definition?.with(input as never, labels as never) ?? labels) }],
   });
   const { id } = children[0]!;
