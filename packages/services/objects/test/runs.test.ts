@@ -1,0 +1,5 @@
+import "./repair.cases.ts";
+import "./search.cases.ts";
+import "./definitions.cases.ts";
+import "./limits.cases.ts";
+import "./streams.cases.ts";
