@@ -1,6 +1,6 @@
 import { ObjectVersionError } from "../errors.ts";
 import { lists } from "./keys.ts";
-import { valueBytesMax } from "./limits.ts";
+import { timeMax, valueBytesMax } from "./limits.ts";
 import { fitted, highestSince, noSessions, type Sessions } from "./sessions.ts";
 
 /** The numbers of a list's entries. Entries below `first` are deleted, and those below `swept` have also left the store. */
@@ -28,8 +28,6 @@ export interface ObjectRecord {
 
 const format = 1;
 const empty: Span = [1, 1, 0];
-/** The latest time that a `Date` can hold. */
-export const timeMax = 8.64e15;
 /** An alarm that is parked is due at this time. */
 export const parkedAt: number = timeMax + 1;
 /** A deleted object keeps its record for this long, so that subscribers catch up and repeated calls are recognized. */

@@ -4,9 +4,8 @@ import { hasConnectionHooks, type OuterKeys, outerKeysKey } from "../core/connec
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
 import { decode, encode } from "../core/json.ts";
 import { numberOf } from "../core/keys.ts";
-import { callBytesMax, callEntriesMax, stateBytesMax, valueBytesMax } from "../core/limits.ts";
+import { callBytesMax, callEntriesMax, stateBytesMax, timeMax, valueBytesMax } from "../core/limits.ts";
 import type { Request } from "../core/messages.ts";
-import { timeMax } from "../core/record.ts";
 import { type Runtime, runtimeKey } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Item, ItemPageOptions, Items, MethodContext, ObjectContext } from "../definition.ts";

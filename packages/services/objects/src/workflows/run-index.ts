@@ -2,7 +2,8 @@
 import type { Wait } from "@coterie/host";
 import { decode } from "../core/json.ts";
 import { keysOf, ObjectKeys, padded, reserveKey, runsPrefix, typePrefix } from "../core/keys.ts";
-import { decodeRecord, type ObjectRecord, timeMax } from "../core/record.ts";
+import { timeMax } from "../core/limits.ts";
+import { decodeRecord, type ObjectRecord } from "../core/record.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import type { RunMethods, RunObject, RunState, StoredRun } from "./state.ts";

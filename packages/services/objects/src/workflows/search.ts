@@ -1,6 +1,5 @@
 import { chooseOptions, OptionError, type OptionTable, type Wait } from "@coterie/host";
-import { pageMax } from "../core/limits.ts";
-import { timeMax } from "../core/record.ts";
+import { pageMax, timeMax } from "../core/limits.ts";
 import { hooksOf } from "../core/runtime.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";
