@@ -1,44 +1,14 @@
 import { addAbortListener } from "node:events";
-import { type Clock, Deadline, endsWithin, type Wait } from "@coterie/host";
+import { Deadline, type Wait } from "@coterie/host";
 import type { Objects } from "@coterie/objects";
 import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/remote";
-import type { RunInfo, RunStreamEvent } from "@coterie/objects/workflows";
+import type { RunInfo } from "@coterie/objects/workflows";
 import type { Access } from "@coterie/service-kit/gateway";
 import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service-kit/http-api";
 import type { Cluster } from "../cluster.ts";
+import { nextPartHeader } from "../http/exchange.ts";
+import { streamPart } from "./http-streams.ts";
 import { idempotencyKey, jsonBody, numberOf, plain } from "./http-values.ts";
-
-/** How long a request for a stream waits for its first event, and for each further one. */
-const [firstEventMs, nextEventMs] = [25_000, 20];
-const eventsLengthMax = 256 * 1024;
-
-/**
- * The next events as server-sent events. The answer then ends, and the reader asks again with its cursor. So a client can pass the
- * answer on, and each request has its token checked.
- */
-async function nextEvents(clock: Clock, events: AsyncIterable<RunStreamEvent>): Promise<string> {
-  const reader = events[Symbol.asyncIterator]();
-  let text = "retry: 50\n\n";
-  try {
-    for (let timeoutMs = firstEventMs; text.length < eventsLengthMax; timeoutMs = nextEventMs) {
-      const next = reader.next();
-      if (
-        !(await endsWithin(
-          clock,
-          next.catch(() => {}),
-          { timeoutMs },
-        ))
-      )
-        break;
-      const { done, value } = await next;
-      if (done) return `${text}data: {"type":"end"}\n\n`;
-      text += `id: ${value.cursor}\ndata: ${JSON.stringify(plain(value))}\n\n`;
-    }
-    return text;
-  } finally {
-    await reader.return?.();
-  }
-}
 
 /** The errors of a run's methods arrive without their class. */
 function asProblem(error: Error & { readonly code?: string }): never {
@@ -114,12 +84,13 @@ export class HttpWorkflows {
   }
 
   async stream(access: Access, request: ApiRequest): Promise<ApiAnswer> {
-    const { name: type, moreNames, query, header, wait, disconnected: signal } = request;
+    const { name: type, moreNames, header, wait } = request;
     access.demand("objects", "read", type);
-    const after = header("last-event-id") ?? query.after;
-    const events = streamOf(await this.#open(wait), type, moreNames![0]!, { after, signal });
-    const body = await nextEvents(this.#cluster.host.clock, events);
-    return { status: 200, headers: { "content-type": "text/event-stream" }, body };
+    // The first part may end before the reader has found out that there is no run.
+    if (header(nextPartHeader) === undefined) await this.#inspect(request);
+    const objects = await this.#open(wait);
+    const { clock } = this.#cluster.host;
+    return streamPart((options) => streamOf(objects, type, moreNames![0]!, options), clock, request);
   }
 
   async get(access: Access, request: ApiRequest): Promise<ApiAnswer> {
@@ -132,8 +103,12 @@ export class HttpWorkflows {
         () => {},
       );
     }
+    return json(plain(await this.#inspect(request)));
+  }
+
+  async #inspect(request: ApiRequest): Promise<RunInfo> {
     const run = (await this.#call(request, "inspect", [])) as RunInfo | null;
     if (run === null) throw new Problem(404, "WORKFLOW_NOT_FOUND", "This workflow has no run with this id.");
-    return json(plain(run));
+    return run;
   }
 }
