@@ -1,15 +1,23 @@
-import { defineWorkflow, StepFailedError } from "@coterie/cluster";
+import { defineWorkflow, StepFailedError, type StoreView } from "@coterie/cluster";
 import { z } from "zod";
 import { sendMail } from "./jobs.ts";
 import type { Providers } from "./providers.ts";
-import { dayOf, type Sales } from "./sales.ts";
 
 export const prices = { tea: 450, teapot: 2_900, unicorn: 99_900 };
 
 export const order = z.object({ customer: z.email(), product: z.enum(["tea", "teapot", "unicorn"]) });
 
+/** Stored under the key `DAY/ORDER`. */
+export interface Sale {
+  readonly order: string;
+  readonly customer: string;
+  readonly cents: number;
+}
+
+export const dayOf = (time: number): string => new Date(time).toISOString().slice(0, 10);
+
 /** Takes the money and ships the product. If the product cannot be shipped, the customer gets the money back. */
-export function defineCheckout({ payments, warehouse }: Providers, sales: Sales) {
+export function defineCheckout({ payments, warehouse }: Providers, sales: StoreView<Sale>) {
   return defineWorkflow({
     input: order,
     async run(run, { customer, product }): Promise<"declined" | "refunded" | "shipped"> {
@@ -33,7 +41,7 @@ export function defineCheckout({ payments, warehouse }: Providers, sales: Sales)
       }
 
       const day = dayOf(run.now);
-      await run.step("record", () => sales.record(day, { order: run.id, customer, cents }));
+      await run.step("record", () => sales.put(`${day}/${run.id}`, { order: run.id, customer, cents }));
       await tell(`Order ${run.id} is on its way.`);
       return "shipped";
     },

@@ -1,17 +1,16 @@
 // The whole application, for any cluster: a real one, `testCluster`, or a simulated node.
-import { type ClusterHandle, connectTasks, searchRuns } from "@coterie/cluster";
+import { type ClusterHandle, connectTasks, searchRuns, storeView } from "@coterie/cluster";
 import type { z } from "zod";
-import { defineCheckout, type order } from "./checkout.ts";
+import { dayOf, defineCheckout, type order, type Sale } from "./checkout.ts";
 import { exportSales, reportSales, sendMail } from "./jobs.ts";
 import type { Providers } from "./providers.ts";
-import { dayOf, Sales } from "./sales.ts";
 
 export type Shop = Awaited<ReturnType<typeof startShop>>;
 
 /** A web process only starts work and looks it up. A worker also does it. */
 export async function startShop(cluster: ClusterHandle, providers: Providers, role: "web" | "worker") {
   const { store, tasks } = await cluster.services(["store", "tasks"]);
-  const sales = new Sales(store);
+  const sales = storeView<Sale>(store, "sales/");
   const checkout = defineCheckout(providers, sales);
   const objects = await cluster.objects({ checkout }, { runs: role === "worker" });
 
@@ -22,16 +21,16 @@ export async function startShop(cluster: ClusterHandle, providers: Providers, ro
     });
     await tasks.work(exportSales, async ({ progress, signal }) => {
       const lines = ["order,customer,cents"];
-      for await (const { order, customer, cents } of sales.of()) {
+      for await (const { value } of sales.entries()) {
         signal.throwIfAborted();
-        progress(lines.push(`${order},${customer},${cents}`) - 1);
+        progress(lines.push(`${value.order},${value.customer},${value.cents}`) - 1);
       }
       return lines.join("\n");
     });
     await tasks.work(reportSales, async ({ scheduledAt }) => {
       const day = dayOf((scheduledAt?.getTime() ?? Date.now()) - 86_400_000);
       let cents = 0;
-      for await (const sale of sales.of(day)) cents += sale.cents;
+      for await (const { value } of sales.entries({ prefix: day })) cents += value.cents;
       const text = `Sales on ${day}: ${cents} cents`;
       await tasks.add(sendMail, { to: "owner@example.com", text }, { id: `report ${day}` });
     });
