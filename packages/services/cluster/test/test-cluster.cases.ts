@@ -161,3 +161,15 @@ test("a test cluster streams, reports, postpones, limits and forgets tasks by it
   await cluster.advance(2 * day);
   t.is(await tasks.get(id), null);
 });
+
+test("a test cluster explains a wait that needs its clock, and work that holds the clock", async (t) => {
+  let warned = Promise.withResolvers<string>();
+  await using cluster = await testCluster({ onWarning: (text) => warned.resolve(text) });
+  const tasks = await cluster.tasks();
+  await tasks.work("wait", () => warned.promise);
+  const output = tasks.run("wait", null, { delayMs: day });
+  t.regex(await warned.promise, /^tasks.run is still waiting.*call advance/);
+  warned = Promise.withResolvers();
+  await cluster.advance(day);
+  t.regex((await output) as string, /job \d+ of "wait" has not ended within 2000 ms/);
+});

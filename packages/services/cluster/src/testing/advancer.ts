@@ -9,14 +9,17 @@ import type { Work } from "./watch-work.ts";
 const turnMsMax = 20;
 /** A timer that waits for the clock's next millisecond sets itself again. */
 const yieldsMax = 20;
+const workWaitMsDefault = 2_000;
+/** Test runners often give up after five seconds. */
+const stalledMs = 1_500;
 /** More work than this at one time of the clock is taken for an endless loop. */
 const worksAtOnceMax = 100_000;
 
 export interface AdvancerParts {
   readonly clock: TestClock;
-  readonly workWaitMs: number;
+  readonly workWaitMs: number | undefined;
   readonly onTime: ((now: number) => void) | undefined;
-  readonly warn: ((text: string) => void) | undefined;
+  readonly onWarning: (text: string) => void;
 }
 
 interface Running {
@@ -63,6 +66,22 @@ export class Advancer {
       this.#running.delete(running);
       this.#onEnd();
     }
+  }
+
+  /** Explains a wait that only `advance` can end. A test runner would report only a timeout. */
+  async explainWait<Value>(call: string, waiting: Promise<Value>): Promise<Value> {
+    const { clock, onWarning } = this.#parts;
+    let { changes } = clock;
+    const timer = real.setTimeout(() => {
+      if (this.#isAdvancing || this.#running.size > 0 || changes !== clock.changes) {
+        changes = clock.changes;
+        timer.refresh();
+      } else
+        onWarning(
+          `${call} is still waiting, and no job is running. If the job has a delay or waits for a retry, call advance before you await it.`,
+        );
+    }, stalledMs);
+    return waiting.finally(() => real.clearTimeout(timer));
   }
 
   async advance(ms: number): Promise<void> {
@@ -141,11 +160,11 @@ export class Advancer {
     if (this.#objects?.isBusy()) this.#method ??= { title: "a method of an object", waitedMs: 0 };
     else this.#method = undefined;
     const all = this.#method ? [...this.#running, this.#method] : [...this.#running];
-    return all.filter(({ waitedMs }) => waitedMs < this.#parts.workWaitMs);
+    return all.filter(({ waitedMs }) => waitedMs < (this.#parts.workWaitMs ?? workWaitMsDefault));
   }
 
   async #waitFor(awaited: readonly Running[]): Promise<void> {
-    const { workWaitMs, warn } = this.#parts;
+    const { workWaitMs, onWarning } = this.#parts;
     const began = realNow();
     await new Promise<void>((resolve) => {
       const timer = real.setTimeout(resolve, 2);
@@ -159,9 +178,10 @@ export class Advancer {
     await microtasksDone();
     for (const work of awaited) {
       work.waitedMs += waitedMs;
-      if (work.waitedMs >= workWaitMs)
-        warn?.(
-          `The test clock moves on, because ${work.title} has not ended within ${workWaitMs} ms of real time. It may be waiting for a fake timer. Set workWaitMs: higher for slow work, lower for work that hangs.`,
+      // A test that sets the option expects work to hang.
+      if (workWaitMs === undefined && work.waitedMs >= workWaitMsDefault)
+        onWarning(
+          `The test clock moves on, because ${work.title} has not ended within ${workWaitMsDefault} ms of real time. It may be waiting for a fake timer. Set workWaitMs: higher for slow work, lower for work that hangs.`,
         );
     }
   }

@@ -55,24 +55,19 @@ const storeLeaseMs = 30 * 86_400_000;
 export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   demandRealTimers("testCluster");
   warnOfUnknown("testCluster", options, optionNames);
-  const { now = systemClock().wall(), workWaitMs = 2_000, onTime, coordination, queues, documents } = options;
+  const { now = systemClock().wall(), workWaitMs, onTime, coordination, queues, documents } = options;
   const { onWarning = (text: string): void => process.emitWarning(text, "CoterieWarning") } = options;
   const start = typeof now === "object" ? Number(now ?? Number.NaN) : now;
   if (!Number.isSafeInteger(start) || start < 0)
     throw new ClusterOptionError(`now must be a Date or milliseconds since 1970, not ${String(now)}.`);
-  demandDuration("workWaitMs must be", workWaitMs);
+  demandDuration("workWaitMs must be", workWaitMs ?? 0);
   for (const [name, value] of Object.entries({ onTime, onWarning }))
     if (value !== undefined && typeof value !== "function")
       throw new ClusterOptionError(`${name} must be a function, not ${String(value)}.`);
 
   const clock = new TestClock(start);
   const host = loneHost(clock.forHost, onWarning, () => clock.noteChange());
-  const advancer = new Advancer({
-    clock,
-    workWaitMs,
-    onTime,
-    warn: options.workWaitMs === undefined ? onWarning : undefined,
-  });
+  const advancer = new Advancer({ clock, workWaitMs, onTime, onWarning });
   const membership = createMembership(host, { seeds: [] });
   const own: NodeStartOptions = {
     founders: [host.id],
@@ -87,7 +82,14 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
   onTime?.(start);
   watchWork(cluster, (work, run) => advancer.watch(work, run));
   adapt(cluster, "store", lengthenLeases);
-  // The default follows from the lease.
+  adapt(cluster, "tasks", (tasks) => {
+    for (const name of ["run", "runFlow", "result"] as const) {
+      const call = tasks[name].bind(tasks) as (...args: unknown[]) => Promise<unknown>;
+      const explained: typeof call = (...args) => advancer.explainWait(`tasks.${name}`, call(...args));
+      Object.assign(tasks, { [name]: explained });
+    }
+  });
+  // The default time limit of `withLock` would follow the long lease.
   if (coordination?.timeoutMs === undefined) {
     const lockTimeoutMs = Math.max(10_000, 2 * (coordination?.leaseMs ?? 10_000));
     adapt(cluster, "coordination", (service) => {
