@@ -143,8 +143,9 @@ class ClusterNode implements Runner {
     });
   }
 
+  /** Whether the folder names the cluster. An earlier copy of it is like a new folder, and joins any cluster. */
   get isSettled(): boolean {
-    return this.#belonging.lineage.settled;
+    return this.#isSettledOnDisk;
   }
 
   areDecided(others: readonly NodeId[]): boolean {
