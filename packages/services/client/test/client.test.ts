@@ -50,10 +50,12 @@ test("the built package uses every service, and its script ends by itself", asyn
     await tasks.configure("fail", { attemptsMax: 1 });
     await tasks.work("fail", () => Promise.reject(new Error("no")), { onError() {} });
     const error = await tasks.run("fail", null).catch((error) => error);
+    await tasks.work("heavy", new URL("data:text/javascript,export default ({ input }) => input * 2"));
+    console.log(await tasks.run("heavy", 4));
     await tasks.every("nightly", "0 3 * * *", null).stored;
     const objects = await client.objects({ double: defineWorkflow({ run: (run, n) => run.step("a", () => 2 * n) }) });
     await objects.get("double", "a").start(21);
     console.log((await store.get("key")).value, error instanceof TaskFailedError, await resultOf(objects, "double", "a"));
     await client.close();`;
-  t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "value true 42");
+  t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "8\nvalue true 42");
 });

@@ -1,6 +1,7 @@
 // Handlers in real worker threads, on a node and in a client.
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
@@ -80,6 +81,15 @@ for (const role of ["node", "client"]) {
     },
   );
 }
+
+test.serial("a client with a URL runs a handler in a thread", async (t) => {
+  await using server = createServer().on("upgrade", (...upgrade) => handles.node.upgrade(...upgrade));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}` });
+  const tasks = await client.tasks();
+  await tasks.work("remote", url);
+  t.not((await tasks.run("remote", null)).threadId, 0);
+});
 
 test.serial("work explains a module that cannot be loaded, and leaves no thread", async (t) => {
   const tasks = await handles.node.tasks();
