@@ -41,7 +41,7 @@ const contents: readonly Item[] = [
     group("Testing", "#testing"),
     group("Foundation", "#foundation"),
   ),
-  group("Demos", within("@apps", "cluster examples notes editor auction")),
+  group("Demos", within("@apps", "cluster examples shop notes editor auction")),
   group("Reference", "api", within("reference", "errors metrics limits platforms"), "formats"),
   "benchmarks",
   group("Teaching and experiments", "teaching", "#teaching"),
