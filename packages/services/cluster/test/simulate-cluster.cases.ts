@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { type Simulation, simulateCluster } from "../src/testing/index.ts";
-import { chargesOnce, ordersOnce } from "./simulated-apps.ts";
+import { chargesOnce, ordersOnce, shipsOnce } from "./simulated-apps.ts";
 
 const code = "SIMULATION_FAILED";
 
@@ -22,6 +22,15 @@ test("a simulation catches a step that is not idempotent, and names the calls of
   const { message } = await t.throwsAsync(simulateCluster(ordersOnce(false)), { code });
   t.regex(message, /Step "charge" of order "o1" ran on node/);
   t.regex(message, /calls bank\.charge\(/);
+});
+
+test("a simulation crashes a job between two writes to the store", async (t) => {
+  const { message } = await t.throwsAsync(simulateCluster(shipsOnce(false), { runs: 3 }), { code });
+  t.regex(
+    message,
+    /recorded store\.put\('shipped\/1'\) of node (.)\.\n.* Node \1 CRASHES just after this write of job/,
+  );
+  t.is((await simulateCluster(shipsOnce(true), { runs: 2 })).repeats, 2);
 });
 
 test("a simulation has virtual time and chance, and the code of a crashed node stops", async (t) => {

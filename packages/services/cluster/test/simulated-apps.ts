@@ -18,6 +18,24 @@ export const chargesOnce = (isIdempotent: boolean) => async (simulation: Simulat
   assert.equal(charges.length, 1);
 };
 
+/** The job marks itself as done. Only with a transaction does the mark prevent a second shipment. */
+export const shipsOnce = (isAtomic: boolean) => async (simulation: Simulation) => {
+  const app = await simulation.start(async (cluster) => {
+    const { tasks, store } = await cluster.services(["tasks", "store"]);
+    await tasks.work("ship", async ({ id, attempt }) => {
+      if (await store.get(`done/${id}`)) return;
+      await sleep(200);
+      const steps = [`shipped/${attempt}`, `done/${id}`].map((put) => ({ put, value: "" }));
+      if (isAtomic) await store.txn({ do: steps });
+      else for (const { put, value } of steps) await store.put(put, value);
+    });
+    return { tasks, store };
+  });
+  await app.call(({ tasks }) => tasks.add("ship", null));
+  await app.settle();
+  assert.equal((await app.call(({ store }) => store.range({ prefix: "shipped/" }))).entries.length, 1);
+};
+
 /** Workflows, jobs with results, a lock, the store and a schedule. */
 export const ordersOnce = (isIdempotent: boolean) => async (simulation: Simulation) => {
   const charges = new Map<unknown, string>();

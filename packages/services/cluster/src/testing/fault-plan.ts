@@ -5,7 +5,7 @@ export const nodeIds: readonly string[] = ["a", "b", "c"];
 /** A place in the application at which a fault may begin, such as the end of a handler. */
 export interface Place {
   /** The order of this type is the order in which the runs aim at places. */
-  readonly type: "end" | "answer" | "start" | "test";
+  readonly type: "end" | "answer" | "write" | "start" | "test";
   readonly name: string;
 }
 
@@ -36,7 +36,7 @@ const shortMs = 1_000;
 /** The places at which a crash lets other nodes repeat an effect. */
 export function criticalPlaces(visits: readonly Visit[]): Place[] {
   const places = [...new Map(visits.map((visit) => [keyOf(visit), visit])).values()];
-  return ["end", "answer"].flatMap((type) => places.filter((place) => place.type === type));
+  return ["end", "answer", "write"].flatMap((type) => places.filter((place) => place.type === type));
 }
 
 /**

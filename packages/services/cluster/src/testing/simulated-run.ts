@@ -11,12 +11,14 @@ import { watchRealIo } from "./real-io.ts";
 import type { SimulatedApp, Simulation, SimulationOptions } from "./simulation.ts";
 import { brief, Story } from "./story.ts";
 import { virtualGlobals } from "./virtual-globals.ts";
-import { type Work, watchWork } from "./watch-work.ts";
+import { type Work, watchWork, watchWrites } from "./watch-work.ts";
 
 /** 2020-01-01, as on the simulated hosts. */
 const beganAt = 1_577_836_800_000;
 const startMsMax = 8_000;
 const busyMsMax = 300_000;
+/** Later writes of an attempt share one place, so that a loop does not use up the runs. */
+const writePlacesMax = 5;
 
 export interface RunParts {
   readonly World: typeof World;
@@ -54,6 +56,8 @@ interface Context {
   readonly process?: Process | undefined;
   /** The title of the work. */
   readonly about?: string | undefined;
+  /** The handler of the work, and how often this attempt has written. */
+  readonly writer?: { readonly name: string; writes: number } | undefined;
 }
 
 type Method = (...args: unknown[]) => unknown;
@@ -187,6 +191,7 @@ export class SimulatedRun {
     };
     const cluster = await startCluster(host, membership, { ...services, founders: nodeIds, log: () => {} });
     watchWork(cluster, (work, run) => this.#watch(process, work, run));
+    watchWrites(cluster, (describe, written) => this.#watchWrite(describe, written));
     const app = await contexts.run({ process }, () => this.#startApp!(cluster));
     this.nemesis.onStarted(id);
     return { process, cluster, app };
@@ -228,7 +233,8 @@ export class SimulatedRun {
       await this.nemesis.visit({ type: "start", name }, id, `just before it starts ${title}`);
       const about = kind === "lock" ? (contexts.getStore()?.about ?? title) : title;
       this.story.started(title, id, input, kind !== "lock");
-      const result = await contexts.run({ process, about }, run);
+      const writer = (kind === "lock" && contexts.getStore()?.writer) || { name, writes: 0 };
+      const result = await contexts.run({ process, about, writer }, run);
       if (!process.isAlive()) return await never();
       this.story.add(`${title} returns on node ${id}.`, title);
       const when =
@@ -243,6 +249,19 @@ export class SimulatedRun {
     } finally {
       if (this.#running.delete(running)) this.#workedAt = this.#world.now;
     }
+  }
+
+  /** The node may crash after a write of the application's work, before that work goes on. */
+  #watchWrite(describe: () => string, written: Promise<unknown>): Promise<unknown> {
+    const { process, about, writer } = contexts.getStore() ?? {};
+    if (process === undefined || writer === undefined) return written;
+    const name = `${writer.name} ${Math.min(++writer.writes, writePlacesMax)}`;
+    const [{ id }, call] = [process.host, describe()];
+    return written.then(async (result) => {
+      this.story.add(`The cluster has recorded ${call} of node ${id}.`, about);
+      await this.nemesis.visit({ type: "write", name }, id, `just after this write of ${about}`);
+      return result;
+    });
   }
 
   async #call<Result>(

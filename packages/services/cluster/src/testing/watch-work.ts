@@ -1,6 +1,7 @@
 import { stepWatchers } from "@coterie/objects/testing";
 import type { Delivery, Queues } from "@coterie/queue";
 import type { ClusterHandle } from "../cluster.ts";
+import { brief } from "./story.ts";
 
 /** One call of the application's code by the cluster. */
 export interface Work {
@@ -60,6 +61,32 @@ export function watchWork(cluster: ClusterHandle, watcher: Watcher): void {
     const handler = `${type} ${name.replace(/\d+/g, "")}`;
     return watcher({ kind: "step", handler, title: `step "${name}" of ${type} "${id}"` }, run);
   });
+}
+
+/** Gets the description and the promise of a write. The caller of the write gets the returned promise. */
+export type WriteWatcher = (describe: () => string, written: Promise<unknown>) => Promise<unknown>;
+
+/** Lets `watcher` see the writes to the store, and the jobs that are added. */
+export function watchWrites(cluster: ClusterHandle, watcher: WriteWatcher): void {
+  const watch = (name: "store" | "tasks", methods: readonly string[]): void =>
+    adapt(cluster, name, (service) => {
+      for (const method of methods) {
+        const write = (Reflect.get(service, method) as (...args: unknown[]) => Promise<unknown>).bind(
+          service,
+        );
+        const watched: typeof write = (...args) =>
+          watcher(() => `${name}.${method}(${brief(subjectOf(args[0]))})`, write(...args));
+        Object.assign(service, { [method]: watched });
+      }
+    });
+  watch("store", ["put", "delete", "txn"]);
+  watch("tasks", ["add", "addAll", "addFlow"]);
+}
+
+/** The steps of a transaction, or the name of a definition. */
+function subjectOf(given: unknown): unknown {
+  const { do: steps, name } = Object(given) as { do?: unknown; name?: unknown };
+  return steps ?? name ?? given;
 }
 
 /** The workers of tasks are consumers of queues too. */
