@@ -29,7 +29,7 @@ export class TaskFailedError extends Error {
     cause?: ErrorInfo,
   ) {
     const what = {
-      failed: `has failed after ${attempts} attempts: ${reason}`,
+      failed: `has failed ${attempts === 0 ? "without an attempt" : `after ${attempts} attempts`}: ${reason}`,
       done: `is done, but its output could not be sent: ${reason} Store the output on the worker's side, and return its location.`,
       unknown: `is no longer in its queue, and no output has arrived: ${reason}`,
     };
