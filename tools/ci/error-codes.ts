@@ -63,7 +63,7 @@ function parse(text: string): Description | undefined {
   const [, meaning, happened, advice] =
     /^(.+) - May have happened: (.+) - What to do: (.+)$/.exec(flat) ?? [];
   if (!meaning || !happened || !advice || !answers.includes(happened)) return undefined;
-  return { meaning, happened, advice };
+  return { meaning: meaning.trim(), happened, advice };
 }
 
 /** Collects the codes of all packages, and the problems with their descriptions. */

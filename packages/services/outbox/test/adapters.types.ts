@@ -58,5 +58,5 @@ export async function definitions(client: PoolClient, database: DatabaseSync): P
   // @ts-expect-error: the input does not fit
   await postgres.add(client, email, { too: "ada" });
   // @ts-expect-error: the input does not fit
-  sqlite.add(database, defineTask<number>("count"), "1");
+  void sqlite.add(database, defineTask<number>("count"), "1");
 }

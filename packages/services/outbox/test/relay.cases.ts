@@ -294,7 +294,7 @@ test("SQLite: a relay's statement that fails is rolled back and reported, and th
   const [sqlite, clock, errors] = [new DatabaseSync(":memory:"), new ManualClock(), []];
   await t.throwsAsync(openSqliteOutbox(sqlite, { table: "a.b" }), { name: "OptionError" });
   const outbox = await openSqliteOutbox(sqlite);
-  outbox.put(sqlite, "mail", 1);
+  void outbox.put(sqlite, "mail", 1);
   const host = { clock, failed: new AbortController().signal };
   for (const action of ["FAIL", "ROLLBACK"]) {
     sqlite.exec(

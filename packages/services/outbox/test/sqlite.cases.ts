@@ -184,7 +184,7 @@ test.serial(
   async (t) => {
     const file = shared(t, "WAL");
     const outbox = await file.open();
-    outbox.put(file.own, "mail", 1);
+    void outbox.put(file.own, "mail", 1);
     file.run("UPDATE coterie_outbox SET failed_at = 1");
     file.other.exec("BEGIN IMMEDIATE");
     const discarded = outbox.discard(1);

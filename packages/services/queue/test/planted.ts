@@ -140,7 +140,7 @@ export const planted = [
     name: "expired-child-unreported",
     what: "leaves a parent waiting for a child that has expired",
     file: "src/core/state.ts",
-    find: 'this.delete(message, "expired");',
+    find: "this.delete(message, expiredReason);",
     replace: "this.change(message, undefined);",
     test: "test/quick.test.ts",
   },

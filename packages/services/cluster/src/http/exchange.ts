@@ -104,7 +104,6 @@ async function* partsOf(first: ApiAnswer, call: HttpCall, service: HttpService):
     if (next === undefined) return;
     const ask = (): Promise<ApiAnswer> => service({ ...call, ...empty, headers: { [nextPartHeader]: next } });
     for (part = await ask(); part.status === 429; part = await ask())
-      // biome-ignore lint/plugin: An HTTP server never runs in virtual time.
       await sleep(1_000 * Number(part.headers["retry-after"]), undefined, { signal: call.signal });
     if (part.status !== 200) throw new Error(`The stream has broken off with status ${part.status}.`);
   }
