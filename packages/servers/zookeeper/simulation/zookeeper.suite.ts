@@ -52,7 +52,8 @@ export const suite: Suite<Server, Call> = {
     return server;
   },
   isChief: ({ status }) => status.leader === status.id,
-  callTimeoutMs: 2_000,
+  // A first write takes three commits, and the leader may be the node whose links stay bad.
+  callTimeoutMs: 6_000,
   invariants: () => {
     sessions = [];
     return [

@@ -45,7 +45,7 @@ async function startNode(host: Host, story: Story): Promise<Runner> {
   folder.serve(isReady, moves ? () => node.leave() : undefined);
   const base = isFirst || story === "moved" ? 0 : 3;
   for (const [i, peer] of names.entries()) if (peer !== name) node.links.connect(peer, machines[base + i]!);
-  if (story !== "moved") node.strayTo(machines.slice(3 - base, 6 - base), story === "copied");
+  if (story !== "moved") node.strayTo(machines.slice(3 - base, 6 - base), story === "copied" && isFirst);
   node.speak();
   return node;
 }
