@@ -459,3 +459,31 @@ test("runs: reports of tasks are never given up, and a task waits while its node
     await queue.report(0, { isDone: true, output: 7 });
     t.deepEqual([await result(), log], [7, [1e6, 1e6, "closed", "closed"]]);
   }));
+
+test("runs: the limiter grants many slots although its reads together outlast a method's time limit", (t) =>
+  onObjects(
+    () => ({
+      flow: defineWorkflow({
+        keyRateMax: 1,
+        keyRateWindowMs: 10_000,
+        run: (run) => run.step("work", () => 1),
+      }),
+    }),
+    { methodTimeoutMs: 2_000 },
+    async ({ objects, store, pause }) => {
+      // The second runs of all keys become due together.
+      const ids = upTo(80).map(String);
+      await Promise.all(ids.map((id) => objects.get("flow", id).start(undefined, { key: `${id % 40}` })));
+      await pause(5_000);
+      const range = store.range.bind(store);
+      let slowReads = 0;
+      store.range = async (keys, options) => {
+        if (keys.prefix?.includes("/waiting/") && ++slowReads) await pause(100);
+        return range(keys, options);
+      };
+      const results = await Promise.all(
+        ids.map((id) => resultOf(objects, "flow", id, { timeoutMs: 60_000 })),
+      );
+      t.true(results.every((result) => result === 1) && slowReads >= 40);
+    },
+  ));

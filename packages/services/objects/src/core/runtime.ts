@@ -16,6 +16,7 @@ export interface Runtime {
   /** Set while the run waits for its work to end before it moves to another node. With `soon`, new work still has time to end. */
   readonly moving: "soon" | "now" | undefined;
   readonly lostAttemptsMax: number;
+  readonly methodTimeoutMs: number;
   readonly keys: OuterKeys;
   /** Calls `act` once the call is durable. */
   afterCommit(act: () => void): void;

@@ -417,6 +417,7 @@ export class Activation {
         return handover.movingOf(activation);
       },
       lostAttemptsMax: options.lostAttemptsMax,
+      methodTimeoutMs: options.methodTimeoutMs,
       keys,
       afterCommit,
       report: (counter, warning) =>

@@ -1,6 +1,6 @@
 // The limiter of a workflow is an object of the same type, with a name that no run can have. Its methods only add requests to its
 // items. Its alarm handles them in batches, and is the only code that changes the scheduler's keys.
-import { limiterName } from "../core/runtime.ts";
+import { limiterName, runtimeOf } from "../core/runtime.ts";
 import type { ObjectContext } from "../definition.ts";
 import { holdersPrefix, Scheduler, type Ticket, type Usage } from "./scheduler.ts";
 import type { RunMethods, RunObject } from "./state.ts";
@@ -49,6 +49,9 @@ export const limiterMethods = {
 export async function onLimiterAlarm(given: RunObject, workflow: Workflow): Promise<void> {
   const object = given as unknown as Limiter;
   const { now, items } = object;
+  const { clock } = object.objects.host;
+  // Each grant waits for several reads. A batch that outlasts its time limit is undone, and would then fail again and again.
+  const lastGrantAt = clock.now() + runtimeOf(object).methodTimeoutMs / 4;
   object.state.limiter ??= { held: 0, starts: [], turns: 0, unconfirmed: [] };
   const state = object.state.limiter;
   const scheduler = new Scheduler(given, workflow, state);
@@ -60,6 +63,7 @@ export async function onLimiterAlarm(given: RunObject, workflow: Workflow): Prom
     const granted = state.unconfirmed.length < unconfirmedMax ? await scheduler.grant() : now + resendMs;
     if (typeof granted === "number") next = granted;
     else state.unconfirmed.push(granted);
+    if (clock.now() > lastGrantAt) break;
   }
   await audit(given, state);
   sendGrants(object, state);
