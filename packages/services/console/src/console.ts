@@ -12,7 +12,7 @@ import {
   rightsOf,
 } from "./access.ts";
 import { ActionLog } from "./action-log.ts";
-import { linkTo, placeOf } from "./address.ts";
+import { linkTo, placeOf, withTimes } from "./address.ts";
 import { type Answer, headers } from "./answer.ts";
 import { assetNamed } from "./assets/index.ts";
 import { carryOut } from "./carry-out.ts";
@@ -21,8 +21,10 @@ import { orderOf } from "./forms.ts";
 import type { Html } from "./html.ts";
 import type { ConsoleOptions } from "./options.ts";
 import { pagerFor } from "./paging.ts";
-import type { Figure, Panel } from "./panel.ts";
+import type { Figure, Page, Panel } from "./panel.ts";
 import { type Decision, historyPanel, historyTitle } from "./panels/history.ts";
+import { renderDetail } from "./views/detail.ts";
+import type { ShownFilter } from "./views/filters.ts";
 import { type Notice, renderFrame, renderMessage, renderNotice, sectionOf } from "./views/frame.ts";
 import { renderList, type Tab } from "./views/list.ts";
 import { type Reported, renderOverview } from "./views/overview.ts";
@@ -90,7 +92,8 @@ export class Pages {
     const panel = this.#panels.find(({ title }) => title === name);
     if (panel === undefined)
       return this.#page(404, visit, undefined, renderMessage("Not found", `There is no page ${name}.`));
-    return request.method === "POST" ? this.#act(request, visit, panel) : this.#list(visit, panel);
+    if (request.method === "POST") return this.#act(request, visit, panel);
+    return visit.place.item === "" ? this.#list(visit, panel) : this.#detail(visit, panel);
   }
 
   async #act(request: ConsoleRequest, visit: Visit, panel: Panel): Promise<Answer> {
@@ -126,13 +129,37 @@ export class Pages {
 
   async #list(visit: Visit, panel: Panel): Promise<Answer> {
     const { search, after, within } = visit.place;
-    const reading = withTimeLimit(this.#subject.clock, rowsMs, (signal) => {
+    let { place } = visit;
+    const reading = withTimeLimit(this.#subject.clock, rowsMs, async (signal): Promise<Page> => {
+      place = withTimes(place, panel);
       const query = { search, after, limit: rowsMax, signal };
-      return panel.rows({ ...query, within, pageOf: pagerFor(query) });
+      return panel.rows({ ...query, within, filters: place.filters, pageOf: pagerFor(query) });
     });
-    const [page, tabs] = await Promise.all([reading.catch(errorText), this.#tabs(panel, within)]);
+    const [page, tabs, filters] = await Promise.all([
+      reading.catch(errorText),
+      this.#tabs(panel, within),
+      this.#filters(panel),
+    ]);
     const status = typeof page === "string" ? 503 : 200;
-    return this.#page(status, visit, panel, renderList(visit, { panel, page, tabs }));
+    return this.#page(status, visit, panel, renderList({ ...visit, place }, { panel, page, tabs, filters }));
+  }
+
+  async #detail(visit: Visit, panel: Panel): Promise<Answer> {
+    const { item, within, filters } = visit.place;
+    const detail = await withTimeLimit(this.#subject.clock, rowsMs, async (signal) =>
+      panel.detail?.(item, { within, filters, signal }),
+    ).catch(errorText);
+    const status = detail === undefined ? 404 : typeof detail === "string" ? 503 : 200;
+    return this.#page(status, visit, panel, renderDetail(visit, panel, detail));
+  }
+
+  #filters({ filters = [] }: Panel): Promise<readonly ShownFilter[]> {
+    const shown = filters.map(async ({ choices, ...filter }) => ({
+      ...filter,
+      // Without an answer, the user can still type a value.
+      choices: typeof choices === "function" ? await this.#glance(choices).catch(() => undefined) : choices,
+    }));
+    return Promise.all(shown);
   }
 
   async #tabs(open: Panel, within: string): Promise<readonly Tab[]> {

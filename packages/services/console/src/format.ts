@@ -22,6 +22,19 @@ export function durationText(ms: number): string {
   return `${numberText(Math.floor(seconds / 86_400))} days`;
 }
 
+/** A duration that may be short: `12 ms`, `1.5 s`, `3 min 20 s`. */
+export function spanText(ms: number): string {
+  if (ms < 999.5) return `${Math.round(ms)} ms`;
+  if (ms < 59_950) return `${(ms / 1_000).toFixed(1)} s`;
+  const seconds = Math.round(ms / 1_000);
+  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
+  if (seconds < 48 * 3_600) return `${Math.floor(seconds / 3_600)} h ${Math.floor(seconds / 60) % 60} min`;
+  return durationText(ms);
+}
+
+/** `2026-03-01 14:05:09 UTC`; empty for an invalid time. */
+export const clockText = (at: number): string => new Date(at).toJSON()?.replace(/T(.{8}).*/, " $1 UTC") ?? "";
+
 /** `3 min ago`, `in 2 h`. */
 export function distanceText(at: number, now: number): string {
   if (Math.abs(now - at) < 1_000) return "now";

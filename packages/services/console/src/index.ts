@@ -14,6 +14,7 @@ import { type Handler, serve } from "./serve.ts";
 export type { Access } from "./access.ts";
 export type { ActionRecord } from "./action-log.ts";
 export type { ConsoleCluster } from "./console-cluster.ts";
+export type * from "./detail.ts";
 export { ConsoleOptionError } from "./errors.ts";
 export type { ConsoleOptions } from "./options.ts";
 export type * from "./panel.ts";

@@ -1,3 +1,5 @@
+import type { Detail, DetailQuery } from "./detail.ts";
+
 /** Refers to a page of the console. */
 export interface Link {
   /** The title of a panel. */
@@ -5,6 +7,10 @@ export interface Link {
   /** Limits the panel to one part, such as one queue. */
   readonly within?: string;
   readonly search?: string;
+  /** The values of the panel's filters, by name. */
+  readonly filters?: Readonly<Record<string, string>>;
+  /** The id of a row. The link then leads to the panel's `detail` for this row. */
+  readonly item?: string;
 }
 
 export type Tone = "good" | "warn" | "bad" | "lead" | "quiet";
@@ -38,6 +44,8 @@ export interface PageQuery {
 export interface RowsQuery extends PageQuery {
   /** `within` of the link that the user has followed; empty: everything. */
   readonly within: string;
+  /** The filters that have a value, by name. A time is given in ISO 8601. */
+  readonly filters?: Readonly<Record<string, string>>;
   /**
    * Makes the page from items in memory, in any order. Takes the items whose key contains `search`, in the order of their keys.
    * Keys must be unique. Only the items of this page are passed to `rowOf`.
@@ -68,6 +76,8 @@ export interface Page {
   readonly rows: readonly Row[];
   /** `after` of the next page; undefined on the last page. */
   readonly next?: string | undefined;
+  /** Whether a search has stopped early, to answer in time. The page says so, and offers to continue at `next`. */
+  readonly isPartial?: boolean | undefined;
   /** A sentence above the list. */
   readonly summary?: string | undefined;
   /** A sentence in a warning colour above the list, for instance that the rows may be out of date. */
@@ -76,6 +86,21 @@ export interface Page {
   readonly links?: readonly { readonly text: string; readonly link: Link }[];
   /** The sentence for a list without rows. */
   readonly empty?: string | undefined;
+}
+
+export type Choice = string | { readonly value: string; readonly text: string };
+
+/** A field next to the search field. */
+export interface Filter {
+  /** The name of its value in `filters`. */
+  readonly name: string;
+  readonly label: string;
+  /** Default: `text`. */
+  readonly type?: "text" | "time";
+  /** Lets the user choose instead of type. */
+  readonly choices?: readonly Choice[] | ((signal: AbortSignal) => Promise<readonly Choice[]>);
+  /** The text of the choice that sets no value. Default: `any`. */
+  readonly any?: string;
 }
 
 export interface ActionContext {
@@ -110,7 +135,7 @@ export interface Action {
   readonly button?: string;
   /**
    * Where the action is offered. `rows`: on each row, and for selected rows. `row`: on each row only. `list`: above the list,
-   * without ids. `problem`: only by a problem on the first page. Default: `rows`.
+   * without ids. `problem`: only where a problem or a `Detail` offers it. Default: `rows`.
    */
   readonly on?: "rows" | "row" | "list" | "problem";
   /** Asks the user before it begins. Use it for everything that cannot be undone. */
@@ -168,6 +193,9 @@ export interface Panel {
   readonly rows: (query: RowsQuery) => Promise<Page>;
   /** The label of the search field. Without it, the panel cannot be searched. */
   readonly search?: string;
+  readonly filters?: readonly Filter[];
+  /** Returns the page of one row; undefined if there is no such row. The first cell of each row then links to its page. */
+  readonly detail?: (id: string, query: DetailQuery) => Promise<Detail | undefined>;
   readonly actions?: readonly Action[];
   /** Names a row in questions and in the list of what was done. Default: the id. */
   readonly nameOf?: (id: string) => string;

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./access.cases.ts";
 import "./cluster.cases.ts";
+import "./detail.cases.ts";
 import "./fastify.cases.ts";
 import "./jobs.cases.ts";
 import "./panels.cases.ts";

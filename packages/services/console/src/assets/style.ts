@@ -66,13 +66,13 @@ footer a { color: var(--quiet); }
 main.silent { filter: grayscale(1); }
 
 /* Controls */
-button, .button, input, textarea { font: inherit; color: inherit; border: 1px solid var(--edge); border-radius: 8px; }
+button, .button, input, select, textarea { font: inherit; color: inherit; border: 1px solid var(--edge); border-radius: 8px; }
 button, .button { padding: 0.22rem 0.7rem 0.26rem; background: var(--paper); font-size: 0.86rem; white-space: nowrap; text-decoration: none; cursor: pointer; }
 button:hover, .button:hover { border-color: var(--lead); color: var(--lead); }
 button.risky:hover { border-color: var(--bad); color: var(--bad); }
 button.main, button.danger, .problems button:not(.risky) { background: var(--lead); border-color: var(--lead); color: var(--on-lead); }
 button.danger { background: var(--bad); border-color: var(--bad); }
-input, textarea { padding: 0.3rem 0.65rem; background: var(--desk); }
+input, select, textarea { padding: 0.3rem 0.65rem; background: var(--desk); }
 input::placeholder { color: var(--quiet); }
 input[type="checkbox"] { width: 1.05rem; height: 1.05rem; margin: 0; vertical-align: -0.15em; accent-color: var(--lead); }
 .buttons { display: flex; flex-wrap: wrap; gap: 0.4rem; }

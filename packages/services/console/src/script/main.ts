@@ -1,6 +1,7 @@
 // The browser's script. Without it, everything works except for the updates.
 import { onClick, onSubmit, showNotice } from "./actions.ts";
 import { find, isLive, main, notices, setChecked } from "./dom.ts";
+import { startFilters } from "./filters.ts";
 import { showState, startRefreshing } from "./refresh.ts";
 
 const controlsIn = (cell: Element) => [...cell.querySelectorAll<HTMLElement>("a, button, input, summary")];
@@ -33,6 +34,7 @@ document.addEventListener("change", ({ target }) => {
   if (id === "all") setChecked(main, "tr:not(.gone) [name=row]", checked);
   showState();
 });
+startFilters();
 if (isLive()) startRefreshing();
 
 // A reload must not show the result of an earlier action again.

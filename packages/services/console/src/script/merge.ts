@@ -17,10 +17,11 @@ function merge(old: Node, next: Node, hold?: Hold): void {
     return;
   }
   if (old.hasAttribute("data-still") || old.isEqualNode(next)) return;
+  // The user decides what is open.
   for (const name of old.getAttributeNames())
     if (!next.hasAttribute(name) && name !== "open") old.removeAttribute(name);
   for (const { name, value } of next.attributes)
-    if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+    if (old.getAttribute(name) !== value && name !== "open") old.setAttribute(name, value);
   if (hold && old.hasAttribute("data-rows")) holdRows(old, [...next.children], hold);
   else mergeChildren(old, next, hold);
 }

@@ -52,7 +52,7 @@ function update(next: HTMLElement): void {
 
 /** Columns keep their widths while rows are held. */
 function fixColumns(held: boolean): void {
-  const table = main.querySelector("table");
+  const table = main.querySelector<HTMLTableElement>("[data-hold] table");
   if (!table || held === areColumnsFixed) return;
   areColumnsFixed = held;
   const rules = [...table.rows[0]!.cells].map(
@@ -67,7 +67,9 @@ function fixColumns(held: boolean): void {
 async function load(): Promise<HTMLElement | string> {
   const response = await fetch(location.href, { signal: AbortSignal.timeout(12_000) });
   const page = parse(await response.text());
-  if (response.ok && page.querySelector("[data-live]")) return find(page, "main");
+  // The page of a row that has gone says so.
+  if ((response.ok || response.status === 404) && page.querySelector("[data-live]"))
+    return find(page, "main");
   const isLoggedOut = response.redirected || response.status === 401 || response.status === 403;
   const failure = page.querySelector("[data-failure]")?.lastChild?.textContent;
   return failure ?? (isLoggedOut ? "Reload the page to log in again." : "");

@@ -1,12 +1,13 @@
 import { mayUse } from "../access.ts";
-import { linkTo, nextPlace, type Place, previousPlace } from "../address.ts";
+import { isNarrowed, linkTo, nextPlace, type Place, previousPlace } from "../address.ts";
 import { numberText, shortened } from "../format.ts";
 import { encodeButton, encodeTarget, type Target } from "../forms.ts";
-import { type Html, html } from "../html.ts";
-import type { Action, Page, Panel, Row } from "../panel.ts";
+import { Html, html } from "../html.ts";
+import type { Action, Cell, Link, Page, Panel, Row } from "../panel.ts";
 import { cellText, isNumber, renderCell } from "./cells.ts";
+import { renderSearch, type ShownFilter } from "./filters.ts";
 import { sectionOf } from "./frame.ts";
-import { formFields, hidden, type Visit } from "./visit.ts";
+import { formFields, type Visit } from "./visit.ts";
 
 export interface Tab {
   readonly panel: Panel;
@@ -14,11 +15,17 @@ export interface Tab {
   readonly count: number | null | undefined;
 }
 
+/** A page of a built-in panel that draws something itself, such as charts. The drawing is shown above the rows. */
+export interface DrawnPage extends Page {
+  readonly drawing: Html;
+}
+
 interface List {
   readonly panel: Panel;
   /** The message of an error if the panel did not answer. */
   readonly page: Page | string;
   readonly tabs: readonly Tab[];
+  readonly filters: readonly ShownFilter[];
 }
 
 const detailsMax = 10_000;
@@ -32,31 +39,32 @@ export function renderButton(action: Action, targets: readonly Target[], name?: 
 
 const riskOf = ({ asksFirst }: Action): Html | undefined => (asksFirst ? html` class="risky"` : undefined);
 
-export function renderList(visit: Visit, { panel, page, tabs }: List): Html {
-  const { within, search } = visit.place;
+export const renderLinks = (links: NonNullable<Page["links"]>): Html[] =>
+  links.map(({ text, link }) => html`<a class="quiet" href="${linkTo(link)}">${shortened(text, 100)}</a>`);
+
+export const renderFailure = (message: string): Html =>
+  html`<p class="empty bad" data-failure><strong>No answer.</strong> ${message}</p>`;
+
+export function renderList(visit: Visit, { panel, page, tabs, filters }: List): Html {
+  const { within } = visit.place;
   const actions = (panel.actions ?? []).filter(({ label }) => mayUse(visit.rights, label));
   const heading = tabs.length > 0 ? sectionOf(panel) : panel.title;
   const scope = within !== "" && html` <span class="quiet">in</span> ${shortened(within, 200)}`;
   const showAll =
     within !== "" && !panel.isHidden ? [{ text: "Show all", link: { panel: panel.title } }] : [];
-  const links = [...((typeof page !== "string" && page.links) || []), ...showAll].map(
-    ({ text, link }) => html`<a class="quiet" href="${linkTo(link)}">${shortened(text, 100)}</a>`,
-  );
+  const links = renderLinks([...((typeof page !== "string" && page.links) || []), ...showAll]);
   const hasRows = typeof page !== "string" && page.rows.length > 0;
-  // Actions on the whole list ignore the search, so they are not offered for its results.
-  const forList = actions.filter(({ on }) => on === "list" && hasRows && search === "");
+  // Actions on the whole list ignore the search and the filters, so they are not offered for their results.
+  const forList = actions.filter(({ on }) => on === "list" && hasRows && !isNarrowed(visit.place));
   const here = linkTo({ ...visit.place, done: "" });
   const listForm =
     forList.length > 0 &&
     html`<form method="post" action="${here}" class="buttons">${formFields(visit)}${forList.map((action) => renderButton(action, []))}</form>`;
-  const body =
-    typeof page === "string"
-      ? html`<p class="empty bad" data-failure><strong>No answer.</strong> ${page}</p>`
-      : renderPage(visit, panel, page, actions);
+  const body = typeof page === "string" ? renderFailure(page) : renderPage(visit, panel, page, actions);
   return html`<section class="card list" data-live>
 <div class="heading" data-key="heading"><h2>${heading}${scope}</h2>${links}</div>
 ${renderTabs(panel, tabs, within)}
-<div class="tools" data-key="tools">${renderSearch(panel, visit.place)}${listForm}</div>
+<div class="tools" data-key="tools">${renderSearch(panel, filters, visit.place)}${listForm}</div>
 ${body}</section>`;
 }
 
@@ -72,24 +80,32 @@ function renderTabs(open: Panel, tabs: readonly Tab[], within: string): Html | u
   return html`<nav class="tabs" aria-label="${sectionOf(open)}" data-key="tabs">${links}</nav>`;
 }
 
-function renderSearch(
-  { title, search: label }: Panel,
-  { search, within }: Required<Place>,
-): Html | undefined {
-  if (label === undefined) return undefined;
-  return html`<form role="search" data-key="search">${hidden("panel", title)}${within !== "" && hidden("within", within)}
-<input type="search" name="search" value="${search}" placeholder="${label}" aria-label="${label}"><button>Search</button></form>`;
+function renderPage(visit: Visit, panel: Panel, page: Page | DrawnPage, actions: readonly Action[]): Html {
+  const { rows, next, summary, warning } = page;
+  const { place } = visit;
+  const drawing = "drawing" in page && page.drawing instanceof Html && page.drawing;
+  const isPartial = page.isPartial === true && next !== undefined;
+  const further =
+    isPartial &&
+    html`<p class="warning further" data-key="further"><span>The search is not finished: there is more to look through.</span><a class="button" href="${linkTo(nextPlace(place, next))}">Continue the search</a></p>`;
+  const nothing = isPartial ? "Nothing was found so far." : emptyText(place, page);
+  return html`${warning && html`<p class="warning" data-key="warning">${warning}</p>`}
+${summary && html`<p class="about" data-key="summary">${summary}</p>`}${further}${drawing}
+${rows.length > 0 ? renderTable(visit, panel, rows, actions) : !drawing && html`<p class="empty" data-key="empty">${nothing}</p>`}
+${renderPager(place, next)}`;
 }
 
-function renderPage(visit: Visit, panel: Panel, page: Page, actions: readonly Action[]): Html {
-  const { rows, summary, warning, empty = "There is nothing here." } = page;
-  const { search, after } = visit.place;
-  const nothing =
-    search !== "" ? `Nothing matches “${search}”.` : after !== "" ? "There are no more rows." : empty;
-  return html`${warning && html`<p class="warning" data-key="warning">${warning}</p>`}
-${summary && html`<p class="about" data-key="summary">${summary}</p>`}
-${rows.length > 0 ? renderTable(visit, panel, rows, actions) : html`<p class="empty" data-key="empty">${nothing}</p>`}
-${renderPager(visit.place, page.next)}`;
+function emptyText(place: Required<Place>, { empty = "There is nothing here." }: Page): string {
+  const nothing = place.after === "" ? "Nothing" : "Nothing more";
+  if (place.search !== "") return `${nothing} matches “${place.search}”.`;
+  if (isNarrowed(place)) return `${nothing} matches these filters.`;
+  return place.after === "" ? empty : "There are no more rows.";
+}
+
+/** The first cell of a row leads to the row's page, unless it has a link of its own. */
+function linked(cell: Cell | undefined, link: Link): Cell | undefined {
+  if (typeof cell !== "object") return { text: String(cell ?? ""), link };
+  return cell !== null && "text" in cell ? { ...cell, link: cell.link ?? link } : cell;
 }
 
 function renderTable(visit: Visit, panel: Panel, rows: readonly Row[], actions: readonly Action[]): Html {
@@ -103,8 +119,9 @@ function renderTable(visit: Visit, panel: Panel, rows: readonly Row[], actions: 
   const renderRow = ({ id, cells, details, isProblem, actions: offered, revision }: Row): Html => {
     const target: Target = revision === undefined ? [id] : [id, revision];
     const name = shortened(panel.nameOf?.(id) ?? cellText(cells[0]) ?? id, 60);
+    const link = { panel: panel.title, within: visit.place.within, item: id };
     const tds = columns.map(({ name: column, kind }, i) => {
-      const cell = renderCell(cells[i], visit.now);
+      const cell = renderCell(i === 0 && panel.detail ? linked(cells[0], link) : cells[i], visit.now);
       const content =
         details !== undefined && i === columns.length - 1
           ? html`<details><summary>${cell}</summary></details>`
