@@ -78,6 +78,8 @@ export interface DecisionLine {
   readonly text: string;
   /** Whether the line is about something that the cluster cannot do yet. */
   readonly isProblem: boolean;
+  /** Set if the line is about damaged data, its repair, or a node that another node refuses. */
+  readonly kind?: "damage" | "repair" | "refusal";
 }
 
 /** The state of the continuous backup. */

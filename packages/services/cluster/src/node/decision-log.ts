@@ -47,9 +47,9 @@ export class DecisionLog implements Disposable {
     return this.#lines;
   }
 
-  write(text: string, isProblem = false): void {
+  write(text: string, isProblem = false, kind?: DecisionLine["kind"]): void {
     const { id: leader, clock } = this.#host;
-    const line = { at: clock.wall(), leader, text, isProblem };
+    const line = { at: clock.wall(), leader, text, isProblem, ...(kind && { kind }) };
     this.#keep(line);
     for (const { id } of this.#membership.alive()) if (id !== leader) this.#channel.send(id, line);
     try {

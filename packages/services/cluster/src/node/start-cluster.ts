@@ -130,15 +130,21 @@ export async function startCluster(
   const origin = await Origin.open(host);
   const rpc = openCalls(host);
   const log = new DecisionLog(host, membership, write);
-  const tell = (text: string, isProblem = true): void => {
-    log.write(text, isProblem);
+  const tell = (text: string, isProblem = true, kind?: "damage" | "repair"): void => {
+    log.write(text, isProblem, kind);
     if (options.log === undefined) host.warn?.(text);
   };
   const damagedLogs = new DamagedLogs({ host, membership, rpc, origin, warn: tell });
   const groups = new Map<string, Group>();
   const quotas = new QuotaKeeper({ host, membership, groups, log, measure: options.measure, quotaBytes });
   const endScrub = origin.scrub(host.health);
-  const stopWatching = host.health?.watch(tell);
+  const stopWatching = host.health?.watch((text, isProblem) =>
+    tell(
+      text,
+      isProblem,
+      !isProblem ? "repair" : host.health!.problems.includes(text) ? undefined : "damage",
+    ),
+  );
   let opened: RaftGroups | undefined;
   let stopHastening = (): void => {};
   const release = async (): Promise<void> => {
@@ -157,7 +163,7 @@ export async function startCluster(
     const intent: Intent = { founders, restores: restore !== undefined, inMemory };
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
-    options.watchProblems?.((text) => log.write(text, true));
+    options.watchProblems?.((text) => log.write(text, true, "refusal"));
     const logHost = logClock ? withHost(host, { clock: logClock }) : host;
     const raft = await damagedLogs.openAll(() => createRaftGroups(logHost, timing), signal);
     opened = raft;
