@@ -70,5 +70,5 @@ export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
-export type { LogEvents, LogStatus, ReplicatedLog } from "./replicated-log.ts";
+export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";
 export { CommittedLog } from "./snapshots/committed-log.ts";

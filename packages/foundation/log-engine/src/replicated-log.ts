@@ -19,6 +19,15 @@ export interface LogStatus {
   readonly isRepairing?: boolean;
 }
 
+/** A histogram of durations, in seconds. */
+export interface WriteTimes {
+  /** The upper bound of each bucket. */
+  readonly bounds: readonly number[];
+  /** The number of durations in each bucket. The last count is that of durations above all bounds. */
+  readonly counts: readonly number[];
+  readonly sum: number;
+}
+
 export interface LogEvents {
   /**
    * This member has stopped because of an error that only concerns its group, such as an error in its state machine
@@ -66,4 +75,6 @@ export interface ReplicatedLog<Command, Result, Query, Answer> extends AsyncDisp
   status(): LogStatus;
   /** Named counters and gauges. */
   metrics(): Readonly<Record<string, number>>;
+  /** How long callers have waited for the proposals of this member, including those that have timed out. */
+  writeTimes?(): WriteTimes;
 }

@@ -8,7 +8,7 @@ import type { Entry } from "../gen/log.ts";
 import { syncMetrics } from "../journal/durable.ts";
 import { tooOld } from "../journal/required-version.ts";
 import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
-import type { LogEvents, LogStatus, ReplicatedLog } from "../replicated-log.ts";
+import type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "../replicated-log.ts";
 import { Snapshots } from "../snapshots/exchange.ts";
 import { SnapshotPolicy } from "../snapshots/policy.ts";
 import { Agreement } from "./agreement.ts";
@@ -457,6 +457,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       restored_total: this.#counters.restored,
       ...syncMetrics(this.#opened.durable),
     };
+  }
+
+  writeTimes(): WriteTimes {
+    return this.#proposer.timer.times;
   }
 
   readonly #stop = (): void => {

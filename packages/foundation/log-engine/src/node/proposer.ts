@@ -3,9 +3,11 @@ import type { Outcome } from "@coterie/state-machine";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { Checks } from "../options.ts";
 import type { OpenedLog } from "./open.ts";
+import { WriteTimer } from "./write-times.ts";
 
 /** Callers that are waiting until their command is applied on this member. Limits their number and their commands' size. */
 export class Proposer<Result> {
+  readonly timer: WriteTimer;
   readonly #clock: Clock;
   readonly #core: AnyOrderingCore;
   readonly #opened: OpenedLog;
@@ -13,10 +15,14 @@ export class Proposer<Result> {
   readonly #waiting: Waiting<Outcome<Result>>;
   readonly #failures: WaitFailures = {
     timedOut: (id, timeoutMs) => {
+      this.timer.end(id);
       const mayCommit = this.#core.forgetProposal(id);
       return this.timedOut(timeoutMs, mayCommit);
     },
-    aborted: (id) => void this.#core.forgetProposal(id),
+    aborted: (id) => {
+      this.timer.end(id);
+      this.#core.forgetProposal(id);
+    },
   };
   #total = 0;
 
@@ -26,6 +32,7 @@ export class Proposer<Result> {
     this.#clock = opened.host.clock;
     this.#checks = new Checks(opened.protocol.errors);
     this.#waiting = new Waiting(this.#clock);
+    this.timer = new WriteTimer(this.#clock);
   }
 
   get metrics(): { readonly waiting: number; readonly bytes: number; readonly total: number } {
@@ -37,7 +44,9 @@ export class Proposer<Result> {
     this.#checks.wait(wait);
     this.#admit(data.length);
     wait.signal?.throwIfAborted();
-    const id = this.#core.propose(data, this.#clock.now());
+    const now = this.#clock.now();
+    const id = this.#core.propose(data, now);
+    this.timer.begin(id, now);
     this.#total++;
     const { timeoutMs = this.#opened.limits.timeoutMs } = wait;
     return this.#waiting.wait(id, wait, timeoutMs, this.#failures, data.length);
@@ -61,11 +70,15 @@ export class Proposer<Result> {
   }
 
   answer(id: number, outcome: Outcome<Result>): void {
+    this.timer.end(id);
     this.#waiting.answer(id, outcome);
   }
 
   unknown(ids: readonly number[]): void {
-    for (const id of ids) this.#waiting.refuse(id, new this.#opened.protocol.errors.OutcomeUnknownError());
+    for (const id of ids) {
+      this.timer.end(id);
+      this.#waiting.refuse(id, new this.#opened.protocol.errors.OutcomeUnknownError());
+    }
   }
 
   refuseAll(error: () => Error): void {

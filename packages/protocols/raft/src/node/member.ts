@@ -19,6 +19,7 @@ import {
   type ProposeOptions,
   type ReadOptions,
   type Session,
+  type WriteTimes,
 } from "@coterie/log-engine";
 import type { openJournal } from "@coterie/storage";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
@@ -285,6 +286,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       ...this.#log.metrics(),
       elections_total: this.#elections,
     };
+  }
+
+  writeTimes(): WriteTimes {
+    return this.#log.writeTimes();
   }
 
   on<Name extends keyof ConsensusEvents>(
