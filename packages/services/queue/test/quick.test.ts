@@ -20,3 +20,4 @@ import "./stored.cases.ts";
 import "./subjects.cases.ts";
 import "./suspects.cases.ts";
 import "./watchdog.cases.ts";
+import "./timing.cases.ts";

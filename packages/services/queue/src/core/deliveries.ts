@@ -59,6 +59,7 @@ function refuse(state: State, held: Message, reason: string, retryAfterMs: numbe
   const message = state.history.endAttempt(held, "failed", reason, error);
   const { totals, settings } = state.queues.get(message.queue)!;
   totals.refused++;
+  state.observer?.onAttemptEnded(message, "failed");
   const failures = message.failures + 1;
   // The back-off doubles with each failure.
   const delayMs = retryAfterMs ?? Math.min(settings.backoffMs * 2 ** (failures - 1), settings.backoffMsMax);

@@ -48,6 +48,7 @@ function suspect(state: State, message: Message, isToBlame: boolean, isCrowd: bo
   const failures = message.failures + (isToBlame ? 1 : 0);
   const { settings, places } = state.queues.get(message.queue)!;
   state.lost++;
+  state.observer?.onAttemptEnded(message, "lost");
   if (failures >= attemptsMaxOf(message, settings)) return state.bury(message, storedLostReason);
   // Most processes die for other reasons, and each suspect occupies a whole session. So many suspects cost more than another crash.
   const areMany = isCrowd || places.suspect.size >= limits.suspectsMax;

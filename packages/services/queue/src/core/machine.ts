@@ -72,6 +72,7 @@ export class QueuesMachine {
     state.cancelled = [];
     state.passedOver = 0;
     if (state.changedOutgoing.size > 0) state.changedOutgoing.clear();
+    state.observer?.onCommand(index);
     state.history.onCommand();
     endSessions(state);
     yield* endTimers(state);
@@ -102,6 +103,7 @@ export class QueuesMachine {
 
   /** Continues with another state. */
   protected replace(state: State): void {
+    state.observer = this.state.observer;
     this.state = state;
     this.onRestored();
     const { held } = state;

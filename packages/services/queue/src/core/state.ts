@@ -19,6 +19,7 @@ import {
   unheld,
   usual,
 } from "./message.ts";
+import type { StateObserver } from "./observer.ts";
 import { Queue } from "./queue.ts";
 import { isForReplies } from "./quota.ts";
 import type { Session } from "./sessions.ts";
@@ -89,6 +90,7 @@ export class State {
   died: { readonly message: Message; readonly reason: string }[] = [];
   /** Children whose parents have not been told of their end. Empty between commands. */
   readonly ended: { readonly parent: number; readonly outcome: Outcome }[] = [];
+  observer: StateObserver | undefined;
 
   constructor(collections: Collections = inMemory) {
     this.collections = collections;
@@ -161,6 +163,7 @@ export class State {
 
   /** Replaces a message record, and updates all indexes. `before` is undefined for a new message, `after` for a deleted one. */
   change(before: Message | undefined, after: Message | undefined): void {
+    this.observer?.onChange(before, after);
     if (before !== undefined) this.#leave(before);
     if (before?.queue !== after?.queue) {
       if (before !== undefined) this.queues.get(before.queue)!.unlist(before);
@@ -253,6 +256,7 @@ export class State {
   acknowledge(message: Message, result: Body, reason: string): void {
     if (message.isCancelled) return this.delete(message, cancelledReason);
     this.queues.get(message.queue)!.totals.acknowledged++;
+    this.observer?.onAttemptEnded(message, "completed");
     this.#tellParent(message, { isDone: true, result, reason });
     this.history.onEnd(message, "done", reason, result);
     this.change(message, undefined);

@@ -52,6 +52,11 @@ export class Downtime {
     }
   }
 
+  /** Whether this member has caught up since its start. */
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
   /** In a protocol without a leader, each member corrects the delays. */
   get #isLeader(): boolean {
     return (this.#log.status().leader ?? this.#host.id) === this.#host.id;

@@ -32,6 +32,8 @@ import { LocalView } from "./local-view.ts";
 import type { QueueParts } from "./named-queue.ts";
 import { Producer } from "./producer.ts";
 import { fullestRatio } from "./room.ts";
+import { JobTimer } from "./timing/job-timer.ts";
+import type { JobListener, JobTiming } from "./timing/timing.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /** Learns of the deliveries to all processes. The methods are called while a command is applied, and must not throw. */
@@ -90,6 +92,7 @@ export class QueuesNode extends BaseQueues {
   readonly #followers: Disposable | undefined;
   readonly #measured: () => void;
   readonly #events: Events<{ change: undefined }> = new Events();
+  #timer: JobTimer | undefined;
 
   /** `followers` serves nodes without a vote. */
   constructor(
@@ -133,8 +136,12 @@ export class QueuesNode extends BaseQueues {
       for (const observer of this.#observers) observer.onCancelled(message);
     };
     this.#watchdog = new Watchdog(host, machine, log, inbox, inspector);
-    machine.onDied = (message, reason) => this.#watchdog.onDied(message, reason);
+    machine.onDied = (message, reason) => {
+      this.#watchdog.onDied(message, reason);
+      this.#timer?.onDied(message);
+    };
     machine.onRestored = () => {
+      this.#timer?.onRestored();
       inbox.onRestored();
       watchers.onRestored();
       for (const observer of this.#observers) observer.onRestored();
@@ -157,6 +164,17 @@ export class QueuesNode extends BaseQueues {
   observe(observer: Observer): Cancel {
     this.#observers.add(observer);
     return () => void this.#observers.delete(observer);
+  }
+
+  timeJobs(listener: JobListener): JobTiming {
+    this.#timer = new JobTimer({
+      machine: this.machine,
+      listener,
+      logTime: () => this.parts.inspector.logTime,
+      hasCaughtUp: () => this.#downtime.hasStarted,
+    });
+    this.machine.state.observer = this.#timer;
+    return this.#timer;
   }
 
   onChange(listener: () => void): () => void {
