@@ -15,7 +15,23 @@ export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
 export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
 export { listenOn } from "./node/listen.ts";
 export { type NodeOptions, RunningNode } from "./node/node.ts";
-export { processMetrics } from "./node/process-metrics.ts";
-export { doubling, Histogram, labelsOf, MetricsText, type Series } from "./node/prometheus.ts";
+export {
+  addGroupMetrics,
+  addServerMetrics,
+  type GroupMeasurement,
+  hostCounters,
+  hostGauges,
+  type MeasuredLog,
+  measureGroup,
+} from "./node/node-metrics.ts";
+export { addProcessMetrics, processMetrics } from "./node/process-metrics.ts";
+export {
+  doubling,
+  Histogram,
+  type HistogramData,
+  labelsOf,
+  MetricsText,
+  type Series,
+} from "./node/prometheus.ts";
 export { whyNotReady } from "./node/readiness.ts";
 export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";

@@ -10,6 +10,7 @@ import type { GroupStatus, NodeReport } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import type { Tasks, TasksHandle } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
+import type { MetricsHistory, MetricsHistoryOptions } from "./metrics-history.ts";
 import type { Tokens } from "./tokens.ts";
 
 export type { GroupStatus, NodeReport };
@@ -209,6 +210,11 @@ export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signa
  * fake, name the members that you use: `Pick<ClusterHandle, "store" | "tasks">`.
  */
 export interface ClusterHandle extends Cluster {
+  /**
+   * Throughput, waiting time, run time and failures of jobs, and the duration of writes, over the last hour, day or week. Each node
+   * keeps its own history, and a client reads that of its node. Throws `ClusterOptionError`.
+   */
+  metricsHistory(options?: MetricsHistoryOptions): Promise<MetricsHistory>;
   /** Creates, lists and revokes the tokens of clients. */
   readonly tokens: Tokens;
   /** Background jobs, on the queues. */

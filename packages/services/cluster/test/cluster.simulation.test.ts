@@ -13,6 +13,7 @@ import "./damaged-logs.cases.ts";
 import "./first-start.cases.ts";
 import "./founding.cases.ts";
 import "./in-memory.cases.ts";
+import "./job-metrics.cases.ts";
 import "./member-keeper.cases.ts";
 import "./newer-data.cases.ts";
 import "./next-change.cases.ts";

@@ -6,17 +6,20 @@ import { openCluster } from "../src/index.ts";
 import { counters, gauges } from "../src/node/metric-descriptions.ts";
 
 const page = readFileSync(new URL("../../../../docs/reference/metrics.md", import.meta.url), "utf8");
-const rows = page.split(/^## /m).flatMap((section) =>
+const allRows = page.split(/^## /m).flatMap((section) =>
   Array.from(
-    section.matchAll(/^\| `(\w+)` +\| (counter|gauge) +\| (.+?) +\|$/gm),
+    section.matchAll(/^\| `(\w+)` +\| (counter|gauge|histogram) +\| (.+?) +\|$/gm),
     ([, name, type, text]) => ({
       name,
       type,
       help: text.replaceAll(/\[(.+?)\]\(.+?\)/g, "$1").replaceAll("`", ""),
       hasGroup: section.startsWith("Replicated groups"),
+      isOnlyText: /^(Jobs|Workflows|Every kind of node)\n/.test(section),
     }),
   ),
 );
+const rows = allRows.filter(({ isOnlyText }) => !isOnlyText);
+const onlyText = allRows.filter(({ isOnlyText }) => isOnlyText);
 const documented = rows.filter(({ name }) => !name.startsWith("outbox_"));
 const groups = ["cluster", "store", "queues", "coordination"];
 
@@ -36,6 +39,7 @@ test("the metrics reference lists exactly the metrics of a node with all service
   await cluster.services(["store", "queues", "tasks", "coordination", "documents"]);
   await using _client = await openCluster({ directory, backup });
   await cluster.objects({ counter: { initial: 0, methods: {} } });
+  await (await cluster.queues()).open("mails");
   const expected = (plain, inGroup) =>
     documented
       .flatMap(({ name, hasGroup }) => (hasGroup ? groups.map((group) => inGroup(name, group)) : plain(name)))
@@ -46,8 +50,16 @@ test("the metrics reference lists exactly the metrics of a node with all service
     (name) => `coterie_${name}`,
     (name, group) => `coterie_${name}{group="${group}"}`,
   );
-  t.deepEqual(text.match(/^coterie_\S+/gm).sort(), series);
-  for (const { name, type, help } of documented)
+  const isDocumented = (one) =>
+    onlyText.some(({ name }) => new RegExp(`^coterie_${name}(_bucket|_sum|_count)?{`).test(one));
+  t.deepEqual(
+    text
+      .match(/^coterie_\S+/gm)
+      .filter((one) => !isDocumented(one))
+      .sort(),
+    series,
+  );
+  for (const { name, type, help } of [...documented, ...onlyText])
     t.true(text.includes(`# HELP coterie_${name} ${help}\n# TYPE coterie_${name} ${type}\n`), name);
 
   const keys = expected(String, (name, group) => name.replace("raft_", `raft_${group}_`));

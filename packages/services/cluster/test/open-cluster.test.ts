@@ -13,6 +13,7 @@ import "./history.cases.ts";
 import "./http.cases.ts";
 import "./long-reads.cases.ts";
 import "./metrics.cases.ts";
+import "./metrics-history.cases.ts";
 import "./recovery.cases.ts";
 import "./starting-node.cases.ts";
 

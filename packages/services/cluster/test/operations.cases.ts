@@ -123,7 +123,10 @@ test("metrics for Prometheus have one family for all groups", async (t) => {
   );
   t.regex(text, /^coterie_cluster_voters_up 3$/m);
   for (const line of text.trimEnd().split("\n"))
-    t.regex(line, /^(# HELP \w+ .+|# TYPE \w+ (counter|gauge)|\w+(\{group="\w+"\})? [-+\w.]+)$/);
+    t.regex(
+      line,
+      /^(# HELP \w+ .+|# TYPE \w+ (counter|gauge|histogram)|\w+(\{group="\w+"(,le="[+\w.]+")?\})? [-+\w.]+)$/,
+    );
 });
 
 test("an operator's first command of a newer version works while a member is down", async (t) => {

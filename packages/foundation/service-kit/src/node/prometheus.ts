@@ -22,6 +22,23 @@ export function doubling(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => first * 2 ** i);
 }
 
+/** A histogram as plain data. */
+export interface HistogramData {
+  readonly bounds: readonly number[];
+  /** The number of values in each bucket. The last count is that of values above all bounds. */
+  readonly counts: readonly number[];
+  readonly sum: number;
+}
+
+function histogramLines(name: string, labels: string, { bounds, counts, sum }: HistogramData): string[] {
+  let count = 0;
+  const buckets = counts.map((inBucket, i) => {
+    count += inBucket;
+    return `${name}_bucket{${labels}${labels && ","}le="${bounds[i] ?? "+Inf"}"} ${count}`;
+  });
+  return [...buckets, `${name}_sum${braced(labels)} ${sum}`, `${name}_count${braced(labels)} ${count}`];
+}
+
 export class Histogram {
   readonly #bounds: readonly number[];
   /** The last count is that of values above all bounds. */
@@ -40,17 +57,12 @@ export class Histogram {
     this.#sum += value * times;
   }
 
+  get data(): HistogramData {
+    return { bounds: this.#bounds, counts: [...this.#counts], sum: this.#sum };
+  }
+
   lines(name: string, labels: string): string[] {
-    let count = 0;
-    const buckets = this.#counts.map((inBucket, i) => {
-      count += inBucket;
-      return `${name}_bucket{${labels}${labels && ","}le="${this.#bounds[i] ?? "+Inf"}"} ${count}`;
-    });
-    return [
-      ...buckets,
-      `${name}_sum${braced(labels)} ${this.#sum}`,
-      `${name}_count${braced(labels)} ${count}`,
-    ];
+    return histogramLines(name, labels, this.data);
   }
 }
 
@@ -71,10 +83,10 @@ export class MetricsText {
     this.#numbers(name.endsWith("_total") ? "counter" : "gauge", name, values, help);
   }
 
-  histogram(name: string, values: Histogram | Series<Histogram>, help?: string): void {
+  histogram(name: string, values: Histogram | Series<Histogram | HistogramData>, help?: string): void {
     this.#header("histogram", name, help);
     for (const [labels, histogram] of values instanceof Histogram ? [["", values] as const] : values)
-      this.#lines.push(...histogram.lines(name, labels));
+      this.#lines.push(...histogramLines(name, labels, "data" in histogram ? histogram.data : histogram));
   }
 
   #numbers(type: string, name: string, values: number | Series<number>, help: string | undefined): void {

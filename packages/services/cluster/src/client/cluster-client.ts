@@ -30,6 +30,7 @@ import type { Operated } from "../gateway/operator-methods.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import { forwardingHandler } from "../http/forward.ts";
 import type { HttpHandler } from "../http/handler.ts";
+import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { remoteTokens, type Tokens } from "../tokens.ts";
 import { onlyOnNodes } from "./client-host.ts";
@@ -219,12 +220,22 @@ export class ClusterClient implements ClusterHandle {
   }
 
   prometheus(): string {
-    if (this.#local) return this.#local.prometheus(this.metrics(), Object.keys(this.status().groups));
+    if (this.#local)
+      return this.#local.prometheus(
+        this.metrics(),
+        Object.keys(this.status().groups),
+        this.#view.measurements,
+      );
     const typeOf = (name: string): string => (name.endsWith("_total") ? "counter" : "gauge");
     const all = Object.entries(this.metrics()).map(
-      ([name, value]) => `# TYPE coterie_${name} ${typeOf(name)}\ncoterie_${name} ${value}\n`,
+      ([name, value]) =>
+        `# HELP coterie_${name} The value of ${name} in metrics().\n# TYPE coterie_${name} ${typeOf(name)}\ncoterie_${name} ${value}\n`,
     );
     return all.join("");
+  }
+
+  async metricsHistory({ period, queue, ...wait }: MetricsHistoryOptions = {}): Promise<MetricsHistory> {
+    return this.#operate("metricsHistory", { period, queue }, this.#begin(wait));
   }
 
   on<Name extends keyof ClusterEvents>(

@@ -17,7 +17,11 @@ export interface LocalNode extends Pick<ClusterHandle, "upgrade"> {
   /** Whether the node has left its cluster. */
   isRemoved: boolean;
   /** Formats a node's metrics. A client with a URL does without their descriptions. */
-  prometheus(metrics: Readonly<Record<string, number>>, groups: readonly string[]): string;
+  prometheus(
+    metrics: Readonly<Record<string, number>>,
+    groups: readonly string[],
+    measurements: View["measurements"],
+  ): string;
   /** Stops the node if this client has started it. */
   close(wait: Wait): Promise<void>;
 }
@@ -76,6 +80,10 @@ export class NodeView {
 
   get metrics(): View["metrics"] {
     return this.#view?.metrics;
+  }
+
+  get measurements(): View["measurements"] {
+    return this.#view?.measurements;
   }
 
   /** Throws `AccessDeniedError`. */

@@ -13,6 +13,7 @@ import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-s
 import type { Cluster } from "../cluster.ts";
 import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
+import type { NodeMeter } from "../metrics/node-meter.ts";
 import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { HttpApi } from "./http-api.ts";
 import { operatorMethods } from "./operator-methods.ts";
@@ -31,6 +32,7 @@ export interface GatewayParts {
   readonly tokens: TokenKeeper;
   /** The queues must be open. */
   readonly scheduler: () => Scheduler;
+  readonly meter: NodeMeter;
   readonly limits: GatewayLimits;
 }
 

@@ -14,6 +14,8 @@ import {
 } from "@coterie/service-kit/gateway";
 import type { Cluster, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
+import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
+import type { MetricsHistoryOptions } from "../metrics-history.ts";
 import { localAccess } from "./token-keeper.ts";
 
 /** A node as its client sees it. */
@@ -21,6 +23,8 @@ export interface View {
   readonly status: ClusterStatus;
   /** Only for clients on the node's machine. */
   readonly metrics: Readonly<Record<string, number>> | undefined;
+  /** Like `metrics`. Nodes of earlier releases do not send them. */
+  readonly measurements?: Measurements | undefined;
   readonly isRemoved: boolean;
 }
 
@@ -41,7 +45,11 @@ const name = text(200);
 
 export function operatorMethods(
   gateway: Gateway,
-  { cluster, ready }: { readonly cluster: Cluster; readonly ready: Cluster["ready"] },
+  {
+    cluster,
+    ready,
+    meter,
+  }: { readonly cluster: Cluster; readonly ready: Cluster["ready"]; readonly meter: NodeMeter },
 ): Methods {
   const { clock } = gateway.host;
   const decisions: SentDecision[] = [];
@@ -56,7 +64,8 @@ export function operatorMethods(
   });
   const viewFor = (caller: Caller, status: ClusterStatus = cluster.status()): View => {
     caller.charge(viewCalls);
-    return { status, metrics: caller.access === localAccess ? cluster.metrics() : undefined, isRemoved };
+    if (caller.access !== localAccess) return { status, metrics: undefined, isRemoved };
+    return { status, metrics: cluster.metrics(), measurements: meter.measure(), isRemoved };
   };
   let tick: Promise<ClusterStatus> | undefined;
   const nextStatus = async (): Promise<ClusterStatus> => {
@@ -97,6 +106,18 @@ export function operatorMethods(
         timeoutMs: Math.min(whole("timeoutMs", ms), call.timeoutMs),
       })),
     ]),
+    metricsHistory: operation("read", (sent, { caller }) => {
+      // The history names all queues.
+      caller.access.demand("queues", "read", "");
+      const fields = { period: optional(name), queue: optional(text(1_000)) };
+      return meter.history(
+        fieldsOf<{ period?: string; queue?: string }>(
+          "metricsHistory",
+          sent,
+          fields,
+        ) as MetricsHistoryOptions,
+      );
+    }),
     remove: operation("write", (id, call) => cluster.remove(name("id", id), waitOf(call))),
     transfer: operation("write", (sent, call) => {
       const fields = { group: optional(name), to: optional(name) };

@@ -46,6 +46,8 @@ import { TokenKeeper } from "../gateway/token-keeper.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import type { HttpHandler } from "../http/handler.ts";
+import type { NodeMeter } from "../metrics/node-meter.ts";
+import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import type { VotingOptions } from "../options.ts";
 import type { Tokens } from "../tokens.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
@@ -77,6 +79,7 @@ export interface ClusterNodeParts {
   readonly record: RecordLog;
   /** Empty at first. The node adds the groups that it opens. */
   readonly groups: Map<string, Group>;
+  readonly meter: NodeMeter;
   readonly quotas: QuotaKeeper;
   /** The shards that this node's options ask for. */
   readonly counts?: ShardCounts | undefined;
@@ -136,6 +139,7 @@ export class ClusterNode implements ClusterHandle {
       ready: (given = {}) => this.#ready(given),
       tokens: this.tokenKeeper,
       scheduler: () => this.#services.scheduler!,
+      meter: parts.meter,
       limits: parts.gateway.limits,
     });
     this.tokens = this.gateway.tokens;
@@ -462,7 +466,12 @@ export class ClusterNode implements ClusterHandle {
   }
 
   prometheus(): string {
-    return prometheusText(this.metrics(), [...this.#groups.keys()]);
+    return prometheusText(this.metrics(), [...this.#groups.keys()], this.#parts.meter.measure());
+  }
+
+  async metricsHistory(options: MetricsHistoryOptions = {}): Promise<MetricsHistory> {
+    this.#begin(options);
+    return this.#parts.meter.history(options);
   }
 
   on<Name extends keyof ClusterEvents>(

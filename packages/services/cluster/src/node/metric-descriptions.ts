@@ -1,6 +1,8 @@
 // The `# HELP` text of each metric, by type. A test compares these tables with docs/reference/metrics.md.
+import { hostCounters, hostGauges } from "@coterie/service-kit/node";
 
 export const gauges: Readonly<Record<string, string>> = {
+  ...hostGauges,
   gateway_clients: "Number of clients that are connected to this node.",
   cluster_ready:
     "1 if this node can do its work, otherwise 0. A scrape starts a read in each group, and later scrapes show the result.",
@@ -13,7 +15,6 @@ export const gauges: Readonly<Record<string, string>> = {
     "Number of zones whose loss would stop the cluster, because too few voters are up elsewhere.",
   backup_age_seconds: "The continuous backup can restore all writes that are older than this.",
   backup_failing: "1 if the continuous backup is failing or stale, otherwise 0.",
-  health_problems: "Number of problems that this node has at the moment, such as damaged data.",
   raft_is_leader: "1 if this node leads the group, otherwise 0.",
   raft_term: "Current term, which increases with each election.",
   raft_last_index: "Index of the last entry in this node's log.",
@@ -79,6 +80,7 @@ export const gauges: Readonly<Record<string, string>> = {
 };
 
 export const counters: Readonly<Record<string, string>> = {
+  ...hostCounters,
   backup_uploaded_bytes_total: "Size of the changes and bases that this node has uploaded, in bytes.",
   backup_gaps_total: "Gaps in the continuous backup that this node has noticed.",
   gateway_calls_total: "Calls that clients have sent to this node.",
@@ -86,9 +88,6 @@ export const counters: Readonly<Record<string, string>> = {
   gateway_throttled_total: "Times that this node paused a client, because of its rate or its unread results.",
   gateway_dropped_total:
     "Connections that this node ended, because of malformed messages or too many unread results.",
-  health_damage_found: "Number of times this node found damaged data.",
-  health_repairs: "Number of times this node repaired damaged data.",
-  health_scrub_passes: "Completed passes of the background check of stored data.",
   health_scrubbed_bytes: "Bytes that the background check has read.",
   raft_elections_total: "Number of times this node has become a candidate.",
   raft_restored_total: "Number of times this node has restored its state from another member's snapshot.",
@@ -161,13 +160,11 @@ export const counters: Readonly<Record<string, string>> = {
   transport_records_received: "Messages received.",
   transport_frames_sent: "Frames sent. A frame contains one or more messages.",
   transport_frames_received: "Frames received.",
-  transport_bytes_sent: "Bytes sent.",
   transport_bytes_received: "Bytes received.",
   transport_reconnects: "Links that were re-established.",
   transport_link_failures:
     "Connection attempts that could not be started. A process warning gives the reason.",
   transport_frames_in_doubt: "Frames that were in transit when a link broke and may have been lost.",
-  transport_dropped_outbox_full: "Outgoing messages dropped because the peer's outbox was full.",
   transport_dropped_unknown_peer: "Outgoing messages dropped because the peer was unknown.",
   transport_dropped_oversized: "Outgoing messages dropped because they were too large.",
   transport_dropped_link_closed: "Outgoing messages dropped because their link was closed.",
@@ -178,9 +175,6 @@ export const counters: Readonly<Record<string, string>> = {
   transport_fenced:
     "Incoming messages from a peer's previous process, or from a process whose node id is already in use.",
   transport_receiver_errors: "Errors thrown by message receivers.",
-  transport_refused_here:
-    "Links that this node rejected, for example because the peer belongs to another cluster.",
-  transport_refused_there: "Links that a peer rejected.",
   transport_refused_peers: "Peers that were ignored because peersMax was reached.",
   transport_refused_keys: "Connections rejected because the peer's public key was unknown.",
   transport_refused_handshakes:

@@ -1,8 +1,54 @@
-import { labelsOf, MetricsText } from "@coterie/service-kit/node";
+import { addGroupMetrics, labelsOf, MetricsText } from "@coterie/service-kit/node";
+import type { JobMeasurement } from "../metrics/job-totals.ts";
+import type { Measurements } from "../metrics/node-meter.ts";
 import { counters, gauges } from "./metric-descriptions.ts";
 
+type JobMetric = readonly [name: string, valueOf: (jobs: JobMeasurement) => number, help: string];
+
+const jobMetrics: readonly JobMetric[] = [
+  ["ready", ({ ready }) => ready, "The backlog: jobs that wait only for a worker."],
+  ["delayed", ({ delayed }) => delayed, "Jobs that wait for a time, a retry, their key or their children."],
+  ["running", ({ held }) => held, "Jobs that workers hold."],
+  [
+    "oldest_wait_seconds",
+    ({ oldestWaitMs }) => Math.round(oldestWaitMs) / 1_000,
+    "For how long the oldest job of the backlog has been ready. 0 without a backlog.",
+  ],
+  ["workers", ({ consumers }) => consumers, "Number of the queue's workers or consumers, in all processes."],
+  ["paused", ({ isPaused }) => Number(isPaused), "1 if the queue is paused, otherwise 0."],
+  ["completed_total", ({ completed }) => completed, "Jobs that have completed."],
+  [
+    "failed_attempts_total",
+    ({ failedAttempts }) => failedAttempts,
+    "Attempts that have failed, timed out or were lost with their process.",
+  ],
+  ["failed_total", ({ failed }) => failed, "Jobs that have failed permanently."],
+];
+
+function addJobMetrics(text: MetricsText, jobs: readonly JobMeasurement[]): void {
+  const byQueue = <Value>(pick: (one: JobMeasurement) => Value): (readonly [string, Value])[] =>
+    jobs.map((one) => [labelsOf({ queue: one.name }), pick(one)]);
+  for (const [name, pick, help] of jobMetrics) text.add(`coterie_jobs_${name}`, byQueue(pick), help);
+  const ofWait = "Time from when a job became ready until a worker got it, for each attempt.";
+  const ofRun = "Time from when a worker got a job until the attempt completed or failed.";
+  text.histogram(
+    "coterie_jobs_wait_seconds",
+    byQueue(({ wait }) => wait),
+    ofWait,
+  );
+  text.histogram(
+    "coterie_jobs_run_seconds",
+    byQueue(({ run }) => run),
+    ofRun,
+  );
+}
+
 /** Metrics in the text format of Prometheus. The name of a replicated group becomes the label `group`. */
-export function prometheusText(metrics: Readonly<Record<string, number>>, groups: readonly string[]): string {
+export function prometheusText(
+  metrics: Readonly<Record<string, number>>,
+  groups: readonly string[],
+  measurements?: Measurements,
+): string {
   const families = new Map<string, [labels: string, value: number][]>();
   for (const [metric, value] of Object.entries(metrics)) {
     const group = groups.find((one) => metric.startsWith(`raft_${one}_`));
@@ -15,5 +61,7 @@ export function prometheusText(metrics: Readonly<Record<string, number>>, groups
     const help = counters[name] ?? gauges[name] ?? `The value of ${name} in host.metrics().`;
     text[name in counters ? "counter" : "add"](`coterie_${name}`, series, help);
   }
+  if (measurements) addGroupMetrics(text, measurements.groups);
+  if (measurements?.jobs.length) addJobMetrics(text, measurements.jobs);
   return text.toString();
 }

@@ -13,6 +13,7 @@ import type { ClusterServices, ServiceName } from "../cluster.ts";
 import { limitedServices } from "../core/quota.ts";
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterOptionError } from "../errors.ts";
+import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
@@ -49,6 +50,7 @@ export interface ServicesParts {
   readonly raft: RaftGroups;
   /** The services add their groups here. */
   readonly groups: Map<string, Group>;
+  readonly meter: NodeMeter;
   readonly quotas: QuotaKeeper;
   readonly shards: ShardKeeper;
   /** Without `stateFolder`, the services keep their state in memory by default. */
@@ -224,6 +226,7 @@ export class Services implements AsyncDisposable {
             log,
             voters,
           });
+          this.#parts.meter.watch(queues);
           this.scheduler = new Scheduler(host, queues);
           return queues;
         }

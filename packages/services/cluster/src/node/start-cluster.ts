@@ -16,6 +16,7 @@ import { clusterRecord, founding } from "../core/record.ts";
 import { restoredCounts } from "../core/shard-nodes.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.ts";
+import { NodeMeter } from "../metrics/node-meter.ts";
 import {
   checkIds,
   checkQuota,
@@ -128,6 +129,8 @@ export async function startCluster(
   if (zone !== undefined) publishZone(membership, zone);
   await demandCompleteRecovery(host.disk);
   const origin = await Origin.open(host);
+  const groups = new Map<string, Group>();
+  const meter = await NodeMeter.open(host, groups, options.stateFolder !== undefined);
   const rpc = openCalls(host);
   const log = new DecisionLog(host, membership, write);
   const tell = (text: string, isProblem = true, kind?: "damage" | "repair"): void => {
@@ -135,7 +138,6 @@ export async function startCluster(
     if (options.log === undefined) host.warn?.(text);
   };
   const damagedLogs = new DamagedLogs({ host, membership, rpc, origin, warn: tell });
-  const groups = new Map<string, Group>();
   const quotas = new QuotaKeeper({ host, membership, groups, log, measure: options.measure, quotaBytes });
   const endScrub = origin.scrub(host.health);
   const stopWatching = host.health?.watch((text, isProblem) =>
@@ -151,6 +153,7 @@ export async function startCluster(
     stopHastening();
     quotas[Symbol.dispose]();
     endScrub?.();
+    await meter.close();
     await opened?.[Symbol.asyncDispose]();
     stopWatching?.();
     log[Symbol.dispose]();
@@ -203,12 +206,15 @@ export async function startCluster(
       ...parts,
       backup,
       groups,
+      meter,
       quotas,
       counts,
       gateway,
       release: () => release().finally(closed),
     });
     await node.join(signal);
+    // A test cluster skips days at once, which a timer for each minute would slow down.
+    meter.start(logClock === undefined);
     return node;
   } catch (error) {
     await (node?.close() ?? release());

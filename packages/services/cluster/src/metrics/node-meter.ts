@@ -1,0 +1,141 @@
+import { type Cancel, endsWithin, type Host } from "@coterie/host";
+import type { Queues } from "@coterie/queue";
+import { type JobTiming, timeJobs } from "@coterie/queue/remote";
+import { type GroupMeasurement, measureGroup, type OpenGroups } from "@coterie/service-kit/node";
+import { ClusterOptionError } from "../errors.ts";
+import type { MetricsHistory, MetricsHistoryOptions, MetricsPeriod } from "../metrics-history.ts";
+import { recordGroup } from "../node/groups.ts";
+import { type JobMeasurement, JobTotals } from "./job-totals.ts";
+import type { NodeSample } from "./samples.ts";
+import { StoredHistory } from "./stored-history.ts";
+
+const sampleMs = 60_000;
+/** After a longer pause between two samples, the process must have been suspended. */
+const pauseMsMax = 2 * sampleMs;
+const closeMs = 1_000;
+
+/** The metrics that have labels, as plain data. */
+export interface Measurements {
+  readonly groups: readonly GroupMeasurement[];
+  readonly jobs: readonly JobMeasurement[];
+}
+
+/** Measures the cluster's jobs and this node's writes, and keeps their history. */
+export class NodeMeter {
+  readonly #host: Host;
+  readonly #groups: OpenGroups;
+  readonly #histories: ReadonlyMap<MetricsPeriod, StoredHistory>;
+  readonly #totals: JobTotals = new JobTotals();
+  #timing: JobTiming | undefined;
+  /** The write times of each group at the last sample. */
+  readonly #writes: WeakMap<object, NonNullable<GroupMeasurement["writes"]>> = new WeakMap();
+  #sampledAt: number;
+  #wasInContact = false;
+  #cancel: Cancel | undefined;
+  #isClosed = false;
+
+  /** With `isStored`, the history is kept on the host's disk. */
+  static async open(host: Host, groups: OpenGroups, isStored: boolean): Promise<NodeMeter> {
+    return new NodeMeter(host, groups, await StoredHistory.openAll(host, isStored ? host.disk : undefined));
+  }
+
+  private constructor(host: Host, groups: OpenGroups, histories: ReadonlyMap<MetricsPeriod, StoredHistory>) {
+    this.#host = host;
+    this.#groups = groups;
+    this.#histories = histories;
+    this.#sampledAt = host.clock.now();
+  }
+
+  /** Must be called when the node has joined its cluster. Without `hasTimer`, only reading the history takes a sample. */
+  start(hasTimer: boolean): void {
+    this.#sampledAt = this.#host.clock.now();
+    this.#wasInContact = true;
+    if (hasTimer) this.#sampleLater();
+  }
+
+  watch(queues: Queues): void {
+    this.#timing = timeJobs(queues, this.#totals);
+  }
+
+  /** Samples are taken at full minutes, so that each belongs to one step. */
+  #sampleLater(): void {
+    const { clock, failed } = this.#host;
+    this.#cancel = clock.wake(clock.now() + sampleMs - (clock.wall() % sampleMs), () => {
+      if (failed.aborted) return;
+      this.#sampleLater();
+      this.#sample();
+      if (this.#timing) this.#totals.forgetRemoved(this.#timing.loads());
+      for (const history of this.#histories.values()) void history.saveIfDue();
+    });
+  }
+
+  #sample(): void {
+    const { clock } = this.#host;
+    const now = clock.now();
+    const passedMs = now - this.#sampledAt;
+    const hasCaughtUp = this.#timing?.isCounting ?? true;
+    const group = this.#groups.get("queues") ?? this.#groups.get(recordGroup);
+    const isInContact = hasCaughtUp && group !== undefined && group.status().leader !== null;
+    const isSeen = (isInContact || this.#wasInContact) && passedMs <= pauseMsMax;
+    // A node that is not in contact would report an outdated backlog.
+    const loads = isInContact && !this.#isClosed ? this.#timing?.loads() : undefined;
+    const sample = {
+      node: { seenMs: isSeen ? Math.min(passedMs, sampleMs) : 0, ...this.#takeWrites() },
+      jobs: this.#totals.takeSample(loads),
+    };
+    [this.#sampledAt, this.#wasInContact] = [now, isInContact];
+    const time = clock.wall() - Math.min(passedMs, sampleMs) / 2;
+    for (const history of this.#histories.values()) history.add(time, sample);
+  }
+
+  #takeWrites(): Omit<NodeSample, "seenMs"> {
+    const sample = { writes: 0, writeSumMs: 0, writeMaxMs: 0 };
+    for (const group of this.#groups.values()) {
+      const [before, times] = [this.#writes.get(group), group.writeTimes?.()];
+      if (times === undefined) continue;
+      this.#writes.set(group, times);
+      const counts = times.counts.map((count, i) => count - (before?.counts[i] ?? 0));
+      const sumMs = (times.sum - (before?.sum ?? 0)) * 1_000;
+      const highest = counts.findLastIndex((count) => count > 0);
+      if (highest < 0) continue;
+      sample.writes += counts.reduce((sum, count) => sum + count);
+      sample.writeSumMs += sumMs;
+      // The last bucket has no bound, but none of its writes took longer than all writes together.
+      sample.writeMaxMs = Math.max(
+        sample.writeMaxMs,
+        Math.min(sumMs, (times.bounds[highest] ?? sumMs) * 1_000),
+      );
+    }
+    return sample;
+  }
+
+  measure(): Measurements {
+    const loads = this.#isClosed ? undefined : this.#timing?.loads();
+    return { groups: [...this.#groups.values()].map(measureGroup), jobs: this.#totals.measure(loads ?? []) };
+  }
+
+  /** Throws `ClusterOptionError`. */
+  history({ period = "hour", queue }: MetricsHistoryOptions): MetricsHistory {
+    const table = this.#histories.get(period)?.table;
+    if (table === undefined)
+      throw new ClusterOptionError(`period must be "hour", "day" or "week", not ${String(period)}.`);
+    if (queue !== undefined && typeof queue !== "string")
+      throw new ClusterOptionError(`queue must be the name of a queue, not ${String(queue)}.`);
+    this.#sample();
+    table.moveTo(this.#host.clock.wall());
+    const { stepMs } = table;
+    return { node: this.#host.id, period, stepMs, steps: table.steps(queue), queues: table.queues() };
+  }
+
+  /** Saves the history, unless the disk takes too long. */
+  async close(): Promise<void> {
+    const { clock, failed } = this.#host;
+    const wasRunning = this.#cancel !== undefined && !this.#isClosed;
+    this.#isClosed = true;
+    this.#cancel?.();
+    if (!wasRunning || failed.aborted) return;
+    this.#sample();
+    const saving = Promise.all([...this.#histories.values()].map((history) => history.close()));
+    await endsWithin(clock, saving, { timeoutMs: closeMs });
+  }
+}
