@@ -81,7 +81,7 @@ export function queuedLife({ history }: State, message: Message): FoundLife {
     result: "" as Body,
     key,
     priority,
-    parent,
+    parent: parent || (death?.parent ?? 0),
     attempt: isDead ? death!.attempts : attempt,
     attempts: attempts.slice(-historyLimits.attemptsMax),
     putAt,
