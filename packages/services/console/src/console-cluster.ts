@@ -1,6 +1,6 @@
 // biome-ignore lint/suspicious/noTsIgnore: whether the import fails depends on what the user has installed
 /** @ts-ignore The cluster is an optional peer. Only this form of comment is kept in the declaration file. */
-import type { Cluster } from "@coterie/cluster";
+import type { Cluster, ClusterHandle } from "@coterie/cluster";
 
 /** The members of a cluster that the console uses. */
 export type ConsoleCluster = Pick<
@@ -17,4 +17,5 @@ export type ConsoleCluster = Pick<
   | "transferLeadership"
   | "backup"
   | "prometheus"
->;
+> &
+  Partial<Pick<ClusterHandle, "metricsHistory">>;

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./access.cases.ts";
+import "./charts.cases.ts";
 import "./cluster.cases.ts";
 import "./detail.cases.ts";
 import "./fastify.cases.ts";

@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
 import type { Answer } from "../answer.ts";
 import { script } from "../gen/script.ts";
+import { chartStyle } from "./chart-style.ts";
 import { detailStyle } from "./detail-style.ts";
 import { style as baseStyle } from "./style.ts";
 
-const style = [baseStyle, detailStyle].join("");
+const style = [baseStyle, detailStyle, chartStyle].join("");
 
 const icon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">
 <path d="M16 6 27 14.5 22.8 27H9.2L5 14.5Z" fill="none" stroke="#8b95a5" stroke-width="2"/>

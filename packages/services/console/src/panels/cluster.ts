@@ -1,5 +1,6 @@
 import type { Subject } from "../console.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
+import { chartsPanels } from "./charts.ts";
 import { documentsPanel } from "./documents.ts";
 import { failedPanel } from "./failed-jobs.ts";
 import { jobsPanels, schedulesPanel } from "./jobs.ts";
@@ -20,6 +21,7 @@ export function clusterSubject(cluster: ConsoleCluster): Subject {
       schedulesPanel(cluster),
       queuesPanel(reader),
       messagesPanel(reader),
+      ...chartsPanels(cluster),
       ...[locksPanel, sessionsPanel, keysPanel, documentsPanel, membersPanel, groupsPanel].map((create) =>
         create(cluster),
       ),
