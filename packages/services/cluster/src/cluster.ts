@@ -10,6 +10,7 @@ import type { GroupStatus, NodeReport } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import type { Tasks, TasksHandle } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
+import type { Inspector } from "./inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "./metrics-history.ts";
 import type { Tokens } from "./tokens.ts";
 
@@ -217,6 +218,8 @@ export interface ClusterHandle extends Cluster {
   metricsHistory(options?: MetricsHistoryOptions): Promise<MetricsHistory>;
   /** Creates, lists and revokes the tokens of clients. */
   readonly tokens: Tokens;
+  /** What `@coterie/console` shows of workflows, objects and clients. */
+  readonly inspector: Inspector;
   /** Background jobs, on the queues. */
   tasks(wait?: Wait): Promise<TasksHandle>;
   /** Opens several services at once: `const { store, tasks } = await cluster.services(["store", "tasks"])`. */

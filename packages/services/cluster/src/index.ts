@@ -10,6 +10,7 @@ export type { ClusterOptions } from "./cluster-options.ts";
 export type { Change } from "./core/next-change.ts";
 export * from "./errors.ts";
 export type { DeclaredToken, GatewayOptions } from "./gateway/token-options.ts";
+export type { Inspector } from "./inspector.ts";
 export type * from "./metrics-history.ts";
 export { describeDecision } from "./node/decision-log.ts";
 export type { SeedAddresses } from "./node/seed-search.ts";

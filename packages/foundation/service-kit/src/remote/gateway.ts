@@ -2,7 +2,7 @@ import { createHmac } from "node:crypto";
 import { type Cancel, type Host, StoppedError, sleepUntil, type Wait } from "@coterie/host";
 import type { Access } from "./access.ts";
 import type { Carrier } from "./carrier.ts";
-import { Connection, type GatewayLimits, type Method, type Methods } from "./connection.ts";
+import { type Caller, Connection, type GatewayLimits, type Method, type Methods } from "./connection.ts";
 import { remoteLimits } from "./frames.ts";
 import { publicMarkOf } from "./public-mark.ts";
 import { defaultLimits } from "./throttle.ts";
@@ -53,6 +53,10 @@ export class Gateway implements Disposable {
   /** The number of connections. */
   get size(): number {
     return this.#connections.size;
+  }
+
+  get connections(): ReadonlyMap<Caller, Carrier> {
+    return this.#connections;
   }
 
   /** Serves a client that has proven its access. */

@@ -30,6 +30,7 @@ import type { Operated } from "../gateway/operator-methods.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import { forwardingHandler } from "../http/forward.ts";
 import type { HttpHandler } from "../http/handler.ts";
+import { type Inspector, remoteInspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { remoteTokens, type Tokens } from "../tokens.ts";
@@ -47,6 +48,7 @@ const nodeCloseMs = 1_500;
 export class ClusterClient implements ClusterHandle {
   readonly host: Host;
   readonly tokens: Tokens;
+  readonly inspector: Inspector;
   readonly handle: HttpHandler;
   readonly #link: Link;
   readonly #options: ServicesOptions;
@@ -66,6 +68,7 @@ export class ClusterClient implements ClusterHandle {
     this.handle = (request, response) =>
       local?.handle?.handle(request, response) ?? forward(request, response);
     this.tokens = remoteTokens(link);
+    this.inspector = remoteInspector(link);
     this.#link = link;
     this.#options = options;
     this.#objects = new ClusterObjects((...args) => remoteObjects(host, link, ...args));

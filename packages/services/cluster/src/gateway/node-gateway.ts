@@ -4,7 +4,7 @@ import { coordinationMethods } from "@coterie/coordination/remote";
 import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
 import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
 import { queuesMethods } from "@coterie/queue/remote";
-import { Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
+import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
 import { storeMethods } from "@coterie/store/remote";
 import { type Scheduler, tasksMethods } from "@coterie/tasks/remote";
@@ -13,9 +13,11 @@ import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-s
 import type { Cluster } from "../cluster.ts";
 import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
+import type { ClientView, Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { HttpApi } from "./http-api.ts";
+import { inspectorMethods } from "./inspector-methods.ts";
 import { operatorMethods } from "./operator-methods.ts";
 import { guardReservedQueues } from "./reserved-queues.ts";
 import { localAccess, type TokenKeeper } from "./token-keeper.ts";
@@ -30,6 +32,8 @@ export interface GatewayParts {
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
   readonly ready: Cluster["ready"];
   readonly tokens: TokenKeeper;
+  readonly inspector: () => Inspector;
+  readonly usesStore: () => boolean;
   /** The queues must be open. */
   readonly scheduler: () => Scheduler;
   readonly meter: NodeMeter;
@@ -54,6 +58,7 @@ export class NodeGateway implements Disposable {
   #isStopped = false;
   /** The connections that may find another node. */
   readonly #remote: Set<Carrier> = new Set();
+  readonly #origins: WeakMap<Carrier, Pick<ClientView, "address" | "connectedAt">> = new WeakMap();
   #sockets: Promise<WebSocketServer> | undefined;
   #http: Promise<HttpApi> | undefined;
   #isCutOff = false;
@@ -76,6 +81,7 @@ export class NodeGateway implements Disposable {
       services: {
         http: async () => (await this.http()).methods,
         tokens: async () => tokenMethods(parts.tokens),
+        inspector: async () => inspectorMethods(parts.inspector(), parts.usesStore),
         queues: async (gateway, wait) =>
           queuesMethods(gateway, await cluster.queues(wait), { guard: guardReservedQueues }),
         cluster: async (gateway) => ({ ...clusterMethods(parts), ...operatorMethods(gateway, parts) }),
@@ -102,7 +108,21 @@ export class NodeGateway implements Disposable {
 
   /** Serves a client that may use this node's folder. */
   acceptLocal(carrier: Carrier): void {
-    this.gateway.accept(carrier, localAccess);
+    this.#serve(carrier, localAccess, "");
+  }
+
+  #serve(carrier: Carrier, access: Access, address: string): void {
+    this.#origins.set(carrier, { address, connectedAt: this.gateway.host.clock.wall() });
+    this.gateway.accept(carrier, access);
+  }
+
+  /** The clients that are connected to this node. */
+  clients(): ClientView[] {
+    const node = this.#parts.cluster.host.id;
+    return [...(this.#gateway?.connections ?? [])].flatMap(([{ id, access }, carrier]) => {
+      const origin = this.#origins.get(carrier);
+      return id !== "" && origin ? { id, node, token: access.name, ...origin } : [];
+    });
   }
 
   /** The routes for plain HTTP, which are loaded for the first request. */
@@ -146,7 +166,7 @@ export class NodeGateway implements Disposable {
       const carrier = webSocketCarrier(opened);
       this.#remote.add(carrier);
       opened.once("close", () => this.#remote.delete(carrier));
-      gateway.accept(carrier, access);
+      this.#serve(carrier, access, request.socket.remoteAddress ?? "");
       if (this.#refusal) this.refuseRemote();
       else this.#checkLater();
     });

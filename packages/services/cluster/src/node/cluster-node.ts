@@ -46,6 +46,7 @@ import { TokenKeeper } from "../gateway/token-keeper.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import type { HttpHandler } from "../http/handler.ts";
+import type { Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import type { VotingOptions } from "../options.ts";
@@ -57,6 +58,7 @@ import { awaitsVote, recordGroup } from "./groups.ts";
 import { moveLeader } from "./leaders.ts";
 import { MemberKeeper } from "./member-keeper.ts";
 import { memberMetrics, membersOf, zonesOf } from "./member-status.ts";
+import { NodeInspector } from "./node-inspector.ts";
 import type { Origin } from "./origin.ts";
 import { ProblemWatch, problemsOf } from "./problems.ts";
 import { prometheusText } from "./prometheus.ts";
@@ -96,6 +98,7 @@ export class ClusterNode implements ClusterHandle {
   readonly host: Host;
   readonly membership: Membership;
   readonly tokens: Tokens;
+  readonly inspector: Inspector;
   readonly handle: HttpHandler;
   readonly gateway: NodeGateway;
   readonly tokenKeeper: TokenKeeper;
@@ -138,6 +141,8 @@ export class ClusterNode implements ClusterHandle {
       catchUp: async (wait) => this.#catchUpWithAll(this.#begin(wait)),
       ready: (given = {}) => this.#ready(given),
       tokens: this.tokenKeeper,
+      inspector: () => this.inspector,
+      usesStore: () => this.#used().includes("store"),
       scheduler: () => this.#services.scheduler!,
       meter: parts.meter,
       limits: parts.gateway.limits,
@@ -157,6 +162,10 @@ export class ClusterNode implements ClusterHandle {
     const checkDocuments = (): Promise<void> => damagedLogs.checkDocuments(record.inspect().members.all);
     this.#services = new Services({ ...parts, shards, peers, discard, checkDocuments });
     reachClients(host, peers);
+    this.inspector = new NodeInspector({
+      ...{ host, rpc, peers, clients: () => this.gateway.clients() },
+      store: (wait) => (this.#used().includes("store") ? this.store(wait) : undefined),
+    });
     this.#objects = new ClusterObjects((...args) => createObjects(host, ...args));
     const demandOpen = (): void => this.#demandOpen();
     this.#removal = new Removal({

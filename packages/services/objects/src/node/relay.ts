@@ -33,6 +33,9 @@ export function reachClients(host: Host, peers: () => readonly NodeId[]): void {
 
 export const reachesClients = (host: Host): boolean => peersByHost.has(host.transport);
 
+/** The prefixes of the objects that this node or its clients use. */
+export const prefixesOn = (host: Host): string[] => [...(relaysByHost.get(host.transport)?.keys() ?? [])];
+
 /** A node's channel for the objects with one prefix. The node's own objects and its clients share it. */
 export class Relay {
   readonly #host: Host;

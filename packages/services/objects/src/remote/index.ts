@@ -1,6 +1,10 @@
 // The objects of a client, and what a node does for them.
+
+export { ObjectsInspector, ownKeysOf } from "../inspect/objects-inspector.ts";
+export type * as Views from "../inspect/views.ts";
 export { namedWorkflows } from "../node/create-objects.ts";
-export { reachClients } from "../node/relay.ts";
+export { prefixesOn, reachClients } from "../node/relay.ts";
+export { defaultPrefix } from "../options.ts";
 export { resultOf } from "../workflows/runs.ts";
 export { streamOf } from "../workflows/streams.ts";
 export { objectsMethods } from "./objects-methods.ts";

@@ -1,0 +1,89 @@
+import { OptionError } from "@coterie/host";
+import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/keys.ts";
+import { parkedAt } from "../core/record.ts";
+import { isTypeName } from "../core/types.ts";
+import { idAt, listOf } from "../workflows/run-index.ts";
+import { type Reading, runIn, runRow } from "./reading.ts";
+import type { RunRow, TypeAddress, TypeHealth, TypeView } from "./views.ts";
+
+const typesMax = 1_000;
+const countMax = 1_000;
+/** A process that restarts has this long to come back before its types count as missing. */
+const overdueMs = 10_000;
+
+/** The types that have objects or workers, by name. It reads one key of each type. */
+export async function listTypes(reading: Reading, prefix: string): Promise<TypeView[]> {
+  const placement = await reading.placement(prefix);
+  const members = [...placement.members.values()];
+  const firstValues = new Map<string, string>();
+  for (const { versions } of members) for (const type of versions.keys()) firstValues.set(type, "");
+  const all = dataPrefix(prefix);
+  for (let [from, reads] = [all, 0]; ; reads++) {
+    const [first] = (await reading.range({ prefix: all, from }, 1)).entries;
+    if (first === undefined) break;
+    if (reads === typesMax)
+      throw new OptionError(`There are more than ${typesMax} types below ${all}, which cannot be listed.`);
+    const type = first.key.slice(all.length).split("/", 1)[0]!;
+    const isOwn = isTypeName(type) && first.key.startsWith(typePrefix(prefix, type));
+    if (isOwn) firstValues.set(type, first.value);
+    // "0" follows "/".
+    from = isOwn ? `${all}${type}0` : `${first.key}\0`;
+  }
+  const types: TypeView[] = [];
+  for (const type of [...firstValues.keys()].sort()) {
+    const isWorkflow =
+      placement.isWorkflow(type) ||
+      (!placement.isPlainObject(type) &&
+        ((await reading.range({ prefix: `${runsPrefix(prefix)}${type}/` }, 1)).entries.length > 0 ||
+          isRun(firstValues.get(type)!)));
+    const workers = members.filter(({ versions }) => versions.has(type)).length;
+    types.push({ prefix, type, isWorkflow, workers });
+  }
+  return types;
+}
+
+/** Earlier releases have no index that would show a workflow. */
+function isRun(record: string): boolean {
+  try {
+    return runIn(record) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+export async function hasObjects(reading: Reading, { prefix, type }: TypeAddress): Promise<boolean> {
+  return (await reading.range({ prefix: typePrefix(prefix, type) }, 1)).entries.length > 0;
+}
+
+export async function healthOf(reading: Reading, view: TypeView): Promise<TypeHealth> {
+  const { prefix, type, isWorkflow } = view;
+  const placement = await reading.placement(prefix);
+  const due = async (from: number, to: number): Promise<ReturnType<typeof parseDue>[]> => {
+    const keys = { from: dueKey(prefix, type, from), to: dueKey(prefix, type, to) };
+    return (await reading.range(keys, countMax)).entries.map((entry) => parseDue(prefix, entry));
+  };
+  const overdue = await due(0, Math.max(1, Math.floor(reading.clock.wall() - overdueMs)));
+  const [failed, lastFailed] = isWorkflow ? await count(reading, view, "failed") : [0];
+  const [blocked, lastBlocked] = isWorkflow ? await count(reading, view, "blocked") : [0];
+  return {
+    ...{ ...view, failed, lastFailed, blocked, lastBlocked },
+    stranded: overdue.filter(({ version }) => placement.newest(type) < Math.max(1, version)).length,
+    parked: (await due(parkedAt, parkedAt + 1)).length,
+    isIndexed: !isWorkflow || (await reading.isIndexed(view)) || !(await hasObjects(reading, view)),
+  };
+}
+
+async function count(
+  reading: Reading,
+  { prefix, type }: TypeAddress,
+  status: "failed" | "blocked",
+): Promise<[count: number, last?: RunRow | undefined]> {
+  const list = listOf(prefix, type, status, "");
+  const { entries } = await reading.range({ prefix: list }, countMax);
+  if (entries.length === 0) return [0];
+  // The entries are in the order of the starts. Their revisions tell which run has got its status last.
+  const last = entries.reduce((a, b) => (b.revision > a.revision ? b : a));
+  const address = { prefix, type, name: idAt(last.key.slice(list.length)) };
+  const found = await reading.run(address).catch(() => undefined);
+  return [entries.length, found && runRow(address, found.run)];
+}
