@@ -18,4 +18,4 @@ export type ConsoleCluster = Pick<
   | "backup"
   | "prometheus"
 > &
-  Partial<Pick<ClusterHandle, "metricsHistory">>;
+  Partial<Pick<ClusterHandle, "inspector" | "metricsHistory" | "tokens">>;

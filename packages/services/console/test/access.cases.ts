@@ -189,7 +189,9 @@ test("text of users stays text on every page, in every question and in every res
     t.notRegex(user.html, /<script>|evil\(\)</, what);
   };
   await (await cluster.coordination()).withLock(hostile, async () => {
-    const silent = ["Members", "Groups"];
+    const silent = ["Members", "Groups", "Internal keys", "Clients", "Tokens"];
+    // runs.cases.ts has this test for these pages.
+    silent.push("Runs", "Errors of runs", "Workflows", "Objects", "Objects of a type");
     for (const { title, isHidden } of [{ title: "", isHidden: false }, ...clusterSubject(cluster).panels]) {
       await user.open(title, isHidden ? { within: hostile } : {});
       if (!silent.includes(title)) check(title);

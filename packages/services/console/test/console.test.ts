@@ -5,4 +5,6 @@ import "./cluster.cases.ts";
 import "./detail.cases.ts";
 import "./fastify.cases.ts";
 import "./jobs.cases.ts";
+import "./overview.cases.ts";
 import "./panels.cases.ts";
+import "./runs.cases.ts";

@@ -1,14 +1,18 @@
 import type { Subject } from "../console.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
+import { withBacklog } from "./backlog.ts";
 import { chartsPanels } from "./charts.ts";
+import { clientsPanel, tokensPanel } from "./clients.ts";
 import { documentsPanel } from "./documents.ts";
 import { failedPanel } from "./failed-jobs.ts";
 import { jobsPanels, schedulesPanel } from "./jobs.ts";
-import { keysPanel } from "./keys.ts";
+import { internalKeysPanel, keysPanel } from "./keys.ts";
 import { locksPanel, sessionsPanel } from "./locks.ts";
 import { groupsPanel, healthOf, membersPanel } from "./members.ts";
+import { objectsPanels } from "./objects.ts";
 import { QueueReader } from "./queue-reader.ts";
 import { messagesPanel, queuesPanel } from "./queues.ts";
+import { runsPanels } from "./runs.ts";
 
 /** The pages of a cluster, in the order of the menu. */
 export function clusterSubject(cluster: ConsoleCluster): Subject {
@@ -19,12 +23,22 @@ export function clusterSubject(cluster: ConsoleCluster): Subject {
       failedPanel(reader),
       ...jobsPanels(reader),
       schedulesPanel(cluster),
-      queuesPanel(reader),
+      ...runsPanels(cluster),
+      ...objectsPanels(cluster),
+      withBacklog(queuesPanel(reader), reader),
       messagesPanel(reader),
       ...chartsPanels(cluster),
-      ...[locksPanel, sessionsPanel, keysPanel, documentsPanel, membersPanel, groupsPanel].map((create) =>
-        create(cluster),
-      ),
+      ...[
+        locksPanel,
+        sessionsPanel,
+        keysPanel,
+        internalKeysPanel,
+        documentsPanel,
+        membersPanel,
+        groupsPanel,
+        clientsPanel,
+        tokensPanel,
+      ].map((create) => create(cluster)),
     ],
     summary: () => healthOf(cluster),
     decisions: () => cluster.status().decisions,

@@ -2,7 +2,8 @@ import { isUtf8 } from "node:buffer";
 import type { Entry, Store } from "@coterie/store";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { counted } from "../format.ts";
-import type { Panel, Row } from "../panel.ts";
+import type { Page, PageQuery, Panel, Row } from "../panel.ts";
+import { defaultPrefix } from "./inspection.ts";
 import { checkOpen, here, isOpen, pageFrom } from "./services.ts";
 
 /** Longer values can be opened. */
@@ -39,7 +40,7 @@ function rowOf(entry: Entry): Row {
     id,
     revision,
     cells: [
-      { text: nameOf(id), note: lease === 0 ? undefined : "with a lease" },
+      { text: nameOf(id).replaceAll("\0", "␀"), note: lease === 0 ? undefined : "with a lease" },
       revision,
       { bytes: valueBytes.length },
       { text: text.slice(0, 200), as: "code" },
@@ -49,25 +50,101 @@ function rowOf(entry: Entry): Row {
   };
 }
 
+/** The keys from `from` up to, but without, `to`. */
+interface Stretch {
+  readonly from: Buffer;
+  readonly to?: Buffer;
+}
+
+/** The keys that belong to the cluster, in order and without overlaps. */
+async function internalKeys(
+  { inspector }: ConsoleCluster,
+  signal: AbortSignal,
+): Promise<Required<Stretch>[]> {
+  const all = ((await inspector?.internalKeys({ signal })) ?? [defaultPrefix])
+    // "0" follows "/".
+    .map((key) => ({
+      from: Buffer.from(key),
+      to: Buffer.from(key.endsWith("/") ? `${key.slice(0, -1)}0` : `${key}\0`),
+    }))
+    .sort((a, b) => a.from.compare(b.from));
+  return all.filter(({ from }, i) => !all.slice(0, i).some(({ to }) => from.compare(to) < 0));
+}
+
+const around = (stretches: readonly Required<Stretch>[]): Stretch[] =>
+  [Buffer.alloc(0), ...stretches.map(({ to }) => to)].map((from, i) => ({
+    from,
+    ...(stretches[i] && { to: stretches[i].from }),
+  }));
+
+/** Reads only the keys that it shows, however many lie between the stretches. */
+async function keysIn(store: Store, stretches: readonly Stretch[], query: PageQuery): Promise<Page> {
+  const { search, after, limit, signal } = query;
+  // The first possible key after the last key of the page before.
+  const first = after === "" ? Buffer.alloc(0) : Buffer.concat([keyOf(after), Buffer.of(0)]);
+  const rows: Row[] = [];
+  for (const stretch of stretches) {
+    const from = first.compare(stretch.from) > 0 ? first : stretch.from;
+    if (stretch.to && from.compare(stretch.to) >= 0) continue;
+    const options = { limit: Math.max(1, limit - rows.length), ...here(signal) };
+    const { entries, rest } = await store.range({ ...stretch, prefix: search, from }, options);
+    if (rows.length === limit && entries.length > 0) return { rows, next: rows.at(-1)!.id };
+    rows.push(...entries.map(rowOf));
+    if (rest !== null && entries.length > 0) return { rows, next: rows.at(-1)!.id };
+  }
+  return { rows };
+}
+
+const columns = ["key", "revision", "size", "value"];
+
+export function internalKeysPanel(cluster: ConsoleCluster): Panel {
+  return {
+    title: "Internal keys",
+    section: "Keys",
+    tab: "Internal",
+    columns,
+    search: "Beginning of the key",
+    rows: (query) =>
+      pageFrom(cluster, "store", async () => {
+        const { signal } = query;
+        return {
+          ...(await keysIn(await cluster.store({ signal }), await internalKeys(cluster, signal), query)),
+          summary:
+            "The cluster keeps runs and objects in these keys. A change would corrupt them, so they are read-only here.",
+          empty: "The store has no internal keys.",
+        };
+      }),
+  };
+}
+
 export function keysPanel(cluster: ConsoleCluster): Panel {
+  /** The page offers no action for an internal key, but a form may be older than the knowledge of its prefix. */
+  const refuseInternal = async (ids: readonly string[], signal: AbortSignal): Promise<void> => {
+    const internal = await internalKeys(cluster, signal);
+    const isInternal = (key: Buffer): boolean =>
+      internal.some(({ from, to }) => key.compare(from) >= 0 && key.compare(to) < 0);
+    if (ids.map(keyOf).some(isInternal))
+      throw new Error(
+        "Nothing was changed, because an internal key belongs to the cluster. Use the pages Runs and Objects.",
+      );
+  };
   const open = (signal: AbortSignal): Promise<Store> => checkOpen(cluster, "store").store({ signal });
   const seenEntry = async (id: string, revision: number | undefined, signal: AbortSignal): Promise<Entry> => {
+    await refuseInternal([id], signal);
     const entry = await (await open(signal)).get(keyOf(id), { signal });
     if (entry !== null && entry.revision === revision) return entry;
     throw new Error(`Nothing was changed, because the key ${changed}.`);
   };
   return {
     title: "Keys",
-    columns: ["key", "revision", "size", "value"],
+    tab: "Your keys",
+    columns,
     search: "Beginning of the key",
-    rows: ({ search, after, limit, signal }) =>
+    rows: (query) =>
       pageFrom(cluster, "store", async () => {
-        // The first possible key after the last key of the page before.
-        const from = after && Buffer.concat([keyOf(after), Buffer.of(0)]);
-        const store = await open(signal);
-        const { entries, rest } = await store.range({ prefix: search, from }, { limit, ...here(signal) });
-        const rows = entries.map(rowOf);
-        return { rows, next: rest === null ? undefined : rows.at(-1)?.id, empty: "The store has no keys." };
+        const others = around(await internalKeys(cluster, query.signal));
+        const page = await keysIn(await open(query.signal), others, query);
+        return { ...page, empty: "Your programs have stored no keys." };
       }),
     nameOf,
     actions: [
@@ -98,6 +175,7 @@ export function keysPanel(cluster: ConsoleCluster): Panel {
         asksFirst: true,
         explanation: "This cannot be undone. Nothing is deleted if a key has changed since you saw it.",
         async run(ids, signal, { revisions }) {
+          await refuseInternal(ids, signal);
           const unchanged = [...revisions].map(([id, seen]) => [keyOf(id), "revision", "=", seen] as const);
           const deletes = ids.map((id) => ({ delete: keyOf(id) }));
           const result = await (await open(signal)).txn({ if: unchanged, do: deletes }, { signal });
@@ -111,7 +189,10 @@ export function keysPanel(cluster: ConsoleCluster): Panel {
       if (!isOpen(cluster, "store")) return [];
       const store = await open(signal);
       const metrics = store.metrics();
-      const keys = { label: "Keys", value: metrics.store_keys_total ?? metrics.store_keys ?? null };
+      const keys = {
+        label: "Keys, with internal ones",
+        value: metrics.store_keys_total ?? metrics.store_keys ?? null,
+      };
       // With several shards, revisions are not consecutive.
       if ("store_revision_1" in metrics) return [keys];
       return [keys, { label: "Changes of keys", value: store.revision, isTotal: true }];

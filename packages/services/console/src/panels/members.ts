@@ -1,17 +1,16 @@
 import type { ClusterMember, ClusterStatus } from "@coterie/cluster";
+import { errorText } from "@coterie/host";
 import type { ConsoleCluster } from "../console-cluster.ts";
-import { counted, shortened } from "../format.ts";
+import { counted, durationText, shortened } from "../format.ts";
 import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
 import { historyTitle } from "./history.ts";
+import { incidentProblems } from "./incidents.ts";
 import { zoneProblems } from "./zones.ts";
 
 /** The group that holds the cluster's own record. Its leader is shown as the leader of the cluster. */
 const mainGroup = "cluster";
 /** A page waits this long for the other nodes. */
 const reportMs = 500;
-
-/** A change of members that has failed needs attention for this long, unless another change follows. */
-const recentMs = 300_000;
 
 const isAway = ({ state }: ClusterMember): boolean => state === "failed" || state === "suspect";
 
@@ -70,7 +69,7 @@ function memberProblems(status: ClusterStatus): Problem[] {
     .map(({ id, votes }): Problem => {
       if (votes) return { text: `The voter ${id} does not answer. ${advice}` };
       return {
-        text: `The spare node ${id} does not answer.`,
+        text: `The spare node ${id} does not answer. Start it again, or take it out.`,
         isMinor: true,
         action: { label: "Take out", ids: [id] },
       };
@@ -78,14 +77,32 @@ function memberProblems(status: ClusterStatus): Problem[] {
   const versions = [
     ...new Set(members.flatMap(({ state, version }) => (state === "alive" && version) || [])),
   ];
-  const mixed = { text: `The nodes run different versions: ${versions.join(", ")}.`, isMinor: true };
+  const mixed = {
+    text: `The nodes run different versions: ${versions.join(", ")}. Update the outdated nodes, one at a time.`,
+    isMinor: true,
+  };
   return versions.length > 1 ? [...away, mixed] : away;
 }
 
 function quotaProblems({ quotas = [] }: ClusterStatus): Problem[] {
-  return quotas.flatMap(({ warning, usedBytes, bytesMax }) =>
-    warning === undefined ? [] : { text: warning, isMinor: usedBytes < 0.95 * bytesMax },
-  );
+  return quotas.flatMap(({ service, warning, usedBytes, bytesMax }) => {
+    const link = { panel: service === "store" ? "Keys" : "Queues" };
+    return warning === undefined ? [] : { text: warning, link, isMinor: usedBytes < 0.95 * bytesMax };
+  });
+}
+
+/** The cluster calls a backup that is too old a problem, too. */
+function backupProblems({ backup }: ClusterStatus): Problem[] {
+  if (backup?.problem === undefined) return [];
+  const advice = `A restore would lose the last ${durationText(backup.ageMs)}. Check that the nodes can reach and write ${backup.url}.`;
+  return [{ text: `${shortened(backup.problem, 500)} ${advice}`, link: { panel: historyTitle } }];
+}
+
+/** The program may still serve the console after its node or client has stopped. */
+function stopProblems({ host }: ConsoleCluster): Problem[] {
+  if (!host.failed.aborted) return [];
+  const reason = shortened(errorText(host.failed.reason), 500);
+  return [{ text: `${host.id} has stopped. ${reason} Remove the cause, then start this process again.` }];
 }
 
 function healthProblems(cluster: ConsoleCluster, status: ClusterStatus): Problem[] {
@@ -167,17 +184,17 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
     ],
     async problems() {
       const status = cluster.status();
-      const last = status.decisions.at(-1);
-      const isStuck = last?.isProblem === true && cluster.host.clock.wall() - last.at < recentMs;
-      const ofBackup = status.backup?.problem ? [{ text: shortened(status.backup.problem, 600) }] : [];
-      const ofHealth = [...healthProblems(cluster, status), ...ofBackup];
-      const isListed = last !== undefined && ofHealth.some(({ text }) => text.includes(last.text));
+      const ofHealth = [
+        ...stopProblems(cluster),
+        ...healthProblems(cluster, status),
+        ...backupProblems(status),
+      ];
       return [
         ...ofHealth,
         ...memberProblems(status),
         ...zoneProblems(status),
         ...quotaProblems(status),
-        ...(isStuck && !isListed ? [{ text: last.text, link: { panel: historyTitle }, isMinor: true }] : []),
+        ...incidentProblems(status, ofHealth, cluster.host.clock.wall()),
       ];
     },
     picture() {
@@ -237,7 +254,7 @@ export function groupsPanel(cluster: ConsoleCluster): Panel {
       if (names.length === 0) return [];
       const which = names.length === 1 ? `The group ${names[0]} has` : `The groups ${names.join(", ")} have`;
       return [
-        `${which} no leader, so calls wait and the numbers here may be old. Are most of the voters up?`,
+        `${which} no leader, so calls wait and the numbers here may be old. Check that most voters are up, and can reach each other.`,
       ];
     },
   };

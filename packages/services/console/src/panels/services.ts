@@ -28,11 +28,14 @@ export async function pageFrom(
       empty: `The service ${service} is not open on this node. It opens when a program first uses it.`,
     };
   const page = await read();
-  if (cluster.status().groups[service]?.leader !== null) return page;
-  return {
-    ...page,
-    warning: `The group ${service} has no leader. This is the last state that this node knows.`,
-  };
+  const warning = warningOf(cluster, service);
+  return warning === undefined ? page : { ...page, warning };
+}
+
+/** Says that the data of a service may be old. */
+export function warningOf(cluster: ConsoleCluster, service: Service): string | undefined {
+  if (cluster.status().groups[service]?.leader !== null) return undefined;
+  return `The group ${service} has no leader. This is the last state that this node knows.`;
 }
 
 /** The service for an action. A forged or outdated form must not open it either. */

@@ -1,0 +1,62 @@
+import type { ClusterStatus, DecisionLine } from "@coterie/cluster";
+import { distanceText, shortened } from "../format.ts";
+import type { Problem } from "../panel.ts";
+import { historyTitle } from "./history.ts";
+
+/** An operator should still see in the morning what was repaired at night. */
+const damageMs = 86_400_000;
+const refusalMs = 3_600_000;
+/** A change of members that has failed needs attention for this long, unless another change follows. */
+const recentMs = 300_000;
+const refusalsMax = 3;
+
+const link = { panel: historyTitle };
+const sentence = (text: string): string => shortened(text, 500).replace(/(?<![.…])$/, ".");
+
+/** The latest damage or repair of each node. */
+function damageProblems(lines: readonly DecisionLine[], now: number): Problem[] {
+  const found = lines.filter(
+    ({ at, kind }) => (kind === "damage" || kind === "repair") && now - at < damageMs,
+  );
+  return [...new Map(found.map((line) => [line.leader, line])).values()].map(({ at, kind, leader, text }) => {
+    const [what, advice] =
+      kind === "repair"
+        ? ["has repaired its data", "Check its disk, and replace the disk if this happens again."]
+        : ["has found damaged data", "Check its log and its disk, and keep the other nodes running."];
+    return {
+      text: `The node ${leader} ${what} (${distanceText(at, now)}). ${sentence(text)} ${advice}`,
+      link,
+      isMinor: kind === "repair",
+    };
+  });
+}
+
+/** A node that is refused is often no member, so nothing else reports it. */
+function refusalProblems({ decisions, members }: ClusterStatus, now: number): Problem[] {
+  const isAlive = (id: string | undefined): boolean =>
+    members.some((one) => one.id === id && one.state === "alive");
+  const texts = decisions.flatMap(({ at, kind, text }) => {
+    const nodes = /^(\S+) refuses (\S+):/.exec(text)?.slice(1) ?? [];
+    return kind === "refusal" && now - at < (nodes.every(isAlive) ? recentMs : refusalMs) ? [text] : [];
+  });
+  return [...new Set(texts)].slice(-refusalsMax).map((text) => ({
+    text: `${sentence(text)} Correct the settings or the folder of that node, or stop it.`,
+    link,
+    isMinor: true,
+  }));
+}
+
+/** What the nodes have reported lately. `listed` are the problems that the overview already has. */
+export function incidentProblems(status: ClusterStatus, listed: readonly Problem[], now: number): Problem[] {
+  const last = status.decisions.findLast(({ kind }) => kind !== "refusal");
+  const isStuck =
+    last?.isProblem === true &&
+    last.kind === undefined &&
+    now - last.at < recentMs &&
+    !listed.some(({ text }) => text.includes(last.text));
+  return [
+    ...damageProblems(status.decisions, now),
+    ...refusalProblems(status, now),
+    ...(isStuck ? [{ text: last.text, link, isMinor: true }] : []),
+  ];
+}
