@@ -6,6 +6,7 @@ import "./delays.simulation.cases.ts";
 import "./ended.simulation.cases.ts";
 import "./failures.simulation.cases.ts";
 import "./history.simulation.cases.ts";
+import "./queued-search.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./jobs.simulation.cases.ts";
 import "./leftovers.simulation.cases.ts";

@@ -181,6 +181,7 @@ export const queryFields: Readonly<Record<string, Fields>> = {
   events: { id: whole, from: whole },
   search: {
     queue: optional(queue),
+    queuedIn: optional(listOf(queue, limits.queuesMax)),
     states: optional(listOf(oneOf(...lifeStates), lifeStates.length)),
     tags,
     since: optional(wholeNumber),

@@ -13,6 +13,8 @@ export interface Search {
   readonly type: "search";
   readonly queue?: string | undefined;
   readonly states?: readonly LifeState[] | undefined;
+  /** Only messages that are in one of these queues now. */
+  readonly queuedIn?: readonly string[] | undefined;
   /** A message must have all of them. */
   readonly tags: readonly string[];
   /** Wall-clock times of the put. `until` is excluded. */
@@ -28,6 +30,8 @@ export interface FoundPage {
   readonly messages: readonly FoundLife[];
   /** `below` for the next page. */
   readonly next: number | undefined;
+  /** Confirms `queuedIn`, which the gateways of earlier releases ignore. */
+  readonly isQueuedOnly?: true;
 }
 
 /** Returns the highest id that is at most `idMax`; 0: none. A source may have ids that do not match. */
@@ -47,7 +51,9 @@ export function search(
   const { queue, states = lifeStates, tags, since = 0, until = Number.POSITIVE_INFINITY, limit } = query;
   const { archive } = state.history;
   const sources = tags.map((tag) => termSource(state, terms.tag(tag)));
-  if (tags.length === 0 || queue !== undefined || query.states) sources.push(stateSource(state, query));
+  const holders = query.queuedIn && new Set(query.queuedIn.filter(isShown));
+  if (holders) sources.push(holdersSource(state, holders, states));
+  else if (tags.length === 0 || queue !== undefined || query.states) sources.push(stateSource(state, query));
   const blocks = new Map<number, Block>();
   const locate = (id: number): ReturnType<typeof archive.locate> => {
     if (blocks.size > 16) blocks.clear();
@@ -63,12 +69,14 @@ export function search(
     const message = state.messages.get(id);
     if (message !== undefined) {
       const home = homeOf(message);
-      const isListed = queue !== undefined || tags.length > 0 || keeps(state.queues.get(home));
+      const isListed =
+        holders?.has(message.queue) ??
+        (queue !== undefined || tags.length > 0 || keeps(state.queues.get(home)));
       return isListed && matches(home, stateOf(message), message.putAt)
         ? queuedLife(state, message)
         : undefined;
     }
-    const located = locate(id);
+    const located = holders ? undefined : locate(id);
     if (located === undefined || located.keptUntil <= state.time) return undefined;
     const { block, index } = located;
     return matches(block.queue, block.stateOf(index), block.putAtOf(index)) ? endedLife(located) : undefined;
@@ -78,19 +86,20 @@ export function search(
   if (query.until !== undefined) id = lastBefore(sources[0]!, id, until, putAtOf);
   const end = since > 0 ? lastBefore(sources[0]!, id, since, putAtOf) : 0;
   const messages: FoundLife[] = [];
+  const pageTo = (next?: number): FoundPage => ({ messages, next, ...(holders && { isQueuedOnly: true }) });
   for (let [bytes, skipped] = [0, 0]; id > end; ) {
-    if (skipped >= skippedMax) return { messages, next: id + 1 };
+    if (skipped >= skippedMax) return pageTo(id + 1);
     const first = sources[0]!(id);
     id = sources.reduce((lowest, source) => lowest && source(lowest), first);
     const life = id === first && id > end ? lifeOf(id--) : undefined;
     if (life === undefined) skipped++;
-    else if (messages.length === limit || bytes >= limits.pageBytes) return { messages, next: life.id + 1 };
+    else if (messages.length === limit || bytes >= limits.pageBytes) return pageTo(life.id + 1);
     else {
       messages.push(life);
       bytes += sizeOf(life);
     }
   }
-  return { messages, next: undefined };
+  return pageTo();
 }
 
 export function sizeOf({ body, result, progress, attempts }: FoundLife): number {
@@ -135,17 +144,43 @@ function stateSource(state: State, { queue, states = lifeStates, tags }: Search)
   const homes = (queue === undefined ? [...state.queues.values()] : [state.queues.get(queue)])
     .filter((one) => one !== undefined)
     .filter((one) => queue !== undefined || tags.length > 0 || keeps(one));
-  const places = (Object.keys(placeStates) as Place[]).filter((one) => states.includes(placeStates[one]));
+  const places = placesOf(states);
   const live = homes.filter((home) => places.some((place) => home.places[place].size > 0));
   const names = states.includes("failed") ? homes.map(({ settings }) => settings.deadLetters ?? "") : [];
   const dead = [...new Set(names)]
     .flatMap((name) => state.queues.get(name) ?? [])
     .filter(({ bytes }) => bytes > 0);
-  if (live.length + dead.length > queuesMax) sources.push(sortedSource(state.messages));
-  else {
-    for (const { numbers } of dead) sources.push(sortedSource(numbers));
-    for (const home of live) sources.push(placesSource(home, places, sortedMax / live.length));
-  }
+  return union([...sources, ...queuedSources(state, dead, live, places)]);
+}
+
+/** The messages that are in these queues. A dead letter is `failed` in each place of its queue. */
+function holdersSource(state: State, names: ReadonlySet<string>, states: readonly LifeState[]): Source {
+  const queues = [...names].flatMap((name) => state.queues.get(name) ?? []).filter(({ bytes }) => bytes > 0);
+  const sources = states.includes("failed")
+    ? queuedSources(state, queues, [], [])
+    : queuedSources(state, [], queues, placesOf(states));
+  return union(sources);
+}
+
+/** All messages of the `whole` queues, and those of the `live` queues that are in the places. */
+function queuedSources(
+  state: State,
+  whole: readonly Queue[],
+  live: readonly Queue[],
+  places: readonly Place[],
+): Source[] {
+  if (live.length + whole.length > queuesMax) return [sortedSource(state.messages)];
+  return [
+    ...whole.map(({ numbers }) => sortedSource(numbers)),
+    ...live.map((home) => placesSource(home, places, sortedMax / live.length)),
+  ];
+}
+
+function placesOf(states: readonly LifeState[]): Place[] {
+  return (Object.keys(placeStates) as Place[]).filter((one) => states.includes(placeStates[one]));
+}
+
+function union(sources: readonly Source[]): Source {
   return remembering((idMax) => sources.reduce((highest, source) => Math.max(highest, source(idMax)), 0));
 }
 

@@ -26,7 +26,7 @@ export type AwaitNews = (id: number, length: number, wait: Wait) => Promise<void
 
 const never = Number.POSITIVE_INFINITY;
 const codec = values<unknown>();
-const searchNames = ["queue", "state", "tags", "since", "until", "after", "limit"];
+const searchNames = ["queue", "queuedIn", "state", "tags", "since", "until", "after", "limit"];
 const readNames = ["consistency", "maxStalenessMs", "signal", "timeoutMs"];
 
 /** The history, on a node and in a client. */
@@ -97,13 +97,17 @@ export class HistoryReader implements History {
 
   async search<Body, Result>(options: SearchOptions = {}): Promise<LivesPage<Body, Result>> {
     warnOfUnknown("search", options, [...searchNames, ...readNames]);
-    const { queue, state, tags = [], since, until, after, limit, ...read } = options;
+    const { queue, queuedIn, state, tags = [], since, until, after, limit, ...read } = options;
     const page = chooseOptions("search", { after, limit }, pageTable);
     if (queue !== undefined) checkName(queue);
+    if (queuedIn !== undefined && !(Array.isArray(queuedIn) && queuedIn.length <= limits.queuesMax))
+      throw new OptionError(`queuedIn must be a list of at most ${limits.queuesMax} names.`);
+    for (const name of queuedIn ?? []) checkName(name);
     checkTags(tags);
     const query: Search = {
       type: "search",
       queue: queue && this.#catalog.nameHere(queue),
+      queuedIn: queuedIn?.map((name) => this.#catalog.nameHere(name)),
       states: statesOf(state),
       tags,
       since: timeOf("since", since),
@@ -115,7 +119,10 @@ export class HistoryReader implements History {
     const deadline = clock.now() + (read.timeoutMs ?? this.#parts.timeoutMs);
     const all: FoundLife[] = [];
     for (let [{ below }, bytes] = [query, 0]; ; ) {
-      const { messages, next } = await this.#ask({ ...query, below, limit: query.limit - all.length }, read);
+      const part = await this.#ask({ ...query, below, limit: query.limit - all.length }, read);
+      if (queuedIn && !part.isQueuedOnly)
+        throw new OptionError("queuedIn needs a later release. Update the members.");
+      const { messages, next } = part;
       all.push(...messages.filter((found) => this.#isKept(found)));
       for (const found of messages) bytes += sizeOf(found);
       const isFull = all.length === query.limit || bytes >= limits.pageBytes;

@@ -50,6 +50,8 @@ export interface SearchOptions extends ReadOptions {
   readonly queue?: string | undefined;
   /** One state, or a list of which any may match. Default: all states. */
   readonly state?: LifeState | readonly LifeState[] | undefined;
+  /** Finds only messages that are in one of these queues now, even if it keeps no history. Default: no limit. */
+  readonly queuedIn?: readonly string[] | undefined;
   /** The message must have all of these tags. Default: none. */
   readonly tags?: readonly string[] | undefined;
   /** Finds only messages that were put at this time or later. Default: no limit. */
