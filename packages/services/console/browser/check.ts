@@ -79,10 +79,10 @@ await check(
 );
 
 await check("rows are selected and retried by keyboard", async () => {
-  await page.getByLabel("Select job 2").focus();
+  await page.getByLabel("Select job 3").focus();
   for (const key of ["Space", "ArrowDown", "Space", "Enter", "Enter"]) await page.keyboard.press(key);
   await notice("2 jobs were queued again.");
-  assert.equal(done[0]?.subject, "job 2, job 3");
+  assert.equal(done[0]?.subject, "job 3, job 2");
 });
 
 await check("the last rows stay under the pointer when the list becomes empty", async () => {
@@ -169,6 +169,44 @@ await check("a time is entered in the browser's time zone", async () => {
   await page.keyboard.press("Enter");
   await notice("1 job was rescheduled.");
   assert.equal(done[0]?.subject, `job 1 → ${new Date(at).toISOString()}`);
+});
+
+await check("the page of a job is live, keeps what the user has opened, and works by keyboard", async () => {
+  const tasks = await cluster.tasks();
+  await tasks.configure("charge", { attemptsMax: 1 });
+  await using _ = await tasks.work(
+    "charge",
+    ({ attempt, progress, signal }) => {
+      if (attempt === 1) throw new Error(hostile);
+      progress(0.5);
+      return new Promise((resolve) => signal.addEventListener("abort", resolve));
+    },
+    { onError: () => {} },
+  );
+  const id = await tasks.add("charge", hostile, { tags: [hostile] });
+  await tasks.result(id).catch(() => {});
+  await page.goto(stage.addressOf("All jobs", { item: String(id) }));
+  await page.locator("summary", { hasText: "Attempt 1" }).press("Enter");
+  await button("Retry").press("Enter");
+  await page.getByText("50 %").waitFor();
+  assert.equal(await page.locator("details[open]").count(), 1);
+  assert.equal(await page.locator("main img").count(), 0);
+  await button("Cancel").press("Enter");
+  await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).press("Enter");
+  await page.locator(".heading").getByText("cancelled").waitFor();
+});
+
+await check("a filter has its time in the browser's time zone, and survives a refresh", async () => {
+  await page.goto(stage.addressOf("All jobs"));
+  await page.getByText("More filters").click();
+  await page.getByLabel("Added since").fill("2020-01-02T09:00");
+  await page.getByRole("combobox", { name: "State" }).selectOption("cancelled");
+  await refreshed();
+  await button("Search").click();
+  await page.waitForURL(/filter\.since=2020-01-02T00%3A00/);
+  await refreshed();
+  assert.equal(await page.getByLabel("Added since").inputValue(), "2020-01-02T09:00");
+  assert.deepEqual(await names(), ["charge\u00a0#6"]);
 });
 
 await check("without the script, a reload does not repeat an action", async () => {

@@ -11,7 +11,7 @@ import { createConsole } from "../src/index.ts";
 import { openShop } from "./shop.ts";
 import { openStage } from "./stage.ts";
 
-const folder = resolve(process.argv[2] ?? `${import.meta.dirname}/../../../out/console`);
+const folder = resolve(process.argv[2] ?? `${import.meta.dirname}/../../../../out/console`);
 const axe = process.env.AXE && (await readFile(process.env.AXE, "utf8"));
 const wide = { width: 1_180, height: 720 };
 const looks = {
@@ -21,6 +21,8 @@ const looks = {
 } as const;
 const panels = [
   "Failed jobs",
+  "Errors of jobs",
+  "All jobs",
   "Waiting jobs",
   "Delayed jobs",
   "Running jobs",
@@ -72,10 +74,23 @@ await take(first, "light-overview");
 await first.close();
 for (const [look, options] of Object.entries(looks)) {
   const page = await stage.browser.newPage(options);
-  for (const panel of look === "light" ? panels : ["", "Failed jobs", "Queues", "Keys", "Members"]) {
+  for (const panel of look === "light"
+    ? panels
+    : ["", "Failed jobs", "Errors of jobs", "Queues", "Keys", "Members"]) {
     await page.goto(stage.addressOf(panel, panel === "Messages" ? { within: "reminders" } : {}));
     if (panel === "Failed jobs") await page.locator("summary").first().click();
-    await take(page, `${look}-${panel.toLowerCase().replace(" ", "-") || "overview"}`);
+    await take(page, `${look}-${panel.toLowerCase().replaceAll(" ", "-") || "overview"}`);
+  }
+  const jobs = {
+    job: ["Failed jobs", "payments"],
+    flow: ["Failed jobs", "resize"],
+    running: ["Running jobs", "reports"],
+  };
+  for (const [name, [panel, within = ""]] of Object.entries(jobs)) {
+    await page.goto(stage.addressOf(panel, { within }));
+    await page.locator("tbody th a").first().click();
+    await page.locator(".detail").waitFor();
+    await take(page, `${look}-${name}`);
   }
   await page.goto(stage.addressOf("Delayed jobs"));
   await page.getByLabel("Select all").check();

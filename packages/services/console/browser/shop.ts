@@ -30,7 +30,7 @@ const aborted = (signal: AbortSignal): Promise<unknown> =>
 
 async function addJobs(cluster: Cluster, closing: AbortSignal): Promise<void> {
   const [queues, tasks] = [await cluster.queues(), await cluster.tasks()];
-  for (const name of ["mails", "payments"]) await queues.open(name, { attemptsMax: 3, backoffMs: 1 });
+  for (const name of ["mails", "payments"]) await queues.open(name, { attemptsMax: 3, backoffMs: 100 });
   const failing = {
     mails: [
       "550 Mailbox unavailable",
@@ -42,7 +42,8 @@ async function addJobs(cluster: Cluster, closing: AbortSignal): Promise<void> {
   for (const [name, errors] of Object.entries(failing)) {
     await tasks.work<{ order: number }, void>(
       name,
-      ({ input: { order } }) => {
+      async ({ input: { order } }) => {
+        await sleep(30);
         if (errors[order - 4_810]) throw new Error(errors[order - 4_810]);
       },
       { onError: () => {} },
@@ -53,9 +54,14 @@ async function addJobs(cluster: Cluster, closing: AbortSignal): Promise<void> {
         name === "mails"
           ? { order, to: `customer${order}@example.com`, template: "receipt" }
           : { order, cents: (order * 37) % 9_000, currency: "EUR" },
+        { tags: [`order:${order}`] },
       );
   }
-  await tasks.work("reports", () => aborted(closing));
+  await tasks.work("reports", ({ progress }) => {
+    progress(0.62);
+    return aborted(closing);
+  });
+  await addAlbum(tasks);
   await tasks.add("reports", { month: "2026-11" });
   for (let i = 1; i <= 6; i++) await tasks.add("reminders", { cart: 900 + i }, { delayMs: i * 5_400_000 });
   await (await queues.open("thumbnails")).putAll(
@@ -69,6 +75,28 @@ async function addJobs(cluster: Cluster, closing: AbortSignal): Promise<void> {
       await sleep(260 + 200 * Math.sin(order / 5));
     }
   })();
+}
+
+/** A flow with a failed child. */
+async function addAlbum(tasks: Awaited<ReturnType<Cluster["tasks"]>>): Promise<void> {
+  await tasks.configure("resize", { attemptsMax: 2, backoffMs: 200 });
+  await tasks.work<string, string>(
+    "resize",
+    async ({ input }) => {
+      await sleep(150);
+      if (input.endsWith(".heic"))
+        throw new Error(`Cannot read ${input}`, { cause: new TypeError("Unknown format") });
+      return `small/${input}`;
+    },
+    { onError: () => {}, concurrency: 4 },
+  );
+  const page = (input: number, photos: readonly string[]) => ({
+    name: "album-page",
+    input,
+    children: photos.map((photo) => ({ name: "resize", input: photo })),
+  });
+  const children = [page(1, ["forum.jpg", "pantheon.heic"]), page(2, ["trevi.jpg"])];
+  await tasks.addFlow({ name: "album", input: { title: "Rome" }, children });
 }
 
 async function addData(cluster: Cluster): Promise<void> {

@@ -120,17 +120,18 @@ async function load(
 }
 
 const late = nameOf(count - 150);
-const lateJob = (queue: string, place: string, id: number): string =>
-  JSON.stringify([queue, `${place}:${id - 150}:0:`]);
 const pages: readonly (readonly [string, Record<string, string>?])[] = [
   [""],
   ["Failed jobs"],
-  ["Failed jobs", { after: lateJob("failing.dead", "ready", 3 * count) }],
+  ["Failed jobs", { after: String(2 * count + 150) }],
+  ["Failed jobs", { search: "example.com" }],
+  ["Errors of jobs"],
+  ["All jobs"],
   ["Waiting jobs"],
   ["Delayed jobs"],
   ["Queues"],
   ["Messages", { within: "waiting" }],
-  ["Messages", { within: "waiting", after: lateJob("waiting", "ready", count) }],
+  ["Messages", { within: "waiting", after: `ready:${count - 150}:0:` }],
   ...["Locks", "Keys", "Documents"].flatMap((panel) => [[panel], [panel, { after: late }]] as const),
   ["Sessions"],
   ["Members"],

@@ -1,4 +1,4 @@
-import type { Cell, Link, TextCell, Tone } from "./panel.ts";
+import type { Cell, Link, TextCell, Tone } from "./cell.ts";
 
 /** What the console passes to `detail`. */
 export interface DetailQuery {
@@ -94,7 +94,7 @@ export interface Detail {
   readonly links?: readonly { readonly text: string; readonly link: Link }[] | undefined;
   /** Default: the panel's actions for rows. */
   readonly actions?: readonly Offer[] | undefined;
-  /** Like `revision` of a row. */
+  /** Like `revision` of a row. Actions get it for each id of their button. */
   readonly revision?: number | undefined;
   readonly facts?: readonly Fact[] | undefined;
   readonly sections?: readonly Section[] | undefined;

@@ -1,33 +1,7 @@
+import type { Cell, Link, Tone } from "./cell.ts";
 import type { Detail, DetailQuery } from "./detail.ts";
 
-/** Refers to a page of the console. */
-export interface Link {
-  /** The title of a panel. */
-  readonly panel: string;
-  /** Limits the panel to one part, such as one queue. */
-  readonly within?: string;
-  readonly search?: string;
-  /** The values of the panel's filters, by name. */
-  readonly filters?: Readonly<Record<string, string>>;
-  /** The id of a row. The link then leads to the panel's `detail` for this row. */
-  readonly item?: string;
-}
-
-export type Tone = "good" | "warn" | "bad" | "lead" | "quiet";
-
-/** Text with a style or a link. */
-export interface TextCell {
-  readonly text: string | number;
-  readonly link?: Link | undefined;
-  readonly tone?: Tone | undefined;
-  /** `badge` has a border; `code` has a font of fixed width. */
-  readonly as?: "badge" | "code" | undefined;
-  /** Smaller text after the text. */
-  readonly note?: string | undefined;
-}
-
-/** One cell. `at` is a time in milliseconds since 1970. Null is shown as "no answer": use it for a value that is unknown. */
-export type Cell = string | number | TextCell | { readonly at: number } | { readonly bytes: number } | null;
+export type * from "./cell.ts";
 
 /** A part of a list, as requested by the page. */
 export interface PageQuery {
@@ -76,7 +50,10 @@ export interface Page {
   readonly rows: readonly Row[];
   /** `after` of the next page; undefined on the last page. */
   readonly next?: string | undefined;
-  /** Whether a search has stopped early, to answer in time. The page says so, and offers to continue at `next`. */
+  /**
+   * Whether a search has stopped early, to answer in time. The page says so, and offers to continue at `next`.
+   * Without `next`, the page is loaded again at once, for a panel that remembers where it has stopped.
+   */
   readonly isPartial?: boolean | undefined;
   /** A sentence above the list. */
   readonly summary?: string | undefined;
@@ -92,7 +69,7 @@ export type Choice = string | { readonly value: string; readonly text: string };
 
 /** A field next to the search field. */
 export interface Filter {
-  /** The name of its value in `filters`. */
+  /** The name of its value in `filters`. A filter named `within` sets `within` instead. */
   readonly name: string;
   readonly label: string;
   /** Default: `text`. */

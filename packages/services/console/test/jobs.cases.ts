@@ -11,8 +11,10 @@ test("the first page leads to failed jobs, which are retried one by one, by sele
   await fail(cluster, "other", ["x"]);
   const queues = await cluster.queues();
   const ready = async (name: string) => (await queues.existing(name).list()).messages.map(({ id }) => id);
-  await (await user.open()).follow("5 jobs have failed for good in mails.");
-  t.regex(user.rows[0]!, /^mails #1 no such address 1 .*\{ order: 1 \}/);
+  await (await user.open()).follow(
+    "5 jobs have failed for good in mails. Look at the errors, then retry or delete the jobs.",
+  );
+  t.regex(user.rows[0]!, /^mails #5 no such address 1 .*\{ order: 5 \}/);
   t.regex((await user.press("Retry job 2")).text, /1 job was queued again/);
   t.deepEqual(await ready("mails"), [2]);
   await user.press("Retry", { select: ["job 1", "job 4"] });
@@ -56,19 +58,19 @@ test("a form from before a restore does not delete another job with the same num
   t.deepEqual((await (await restored.cluster.queues()).inspect(1))?.body, { input: "new" });
 });
 
-test("pages of jobs continue across queues, and a number finds its job", async (t) => {
+test("pages of jobs continue across queues, the newest first, and a number finds its job", async (t) => {
   const { cluster, user } = await visited(t);
   const queues = await cluster.queues();
   for (const [name, length] of Object.entries({ a: 100, b: 130, c: 5 }))
     await (await queues.open(name)).putAll(Array.from({ length }, () => name));
   const seen = [...(await user.open("Waiting jobs")).rows];
-  t.regex(user.text, /Failed 0 Waiting 235/);
+  t.regex(user.text, /Failed 0 Errors Waiting 235/);
   while (user.text.includes("Next page")) seen.push(...(await user.follow("Next page")).rows);
   t.deepEqual(
     seen.map((row) => Number(/#(\d+)/.exec(row)![1])),
-    Array.from({ length: 235 }, (_, i) => i + 1),
+    Array.from({ length: 235 }, (_, i) => 235 - i),
   );
-  t.regex((await user.follow("Previous page")).rows[0]!, /^b #151 /);
+  t.regex((await user.follow("Previous page")).rows[0]!, /^a #85 /);
   t.regex((await user.open("Waiting jobs", { search: "233" })).rows.join(), /^c #233 [^#]*$/);
 });
 

@@ -1,12 +1,17 @@
 /** The part of the style sheet for filters, and for the page of one row. */
 export const detailStyle = `
-.tools .filters[role="search"] { flex: 1 1 100%; flex-wrap: wrap; align-items: end; gap: 0.5rem; max-width: none; }
+.tools .filters[role="search"] { flex: 1 1 30rem; flex-wrap: wrap; align-items: end; gap: 0.3rem 0.5rem; max-width: 52rem; }
+.filters + .buttons { align-self: start; margin-top: 1.2rem; }
+.filters details { flex: 1 1 100%; }
+.filters summary { width: fit-content; color: var(--quiet); font-size: 0.88rem; }
+.filters details > div { display: flex; flex-wrap: wrap; gap: 0.3rem 0.5rem; margin-top: 0.3rem; }
 .filters > input { flex: 3 1 17rem; }
 .filters label { display: grid; flex: 0 1 auto; min-width: 0; font-size: 0.9rem; }
 .filters label > span { color: var(--quiet); font-size: 0.8rem; }
 .filters :is(input, select, button) { height: 2.25rem; }
 .filters label :is(select, input:not([type])) { width: 9rem; }
 .filters > a { padding: 0.4rem 0; font-size: 0.88rem; }
+td > a:is(.bad, .warn):not(:hover) { text-decoration-color: transparent; }
 .further { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: 0.4rem 1rem; }
 
 .trail, .links { display: flex; flex-wrap: wrap; gap: 0 1rem; font-size: 0.88rem; overflow-wrap: anywhere; }
@@ -51,7 +56,9 @@ summary.span:hover { background: color-mix(in srgb, var(--lead) 6%, transparent)
 .inside { padding: 0 0 0.7rem 1.1rem; }
 @media (max-width: 52rem) {
   .filters > input { flex-basis: 100%; }
-  .filters label { flex: 1 1 40%; }
+  .filters + .buttons { margin-top: 0; }
+  .filters label { flex: 1 1 6rem; }
+  .filters details label { flex-basis: 100%; }
   .filters label :is(select, input, input:not([type])) { width: 100%; }
   .facts { grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 0.6rem 0.8rem; }
   .detail > .heading .buttons { width: 100%; }

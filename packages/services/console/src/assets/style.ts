@@ -154,7 +154,7 @@ td.acts { max-width: none; }
 .gone * { color: inherit; }
 .gone button, .problems .gone button:not(.risky) { border-color: transparent; background: none; color: var(--quiet); cursor: default; }
 summary { cursor: pointer; }
-td > details > summary { width: clamp(10rem, 22vw, 22rem); min-width: 100%; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+td > details > summary { width: clamp(10rem, 20vw, 22rem); min-width: 100%; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 summary::marker { color: var(--quiet); font-size: 0.8em; }
 pre { width: 0; min-width: 100%; max-height: 24rem; margin: 0 0 0.2rem; padding: 0.6rem 0.8rem; overflow: auto; border-radius: 8px; background: var(--desk); font: 0.82rem / 1.5 var(--fixed); white-space: pre-wrap; overflow-wrap: anywhere; }
 .pager { display: flex; flex-wrap: wrap; justify-content: end; gap: 0.4rem 1.2rem; margin-top: 0.7rem; font-size: 0.92rem; }

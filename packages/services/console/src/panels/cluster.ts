@@ -5,6 +5,7 @@ import { chartsPanels } from "./charts.ts";
 import { clientsPanel, tokensPanel } from "./clients.ts";
 import { documentsPanel } from "./documents.ts";
 import { failedPanel } from "./failed-jobs.ts";
+import { errorsPanel } from "./job-errors.ts";
 import { jobsPanels, schedulesPanel } from "./jobs.ts";
 import { internalKeysPanel, keysPanel } from "./keys.ts";
 import { locksPanel, sessionsPanel } from "./locks.ts";
@@ -21,6 +22,7 @@ export function clusterSubject(cluster: ConsoleCluster): Subject {
     clock: cluster.host.clock,
     panels: [
       failedPanel(reader),
+      errorsPanel(reader),
       ...jobsPanels(reader),
       schedulesPanel(cluster),
       ...runsPanels(cluster),

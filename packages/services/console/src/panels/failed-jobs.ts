@@ -1,43 +1,47 @@
 import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
-import { counted } from "../format.ts";
-import type { Panel, Problem, Row } from "../panel.ts";
-import {
-  detailsOf,
-  identityOf,
-  inputOf,
-  moveAction,
-  moveAll,
-  nameFor,
-  outcome,
-  previewOf,
-  removeAction,
-  stillThere,
-  timeOf,
-} from "./messages.ts";
+import { counted, distanceText } from "../format.ts";
+import type { Action, Panel, Problem, Row } from "../panel.ts";
+import { errorCell, jobRow } from "./job-cells.ts";
+import { type Job, jobFilters, jobSearch, jobsPage } from "./job-search.ts";
+import { moveAction, moveAll, nameFor, outcome, removeAction, stillThere, timeOf } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { isOpen, pageFrom } from "./services.ts";
 
 export const failedTitle = "Failed jobs";
 const retryQueue = "Retry all of this queue";
-/** Longer errors are cut in the list, and shown in full when the row is opened. */
-const errorMax = 120;
 
 const originOf = ({ death, queue }: MessageInfo): string => death?.queue ?? queue.replace(/\.dead$/, "");
 
-function rowOf(message: MessageInfo): Row {
-  const { id, death, reason = "unknown", putAt } = message;
-  const [origin, input] = [originOf(message), inputOf(message)];
-  const line = reason.split("\n")[0]!.slice(0, errorMax);
+function rowOf(job: Job, now: number): Row {
+  const { attempt, putAt, endedAt } = job;
+  // A queue without a history does not record the time of a failure.
+  const added = putAt ? `added ${distanceText(putAt.getTime(), now)}`.replaceAll(" ", "\u00a0") : "";
+  const time = endedAt ? timeOf(endedAt) : ({ text: added, tone: "quiet" } as const);
+  return jobRow(job, [errorCell(job), { text: attempt }, time]);
+}
+
+/** The dead-letter queues that have messages. `within` names one of them, or a queue that uses it. */
+export async function deadQueues(
+  reader: QueueReader,
+  signal: AbortSignal,
+  within = "",
+): Promise<readonly KnownQueue[]> {
+  const all = await reader.all(signal);
+  const named = all.find(({ name }) => name === within);
+  const only = named?.kind === "dead" ? within : named?.deadLetters;
+  return all.filter(
+    (queue) => queue.kind === "dead" && sizeOf(queue) > 0 && (within === "" || queue.name === only),
+  );
+}
+
+export function retryAction(reader: QueueReader): Action {
   return {
-    ...identityOf(message),
-    cells: [
-      { text: origin, note: `#${id}` },
-      { text: line === reason ? line : `${line}…`, tone: "bad" },
-      { text: death?.attempts ?? message.attempt },
-      timeOf(putAt),
-      previewOf(input),
-    ],
-    details: line === reason ? detailsOf(input) : `${reason}\n\n${detailsOf(input)}`,
+    label: "Retry",
+    async run(ids, signal, context) {
+      const queues = await reader.queues(signal);
+      const moved = await moveAll(queues, await stillThere(queues, ids, signal, context), originOf, signal);
+      return outcome(moved, ids, "job", "queued again");
+    },
   };
 }
 
@@ -57,16 +61,6 @@ async function retryEach(queues: Queues, dead: KnownQueue, signal: AbortSignal):
 export function failedPanel(reader: QueueReader): Panel {
   const { cluster } = reader;
 
-  /** The dead-letter queues that have messages. `within` names one of them, or a queue that uses it. */
-  const deadQueues = async (signal: AbortSignal, within = ""): Promise<readonly KnownQueue[]> => {
-    const all = await reader.all(signal);
-    const named = all.find(({ name }) => name === within);
-    const only = named?.kind === "dead" ? within : named?.deadLetters;
-    return all.filter(
-      (queue) => queue.kind === "dead" && sizeOf(queue) > 0 && (within === "" || queue.name === only),
-    );
-  };
-
   const retryAll = async (dead: readonly KnownQueue[], signal: AbortSignal): Promise<string> => {
     const queues = await reader.queues(signal);
     let moved = 0;
@@ -84,41 +78,31 @@ export function failedPanel(reader: QueueReader): Panel {
     section: "Jobs",
     tab: "Failed",
     sharesWithin: true,
-    columns: ["job", "error", "attempts", "added", "input"],
-    search: "Name or number of a job",
+    columns: ["job", "error", "attempts", "failed", "input"],
+    search: jobSearch,
+    filters: jobFilters(reader),
     rows: (query) =>
       pageFrom(cluster, "queues", async () => {
-        const queues = await deadQueues(query.signal, query.within);
+        const queues = await deadQueues(reader, query.signal, query.within);
+        const scope = { queuedIn: queues.map(({ name }) => name) };
         const sources = (query.within !== "" && queues[0]?.sources) || [];
         const warning = `This list has the failed jobs of ${sources.join(", ")}, because they share a dead-letter queue.`;
         return {
-          ...(await reader.messages({ queues, rowOf }, query)),
+          ...(await jobsPage(reader, scope, query, (job) => rowOf(job, cluster.host.clock.wall()))),
           warning: sources.length > 1 ? warning : undefined,
           empty: "No job has failed.",
         };
       }),
-    count: async (signal, within) => sumOf(await deadQueues(signal, within), sizeOf),
+    count: async (signal, within) => sumOf(await deadQueues(reader, signal, within), sizeOf),
     nameOf: (id) => (/^\d+ /.test(id) ? nameFor("job")(id) : id),
     actions: [
-      {
-        label: "Retry",
-        async run(ids, signal, context) {
-          const queues = await reader.queues(signal);
-          const moved = await moveAll(
-            queues,
-            await stillThere(queues, ids, signal, context),
-            originOf,
-            signal,
-          );
-          return outcome(moved, ids, "job", "queued again");
-        },
-      },
+      retryAction(reader),
       moveAction(reader, "job"),
       removeAction(reader, "Delete", "job"),
       {
         label: "Retry all",
         on: "list",
-        run: async (_, signal, { within }) => retryAll(await deadQueues(signal, within), signal),
+        run: async (_, signal, { within }) => retryAll(await deadQueues(reader, signal, within), signal),
       },
       {
         label: "Delete all failed jobs",
@@ -129,7 +113,7 @@ export function failedPanel(reader: QueueReader): Panel {
         async run(_, signal, { within }) {
           const queues = await reader.queues(signal);
           let deleted = 0;
-          for (const { name } of await deadQueues(signal, within))
+          for (const { name } of await deadQueues(reader, signal, within))
             deleted += await queues.existing(name).purge({ signal });
           return `${counted(deleted, "job was", "jobs were")} deleted.`;
         },
@@ -140,26 +124,26 @@ export function failedPanel(reader: QueueReader): Panel {
         on: "problem",
         run: async (ids, signal) =>
           retryAll(
-            (await deadQueues(signal)).filter(({ name }) => ids.includes(name)),
+            (await deadQueues(reader, signal)).filter(({ name }) => ids.includes(name)),
             signal,
           ),
       },
     ],
     problems: async (signal) =>
       // A dead-letter queue with a consumer is handled by the program.
-      (await deadQueues(signal))
+      (await deadQueues(reader, signal))
         .filter(({ counts }) => counts.consumers === 0)
         .map((queue): Problem => {
           const name = queue.sources.length === 1 ? queue.sources[0]! : queue.name;
           return {
-            text: `${counted(sizeOf(queue), "job has", "jobs have")} failed for good in ${name}.`,
+            text: `${counted(sizeOf(queue), "job has", "jobs have")} failed for good in ${name}. Look at the errors, then retry or delete the jobs.`,
             link: { panel: failedTitle, within: name },
             action: { label: retryQueue, ids: [queue.name] },
           };
         }),
     async figures(signal) {
       if (!isOpen(cluster, "queues")) return [];
-      const value = sumOf(await deadQueues(signal), sizeOf);
+      const value = sumOf(await deadQueues(reader, signal), sizeOf);
       return [{ label: "Failed jobs", value, tone: value > 0 ? "bad" : undefined }];
     },
   };

@@ -1,32 +1,37 @@
-import type { Counts, MessageInfo, MessageState } from "@coterie/queue";
+import type { ClusterHandle } from "@coterie/cluster";
+import type { Counts } from "@coterie/queue";
 import type { ConsoleCluster } from "../console-cluster.ts";
-import type { Action, Cell, Panel, Row } from "../panel.ts";
+import type { Action, Cell, Panel } from "../panel.ts";
+import { retryAction } from "./failed-jobs.ts";
+import { errorCell, jobRow, progressCell, stateCell, stateNames } from "./job-cells.ts";
+import { cancelRunning, jobPage } from "./job-page.ts";
+import { type Job, type JobState, jobFilters, jobSearch, jobsPage, jobsTitle } from "./job-search.ts";
 import {
   detailsOf,
-  identityOf,
-  inputOf,
   moveAction,
   nameFor,
+  outcome,
   previewOf,
   removeAction,
+  stillQueued,
   timeActions,
   timeOf,
 } from "./messages.ts";
-import { type KnownQueue, type QueueReader, sumOf } from "./queue-reader.ts";
+import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { isOpen, pageFrom } from "./services.ts";
 
 /** The jobs in one state. */
 interface Stage {
   readonly tab: string;
-  readonly states: readonly MessageState[];
+  readonly state: JobState;
   readonly countOf: (counts: Counts) => number;
   /** The columns between the job and its input. */
   readonly columns: readonly string[];
-  readonly cellsOf: (message: MessageInfo) => readonly Cell[];
+  readonly cellsOf: (job: Job) => readonly Cell[];
   readonly actions: readonly Action[];
 }
 
-function stagePanel(reader: QueueReader, { tab, states, countOf, columns, cellsOf, actions }: Stage): Panel {
+function stagePanel(reader: QueueReader, { tab, state, countOf, columns, cellsOf, actions }: Stage): Panel {
   const { cluster } = reader;
   const queuesOf = async (signal: AbortSignal, within: string): Promise<readonly KnownQueue[]> =>
     (await reader.all(signal)).filter(
@@ -35,28 +40,21 @@ function stagePanel(reader: QueueReader, { tab, states, countOf, columns, cellsO
     );
   const count = async (signal: AbortSignal, within: string): Promise<number> =>
     sumOf(await queuesOf(signal, within), ({ counts }) => countOf(counts));
-  const rowOf = (message: MessageInfo): Row => ({
-    ...identityOf(message),
-    cells: [
-      { text: message.queue, note: `#${message.id}` },
-      ...cellsOf(message),
-      previewOf(inputOf(message)),
-    ],
-    details: detailsOf(inputOf(message)),
-  });
   return {
     title: `${tab} jobs`,
     section: "Jobs",
     tab,
     sharesWithin: true,
     columns: ["job", ...columns, "input"],
-    search: "Name or number of a job",
+    search: jobSearch,
+    filters: jobFilters(reader),
     rows: (query) =>
       pageFrom(cluster, "queues", async () => {
         const queues = await queuesOf(query.signal, query.within);
         const paused = queues.flatMap(({ name, counts }) => (counts.isPaused ? [name] : []));
+        const scope = { queuedIn: queues.map(({ name }) => name), states: [state] };
         return {
-          ...(await reader.messages({ queues, states, rowOf }, query)),
+          ...(await jobsPage(reader, scope, query, (job) => jobRow(job, cellsOf(job)))),
           warning:
             paused.length > 0
               ? `Paused, so no further jobs start: ${paused.slice(0, 10).join(", ")}.`
@@ -72,52 +70,119 @@ function stagePanel(reader: QueueReader, { tab, states, countOf, columns, cellsO
   };
 }
 
+/** The jobs in all states, and the page of each job. */
+function allJobsPanel(reader: QueueReader, actions: readonly Action[]): Panel {
+  const states = Object.keys(stateNames) as JobState[];
+  const cellsOf = (job: Job): Cell[] => [
+    stateCell(job),
+    timeOf(job.putAt),
+    timeOf(job.endedAt),
+    errorCell(job),
+  ];
+  return {
+    title: jobsTitle,
+    section: "Jobs",
+    tab: "All",
+    sharesWithin: true,
+    columns: ["job", "state", "added", "ended", "error", "input"],
+    search: jobSearch,
+    filters: jobFilters(reader).toSpliced(1, 0, {
+      name: "state",
+      label: "State",
+      choices: Object.values(stateNames),
+    }),
+    rows: (query) =>
+      pageFrom(reader.cluster, "queues", async () => {
+        const { within, filters = {}, signal } = query;
+        const all = await reader.all(signal);
+        const own = [within, all.find(({ name }) => name === within)?.deadLetters];
+        const queues = all.filter(
+          (queue) =>
+            sizeOf(queue) > 0 && (within === "" ? queue.kind !== "internal" : own.includes(queue.name)),
+        );
+        const scope = {
+          queuedIn: queues.map(({ name }) => name),
+          hasEnded: true,
+          name: within || undefined,
+          states: filters.state ? states.filter((state) => stateNames[state] === filters.state) : undefined,
+        };
+        const page = await jobsPage(reader, scope, query, (job) => jobRow(job, cellsOf(job)));
+        return { ...page, empty: "No job is queued, and no finished job is kept." };
+      }),
+    detail: (id, query) => jobPage(reader, id, query),
+    nameOf: nameFor("job"),
+    // Each action fits only some states, so only the page of a job offers it.
+    actions: actions.map((action) => ({ ...action, on: "problem" })),
+  };
+}
+
+function cancelRunningAction(reader: QueueReader): Action {
+  return {
+    label: cancelRunning,
+    button: "Cancel",
+    asksFirst: true,
+    explanation:
+      "The job's signal is aborted, and it is not retried. It counts as running until its handler has ended.",
+    async run(ids, signal, context) {
+      const queues = await reader.queues(signal);
+      const tasks = (await reader.cluster.tasks({ signal })) as Awaited<ReturnType<ClusterHandle["tasks"]>>;
+      const cancelled = (await stillQueued(queues, ids, signal, context)).map(
+        // Only `tasks` tells a caller that waits for the output. It leaves other messages alone.
+        async ({ id, queue }) =>
+          (await tasks.cancel(id, { running: true, signal })) ||
+          queues.existing(queue).cancel?.(id, { signal }),
+      );
+      return outcome((await Promise.all(cancelled)).filter(Boolean).length, ids, "job", "cancelled");
+    },
+  };
+}
+
 export function jobsPanels(reader: QueueReader): readonly Panel[] {
   const { clock } = reader.cluster.host;
   const [runNow, reschedule] = timeActions(reader, "job");
-  const cancel = removeAction(reader, "Cancel", "job");
-  const lastError = ({ reason }: MessageInfo): Cell =>
-    reason ? { text: reason.slice(0, 120), tone: "warn" } : "";
+  const [move, cancel] = [moveAction(reader, "job"), removeAction(reader, "Cancel", "job")];
+  const abort = cancelRunningAction(reader);
+  const waitsFor = ({ message }: Job): string => {
+    if (message?.childrenLeft) return "its flow";
+    return message?.state === "blocked" ? "an earlier job" : "a worker";
+  };
   const stages: readonly Stage[] = [
     {
       tab: "Waiting",
-      states: ["ready", "blocked"],
+      state: "waiting",
       countOf: ({ ready, waiting, delayed }) => ready + waiting - delayed,
-      columns: ["added", "priority", "key"],
-      cellsOf: ({ putAt, priority, key = "", state }) => [
-        timeOf(putAt),
-        priority,
-        key && { text: key, note: state === "blocked" ? "behind an earlier job" : undefined },
-      ],
-      actions: [reschedule, moveAction(reader, "job"), cancel],
+      columns: ["added", "waits for", "priority", "key"],
+      cellsOf: (job) => [timeOf(job.putAt), waitsFor(job), job.priority, job.key ?? ""],
+      actions: [reschedule, move, cancel],
     },
     {
       tab: "Delayed",
-      states: ["delayed"],
+      state: "delayed",
       countOf: ({ delayed }) => delayed,
       columns: ["due", "attempts", "last error"],
-      cellsOf: (message) => [
-        { at: clock.wall() + (message.dueInMs ?? 0) },
-        message.attempt,
-        lastError(message),
-      ],
+      cellsOf: (job) => [{ at: clock.wall() + (job.message?.dueInMs ?? 0) }, job.attempt, errorCell(job)],
       actions: [runNow, reschedule, cancel],
     },
     {
       tab: "Running",
-      states: ["held"],
+      state: "held",
       countOf: ({ held }) => held,
-      columns: ["on node", "attempt", "added", "last error"],
-      cellsOf: (message) => [
-        message.heldBy ?? "",
-        message.attempt,
-        timeOf(message.putAt),
-        lastError(message),
+      columns: ["worker", "progress", "attempt", "started", "last error"],
+      cellsOf: (job) => [
+        job.message?.heldBy ?? "",
+        progressCell(job),
+        job.attempt,
+        timeOf(job.attempts.at(-1)?.startedAt),
+        errorCell(job),
       ],
-      actions: [],
+      actions: [abort],
     },
   ];
-  return stages.map((stage) => stagePanel(reader, stage));
+  const forFailed = [retryAction(reader), removeAction(reader, "Delete", "job")];
+  return [
+    ...stages.map((stage) => stagePanel(reader, stage)),
+    allJobsPanel(reader, [...forFailed, runNow, reschedule, move, cancel, abort]),
+  ];
 }
 
 type Schedule = ReturnType<Awaited<ReturnType<ConsoleCluster["tasks"]>>["schedules"]>[number];

@@ -24,15 +24,17 @@ function partsOf(id: string): readonly [number: number, queue: string] {
 export const nameFor =
   (noun: Noun) =>
   (id: string): string =>
-    `${noun} ${partsOf(id)[0]}`;
+    `${noun} ${partsOf(id)[0] || id}`;
+
+const taskKeys = ["input", "replyTo", "scheduledAt", "onChildFailure"];
 
 function isTask(body: unknown): body is { readonly input: unknown } {
   if (typeof body !== "object" || body === null || !("input" in body)) return false;
-  return Object.keys(body).every((key) => key === "input" || key === "replyTo");
+  return Object.keys(body).every((key) => taskKeys.includes(key));
 }
 
 /** The input of a task, or the body of another message. */
-export const inputOf = ({ body }: MessageInfo): unknown => (isTask(body) ? body.input : body);
+export const inputOf = ({ body }: Pick<MessageInfo, "body">): unknown => (isTask(body) ? body.input : body);
 
 /** The value in one line. */
 export function previewOf(value: unknown): Cell {
@@ -51,8 +53,8 @@ export const detailsOf = (value: unknown): string =>
 
 export const timeOf = (date: Date | undefined): Cell => (date === undefined ? "" : { at: date.getTime() });
 
-/** Finds the messages that are still in the queue where the user saw them, and that no consumer holds. */
-export async function stillThere(
+/** Finds the messages that are still in the queue where the user saw them. */
+export async function stillQueued(
   queues: Queues,
   ids: readonly string[],
   signal: AbortSignal,
@@ -60,11 +62,15 @@ export async function stillThere(
 ): Promise<MessageInfo[]> {
   const found = await Promise.all(ids.map((id) => queues.inspect(partsOf(id)[0], { signal })));
   return found.filter((one, i): one is MessageInfo => {
-    if (one === null || one.state === "held") return false;
+    if (one === null) return false;
     const { id, revision } = identityOf(one);
     return id === ids[i] && revision === (revisions.get(id) ?? revision);
   });
 }
+
+/** Like `stillQueued`, without the messages that a consumer holds. */
+export const stillThere: typeof stillQueued = async (...given) =>
+  (await stillQueued(...given)).filter(({ state }) => state !== "held");
 
 /** Moves messages with one command for each pair of queues. Returns how many were moved. */
 export async function moveAll(

@@ -1,6 +1,8 @@
-import type { MessageInfo, MessageState, QueueInfo, Queues } from "@coterie/queue";
+import type { MessageInfo, QueueInfo, Queues } from "@coterie/queue";
 import type { ConsoleCluster } from "../console-cluster.ts";
+import { numberIn } from "../format.ts";
 import type { Page, PageQuery, Row } from "../panel.ts";
+import { Scans } from "../scans.ts";
 import { checkOpen, here, isOpen } from "./services.ts";
 
 /** A queue, and what it is used for. */
@@ -9,14 +11,6 @@ export interface KnownQueue extends QueueInfo {
   readonly kind: "work" | "dead" | "internal";
   /** The queues that put their dead letters into this queue. */
   readonly sources: readonly string[];
-}
-
-/** Which messages a page lists. */
-export interface Selection {
-  /** In the order of their names. */
-  readonly queues: readonly KnownQueue[];
-  readonly states?: readonly MessageState[];
-  readonly rowOf: (message: MessageInfo) => Row;
 }
 
 /** A row of a message has several controls, so a browser takes long to show a hundred. */
@@ -31,11 +25,13 @@ export function sumOf(queues: readonly KnownQueue[], count: (queue: KnownQueue) 
 /** Reads the queues of a cluster, without opening or creating anything. */
 export class QueueReader {
   readonly cluster: ConsoleCluster;
+  readonly scans: Scans;
   /** The parts of one page share a listing. */
   #listing: Promise<readonly KnownQueue[]> | undefined;
 
   constructor(cluster: ConsoleCluster) {
     this.cluster = cluster;
+    this.scans = new Scans(cluster.host.clock);
   }
 
   queues(signal: AbortSignal): Promise<Queues> {
@@ -72,30 +68,17 @@ export class QueueReader {
     });
   }
 
-  /** A page of the messages of several queues. The user may search for the name of a queue, or the number of a message. */
-  async messages({ queues: wanted, states, rowOf }: Selection, query: PageQuery): Promise<Page> {
+  /** A page of the messages of one queue, in the order of delivery. The user may search for the number of a message. */
+  async messages(name: string, query: PageQuery, rowOf: (message: MessageInfo) => Row): Promise<Page> {
     const { search, after, signal } = query;
-    const limit = Math.min(query.limit, messagesMax);
     const queues = await this.queues(signal);
-    const number = /^#?([1-9]\d{0,14})$/.exec(search.trim())?.[1];
-    const found = number === undefined ? null : await queues.inspect(Number(number), here(signal));
-    if (found && wanted.some(({ name }) => name === found.queue) && (states?.includes(found.state) ?? true))
-      return { rows: [rowOf(found)] };
-    const [first, cursor] = after === "" ? ["", ""] : (JSON.parse(after) as [queue: string, cursor: string]);
-    const isFound = ({ name, sources }: KnownQueue): boolean =>
-      [name, ...sources].some((one) => one.includes(search));
-    const rows: Row[] = [];
-    for (const { name } of wanted.filter((queue) => queue.name >= first && isFound(queue))) {
-      if (rows.length >= limit) return { rows, next: JSON.stringify([name, ""]) };
-      const part = {
-        ...(states && { state: states }),
-        after: name === first ? cursor : "",
-        limit: limit - rows.length,
-      };
-      const { messages, next } = await queues.existing(name).list({ ...part, ...here(signal) });
-      rows.push(...messages.map(rowOf));
-      if (next !== undefined) return { rows, next: JSON.stringify([name, next]) };
+    if (search !== "") {
+      const number = numberIn(search);
+      const found = number === undefined ? null : await queues.inspect(number, here(signal));
+      return { rows: found?.queue === name ? [rowOf(found)] : [] };
     }
-    return { rows };
+    const limit = Math.min(query.limit, messagesMax);
+    const { messages, next } = await queues.existing(name).list({ after, limit, ...here(signal) });
+    return { rows: messages.map(rowOf), next };
   }
 }

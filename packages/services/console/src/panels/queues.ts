@@ -2,6 +2,7 @@ import type { MessageInfo, Queue } from "@coterie/queue";
 import { counted, durationText } from "../format.ts";
 import type { Cell, Panel, Problem, Row } from "../panel.ts";
 import { failedTitle } from "./failed-jobs.ts";
+import { linkToJob } from "./job-cells.ts";
 import {
   checkTarget,
   detailsOf,
@@ -62,14 +63,19 @@ function problemsOf(queue: KnownQueue): Problem[] {
   if (counts.isPaused)
     return [
       {
-        text: `The queue ${name} is paused, and ${waiting}.`,
+        text: `The queue ${name} is paused, and ${waiting}. Resume it when its workers are ready.`,
         link,
         isMinor: true,
         action: { label: "Resume", ids: [name] },
       },
     ];
   return isStuck(queue)
-    ? [{ text: `The queue ${name} has no consumer, and ${waiting}.`, link, isMinor: true }]
+    ? [
+        {
+          text: `The queue ${name} has no consumer, and ${waiting}. Start a worker for it, or move or purge the messages.`,
+          link,
+        },
+      ]
     : [];
 }
 
@@ -170,7 +176,7 @@ export function messagesPanel(reader: QueueReader): Panel {
     return {
       ...identityOf(message),
       cells: [
-        `#${id}`,
+        { text: `#${id}`, link: linkToJob(id) },
         { text: state, as: "badge", tone: stateTones[state], note },
         attempt,
         { bytes },
@@ -193,7 +199,7 @@ export function messagesPanel(reader: QueueReader): Panel {
         if (queue === undefined) return { rows: [], empty: "There is no such queue." };
         const { consumers, isPaused } = queue.counts;
         return {
-          ...(await reader.messages({ queues: [queue], rowOf }, query)),
+          ...(await reader.messages(queue.name, query, rowOf)),
           links: [{ text: failedTitle, link: { panel: failedTitle, within: queue.name } }],
           summary: `${counted(sizeOf(queue), "message")}, ${counted(consumers, "consumer")}.`,
           warning: isPaused ? "The queue is paused." : undefined,

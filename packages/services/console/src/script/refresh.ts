@@ -5,6 +5,8 @@ import { mergeChildren } from "./merge.ts";
 import { drawTrends } from "./trends.ts";
 
 const refreshMs = 2_000;
+/** Each request continues an unfinished search. */
+const continueMs = 100;
 const switcher = create("button");
 const widths = new CSSStyleSheet();
 document.adoptedStyleSheets = [widths];
@@ -13,6 +15,9 @@ let timer: number | undefined;
 /** The notice that the server does not answer. */
 let silence: HTMLElement | undefined;
 let actedOn: Element | undefined;
+
+const pauseAfter = (content: Element): number =>
+  content.querySelector("[data-unfinished]") ? continueMs : refreshMs;
 
 function state(): [className: string, text: string] {
   if (isPaused) return ["paused", "Paused"];
@@ -40,10 +45,12 @@ function update(next: HTMLElement): void {
   fixColumns(held);
   mergeChildren(main, next, held ? { actedOn } : undefined);
   // Text that has grown or shrunk may still have moved the row. Then the update is taken back before it is painted.
-  if (before && aim.isConnected && !actedOn) {
+  const gone = actedOn?.matches(".gone") ? actedOn : undefined;
+  if (before && aim.isConnected && actedOn === gone) {
     const { top, right } = aim.getBoundingClientRect();
     if (Math.abs(top - before.box.top) > 1 || Math.abs(right - before.box.right) > 1)
       mergeChildren(main, before.content);
+    gone?.classList.add("gone");
   }
   if (focused !== document.activeElement)
     (focused.isConnected ? focused : main).focus({ preventScroll: true });
@@ -96,7 +103,7 @@ export async function refresh(changed?: Element): Promise<void> {
   }
   main.classList.toggle("silent", silence !== undefined);
   showState();
-  if (!isPaused) timer = setTimeout(refresh, refreshMs);
+  if (!isPaused) timer = setTimeout(refresh, typeof next === "string" ? refreshMs : pauseAfter(next));
 }
 
 export function startRefreshing(): void {
@@ -109,7 +116,7 @@ export function startRefreshing(): void {
     showState();
   });
   find(document, "#live").append(switcher);
-  timer = setTimeout(refresh, refreshMs);
+  timer = setTimeout(refresh, pauseAfter(main));
   showState();
   drawTrends();
 }

@@ -41,7 +41,7 @@ ${renderFacts(facts, visit.now)}${renderSections(scope, sections, false)}</artic
 
 function renderOffers({ visit, panel, revision }: Scope, offers: readonly Offer[] = []): Html | undefined {
   const { item } = visit.place;
-  const targetOf = (id: string): Target => (id === item && revision !== undefined ? [id, revision] : [id]);
+  const targetOf = (id: string): Target => (revision === undefined ? [id] : [id, revision]);
   const buttons = offers.flatMap((offer) => {
     const { label, ids, button } = typeof offer === "string" ? { label: offer, ids: [item] } : offer;
     const action = panel.actions?.find((one) => one.label === label && mayUse(visit.rights, label));
@@ -85,7 +85,7 @@ function renderSections(scope: Scope, sections: readonly Section[], isInner: boo
       table && renderTable(table, name, now),
       tree && renderTree(tree, now),
       timeline && renderTimeline(scope, timeline),
-      links && html`<p class="links">${renderLinks(links)}</p>`,
+      links?.[0] && html`<p class="links">${renderLinks(links)}</p>`,
       renderOffers(scope, section.actions),
     ];
     return isFolded

@@ -10,7 +10,7 @@ export interface ShownFilter extends Omit<Filter, "choices"> {
 }
 
 function renderFilter({ name, label, type, choices, any = "any" }: ShownFilter, value: string): Html {
-  const field = filterPrefix + name;
+  const field = name === "within" ? name : filterPrefix + name;
   if (type === "time") {
     const first = new Date(value).toJSON()?.slice(0, 16) ?? "";
     return html`<label><span>${label} <span data-zone>(UTC)</span></span><input type="datetime-local" name="${field}" value="${first}"></label>`;
@@ -38,7 +38,16 @@ export function renderSearch(
   if (label === undefined && filters.length === 0) return undefined;
   const { search, within } = place;
   const values = new Map(Object.entries(place.filters));
-  const fields = filters.map((filter) => renderFilter(filter, values.get(filter.name) ?? ""));
+  const setsWithin = filters.some(({ name }) => name === "within");
+  if (setsWithin) values.set("within", within);
+  const fieldsOf = (some: readonly ShownFilter[]): Html[] =>
+    some.map((filter) => renderFilter(filter, values.get(filter.name) ?? ""));
+  // Next to a search field, there is only room for choices.
+  const folded = filters.filter(({ choices }) => label !== undefined && choices === undefined);
+  const fields = fieldsOf(filters.filter((filter) => !folded.includes(filter)));
+  const more =
+    folded.length > 0 &&
+    html`<details${folded.some(({ name }) => values.get(name)) && html` open`}><summary>More filters</summary><div>${fieldsOf(folded)}</div></details>`;
   // Filters that only a link can set stay in force.
   const kept = [...values]
     .filter(([name]) => !filters.some((filter) => filter.name === name))
@@ -50,6 +59,6 @@ export function renderSearch(
     (filters.length > 0 || kept.length > 0) &&
     isNarrowed(place) &&
     html`<a class="quiet" href="${linkTo({ panel: title, within })}">Clear</a>`;
-  return html`<form role="search"${filters.length > 0 && html` class="filters"`} data-key="search" data-still>${hidden("panel", title)}${within !== "" && hidden("within", within)}${kept}
-${text}${fields}<button>${label === undefined ? "Show" : "Search"}</button>${clear}</form>`;
+  return html`<form role="search"${filters.length > 0 && html` class="filters"`} data-key="search" data-still>${hidden("panel", title)}${within !== "" && !setsWithin && hidden("within", within)}${kept}
+${text}${fields}<button>${label === undefined ? "Show" : "Search"}</button>${clear}${more}</form>`;
 }

@@ -84,10 +84,11 @@ function renderPage(visit: Visit, panel: Panel, page: Page | DrawnPage, actions:
   const { rows, next, summary, warning } = page;
   const { place } = visit;
   const drawing = "drawing" in page && page.drawing instanceof Html && page.drawing;
-  const isPartial = page.isPartial === true && next !== undefined;
+  const { isPartial = false } = page;
+  const rest = next === undefined ? { ...place, done: "" } : nextPlace(place, next);
   const further =
     isPartial &&
-    html`<p class="warning further" data-key="further"><span>The search is not finished: there is more to look through.</span><a class="button" href="${linkTo(nextPlace(place, next))}">Continue the search</a></p>`;
+    html`<p class="warning further" data-key="further"${next === undefined && html` data-unfinished`}><span>The search is not finished: there is more to look through.</span><a class="button" href="${linkTo(rest)}">Continue the search</a></p>`;
   const nothing = isPartial ? "Nothing was found so far." : emptyText(place, page);
   return html`${warning && html`<p class="warning" data-key="warning">${warning}</p>`}
 ${summary && html`<p class="about" data-key="summary">${summary}</p>`}${further}${drawing}

@@ -1,0 +1,177 @@
+import { inspect } from "node:util";
+import type { Detail, DetailQuery, Fact, Section, Span } from "../detail.ts";
+import { counted, numberIn, shortened, spanText } from "../format.ts";
+import type { Tone } from "../panel.ts";
+import { fractionOf, linkToJob, progressCell, stateCell, stateNames } from "./job-cells.ts";
+import { flowSection } from "./job-flow.ts";
+import { type Job, type JobState, jobsTitle, readJob } from "./job-search.ts";
+import { patternOf, stackOf } from "./job-text.ts";
+import { identityOf, inputOf } from "./messages.ts";
+import type { KnownQueue, QueueReader } from "./queue-reader.ts";
+import { isOpen, pageFrom } from "./services.ts";
+
+export const cancelRunning = "Cancel the running job";
+
+/** The list and the actions of each state in which a job is still queued. */
+const queuedStates: Partial<
+  Record<JobState, { readonly list: string; readonly actions: readonly string[] }>
+> = {
+  waiting: { list: "Waiting jobs", actions: ["Reschedule", "Move", "Cancel"] },
+  delayed: { list: "Delayed jobs", actions: ["Run now", "Reschedule", "Cancel"] },
+  held: { list: "Running jobs", actions: [cancelRunning] },
+  failed: { list: "Failed jobs", actions: ["Retry", "Move", "Delete"] },
+};
+
+const outcomeTones: Readonly<Record<Job["attempts"][number]["outcome"], Tone>> = {
+  running: "lead",
+  done: "good",
+  failed: "bad",
+  lost: "bad",
+  requeued: "quiet",
+  cancelled: "quiet",
+};
+
+/** A value in full. The page says where it cuts a long one. */
+const textOf = (value: unknown): string =>
+  inspect(value, { depth: 20, maxStringLength: 50_000, maxArrayLength: 1_000, breakLength: 100 });
+
+/** Says why the job is in its state. */
+function summaryOf({ state, message }: Job, queue: KnownQueue | undefined): string | undefined {
+  if (state === "failed")
+    return message
+      ? "This job has failed for good. It stays here until you retry or delete it."
+      : "This job has failed, and is no longer queued. It cannot be retried.";
+  if (state !== "waiting" && state !== "delayed") return undefined;
+  if (message?.childrenLeft) return `This job waits for ${counted(message.childrenLeft, "job")} of its flow.`;
+  if (message?.state === "blocked") return "This job waits for an earlier job with the same key.";
+  if (queue?.counts.isPaused) return "This job does not start while its queue is paused.";
+  if (state === "delayed") return "This job waits until it is due.";
+  return queue?.counts.consumers === 0
+    ? "This job waits for a worker, and none is connected."
+    : "This job waits for its turn.";
+}
+
+function factsOf(job: Job, now: number): Fact[] {
+  const { state, putAt, endedAt, attempt, attempts, tags, key, priority, parent, progress, message } = job;
+  const { worker = message?.heldBy, startedAt, endedAt: stoppedAt } = attempts.at(-1) ?? {};
+  const ranMs = startedAt && (stoppedAt?.getTime() ?? now) - startedAt.getTime();
+  const dueInMs = state === "delayed" ? message?.dueInMs : undefined;
+  const tagCells = tags.map(
+    (tag) => ({ text: tag, as: "badge", link: { panel: jobsTitle, filters: { tag } } }) as const,
+  );
+  return [
+    {
+      label: "Progress",
+      value: progress === undefined ? undefined : progressCell(job),
+      progress: fractionOf(job),
+    },
+    { label: "Added", value: putAt && { at: putAt.getTime() } },
+    { label: "Due", value: dueInMs === undefined ? undefined : { at: now + dueInMs } },
+    { label: state === "failed" ? "Failed" : "Ended", value: endedAt && { at: endedAt.getTime() } },
+    {
+      label: state === "held" ? "Running for" : "Run time",
+      value: ranMs === undefined ? undefined : spanText(Math.max(0, ranMs)),
+    },
+    { label: state === "held" ? "Worker" : "Last worker", value: worker || undefined },
+    { label: "Attempts", value: attempt },
+    { label: "Tags", value: tagCells },
+    { label: "Key", value: key },
+    { label: "Priority", value: priority || undefined },
+    { label: "Parent", value: parent && { text: `#${parent}`, link: linkToJob(parent) } },
+  ];
+}
+
+function errorSection(job: Job): Section | undefined {
+  const { state, reason, cause, queue, message } = job;
+  if (state === "done") return undefined;
+  // A job that was cancelled or has expired has its state as the reason.
+  const own = reason === stateNames[state] || reason === "deleted" ? undefined : reason;
+  const text = cause ? stackOf(cause) : own;
+  if (text === undefined) return undefined;
+  const isFailed = state === "failed";
+  const same = { panel: "Failed jobs", filters: { name: queue, error: patternOf(job) } };
+  return {
+    title: isFailed ? "Error" : "Last error",
+    tone: isFailed ? "bad" : "warn",
+    // A parent has failed because of a child, and shows the child's stack.
+    summary: own && !text.includes(own) ? own : undefined,
+    text,
+    links: isFailed && message ? [{ text: "All jobs with this error", link: same }] : undefined,
+  };
+}
+
+function attemptsSection({ attempts, attempt: count, putAt }: Job): Section | undefined {
+  const [first] = attempts;
+  if (first === undefined) return undefined;
+  const spans = attempts.map(({ attempt, worker, outcome, startedAt, endedAt, reason, cause }): Span => {
+    const [tone, text] = [outcomeTones[outcome], cause ? stackOf(cause) : reason];
+    return {
+      id: String(attempt),
+      cells: [
+        `Attempt ${attempt}`,
+        { text: outcome, as: "badge", tone },
+        { text: worker && `on ${worker}`, tone: "quiet" },
+        { text: shortened(reason ?? "", 40), tone },
+      ],
+      from: startedAt?.getTime(),
+      to: endedAt?.getTime(),
+      tone,
+      sections: text ? [{ text, tone }] : [],
+    };
+  });
+  if (first.attempt === 1 && putAt && first.startedAt)
+    spans.unshift({ id: "queued", cells: ["Queued"], from: +putAt, to: +first.startedAt, tone: "quiet" });
+  const summary = count > attempts.length ? `${attempts.length} of ${count} attempts are kept.` : undefined;
+  return { title: "Attempts", summary, timeline: spans };
+}
+
+function resultSection({ state, result, reason }: Job): Section | undefined {
+  if (state !== "done") return undefined;
+  if (reason !== undefined) return { title: "Result", tone: "warn", summary: `It was not kept: ${reason}` };
+  if (result === undefined) return { title: "Result", summary: "The job has returned nothing." };
+  return { title: "Result", text: textOf(result) };
+}
+
+/** The page of one job. */
+export async function jobPage(
+  reader: QueueReader,
+  item: string,
+  { filters, signal }: DetailQuery,
+): Promise<Detail | undefined> {
+  const { cluster } = reader;
+  const id = numberIn(item);
+  if (id === undefined || !isOpen(cluster, "queues")) return undefined;
+  const queues = await reader.queues(signal);
+  const job = await readJob(queues, id, signal);
+  if (job === undefined) return undefined;
+  const { queue: name, state, message, progress } = job;
+  const [all, flow] = await Promise.all([
+    reader.all(signal),
+    flowSection(queues, job, numberIn(filters.from ?? ""), signal),
+  ]);
+  const queue = all.find((one) => one.name === name);
+  const { list = jobsTitle, actions = [] } = (message && queuedStates[state]) ?? {};
+  const identity = message && queue?.kind !== "internal" ? identityOf(message) : undefined;
+  const sections = [
+    errorSection(job),
+    { title: "Input", text: textOf(inputOf(job)) },
+    resultSection(job),
+    typeof progress === "object" ? { title: "Progress", text: textOf(progress) } : undefined,
+    attemptsSection(job),
+    flow,
+  ];
+  return {
+    title: `${name} #${id}`,
+    state: stateCell(job),
+    summary: summaryOf(job, queue),
+    warning: (await pageFrom(cluster, "queues", async () => ({ rows: [] }))).warning,
+    links: [
+      { text: list, link: { panel: list } },
+      { text: `All jobs named ${name}`, link: { panel: jobsTitle, within: name } },
+    ],
+    actions: identity ? actions.map((label) => ({ label, ids: [identity.id] })) : [],
+    revision: identity?.revision,
+    facts: factsOf(job, cluster.host.clock.wall()),
+    sections: sections.filter((section) => section !== undefined),
+  };
+}
