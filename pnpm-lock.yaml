@@ -1744,6 +1744,9 @@ importers:
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.1
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
 
   packages/services/console:
     dependencies:

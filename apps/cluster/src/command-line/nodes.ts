@@ -33,6 +33,12 @@ export function nodeCommands(program: Command, extension: ExtensionOptions): voi
     .option("--voters <count>", "1, 3, 5 or 7 voters once there are enough nodes; default: 3", whole(1, 7))
     .option("--tls-cert <file>", "serve HTTPS with this certificate")
     .option("--tls-key <file>", "the certificate's key")
+    .addOption(
+      new Option("--log-format <format>", "json prints one object for each message to standard output")
+        .env("COTERIE_LOG_FORMAT")
+        .choices(["text", "json"])
+        .default("text"),
+    )
     .action(async (flags) => (await import("../commands/serve.ts")).serve(flags, program.version() ?? ""));
 
   const nodeCommand = withVariables(program.command("node"));

@@ -1,21 +1,23 @@
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { AccessDeniedError, type ClusterHandle, openCluster } from "@coterie/cluster";
+import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
 import { errorText } from "@coterie/host";
 import { listenOn } from "@coterie/service-kit/node";
 import { isLocalRequest, isLoopback } from "@coterie/service-kit/page-server";
+import { pino } from "pino";
 import { aborted, note } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
 import { parseEndpoint } from "../node/settings.ts";
 
-/** Also from `COTERIE_HTTP`, `COTERIE_VOTERS`, `COTERIE_TLS_CERT` and `COTERIE_TLS_KEY`. */
+/** Also from `COTERIE_HTTP`, `COTERIE_VOTERS`, `COTERIE_TLS_CERT`, `COTERIE_TLS_KEY` and `COTERIE_LOG_FORMAT`. */
 export interface ServeFlags {
   readonly http: string;
   readonly voters?: number;
   readonly tlsCert?: string;
   readonly tlsKey?: string;
+  readonly logFormat?: "text" | "json";
 }
 
 type Route = (request: IncomingMessage, response: ServerResponse) => unknown;
@@ -34,6 +36,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   // npm and a terminal may both send the same Ctrl-C, so a second signal changes nothing.
   for (const name of ["SIGINT", "SIGTERM"] as const) process.on(name, () => stopping.abort());
   const { host, port } = parseEndpoint("http", flags.http);
+  const logger = flags.logFormat === "json" ? jsonLogger() : undefined;
   let cluster: ClusterHandle | undefined;
   let route: Route = (_, response) => answer(response, 503, "The node is waiting for its cluster.\n");
   const server = serverOf(flags)
@@ -57,11 +60,15 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   try {
     const voters = flags.voters === undefined ? {} : { voters: flags.voters };
     // Nodes and clients often share one file of variables, so COTERIE_URL may be set.
-    cluster = await openCluster({ ...voters, url: [], exclusive: true, version, signal });
+    cluster = await openCluster({ ...voters, url: [], exclusive: true, version, signal, logger });
     route = routesOf(cluster);
-    note(`${cluster.host.id} serves clients at ${url}, and the console at ${url}/console`);
+    const node = cluster.host.id;
+    const tell = (level: "info" | "warn", text: string): void =>
+      void (logger ? logger[level]({ node }, text) : note(text));
+    tell("info", `${node} serves clients at ${url}, and the console at ${url}/console`);
     if (!isLoopback(host) && !flags.tlsCert)
-      note(
+      tell(
+        "warn",
         "tokens and data travel unencrypted: keep this port in a private network, or set --tls-cert and --tls-key",
       );
     await aborted(AbortSignal.any([signal, cluster.host.failed]));
@@ -73,6 +80,10 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     await cluster?.close();
     server.closeAllConnections();
   }
+}
+
+function jsonLogger(): Logger {
+  return pino({ base: null, formatters: { level: (level) => ({ level }) } });
 }
 
 const pathOf = ({ url = "" }: IncomingMessage): string => url.split("?", 1)[0]!;

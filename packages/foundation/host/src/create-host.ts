@@ -1,10 +1,15 @@
 import { randomBytes } from "node:crypto";
 import {
+  fieldsOfError,
   type Host,
   isNodeId,
+  type Log,
+  type LogFields,
+  type Logger,
   MetricsRegistry,
   type MetricsSource,
   NodeHealth,
+  openLog,
   type Random,
   reportRepair,
   seededRandom,
@@ -55,6 +60,8 @@ export interface HostOptions {
   readonly disk?: (files: Disk) => Disk;
   /** Whether the host's timers and sockets keep the process running. Default: true. */
   readonly keepAlive?: boolean;
+  /** Gets the host's warnings, and those that concern the whole process. Default: none, so they are process warnings. */
+  readonly logger?: Logger | undefined;
   /** Additional transport options, including `security`. */
   readonly transport?: Omit<ZmqTransportOptions, "id" | "epoch" | "listen" | "greeting">;
 }
@@ -68,6 +75,7 @@ const optionNames: Readonly<Record<keyof HostOptions, true>> = {
   undecided: true,
   disk: true,
   keepAlive: true,
+  logger: true,
   transport: true,
 };
 
@@ -94,8 +102,19 @@ function checkOptions(options: HostOptions): void {
  * the disk. If it throws, nothing stays open.
  */
 export async function createHost(options: HostOptions): Promise<Host> {
-  checkOptions(options);
+  const log = openLog(options?.logger, { node: options?.id });
+  try {
+    checkOptions(options);
+    return await openHost(options, log);
+  } catch (error) {
+    log.close();
+    throw error;
+  }
+}
+
+async function openHost(options: HostOptions, log: Log): Promise<Host> {
   const { id, directory, cluster = "coterie", peers = {} } = options;
+  const warn = (text: string): void => log.write("warn", text);
   const health = new NodeHealth({ clock: systemClock({ keepAlive: false }), warn });
   const files = fileDisk(directory, {
     onStall: (text) => health.impair(`The disk of node ${id} hangs: ${text}.`),
@@ -117,6 +136,7 @@ export async function createHost(options: HostOptions): Promise<Host> {
       options.disk?.(files) ?? files,
       lock,
       health,
+      log,
     );
     await host.listen(options);
     for (const [peer, address] of Object.entries(peers))
@@ -126,10 +146,6 @@ export async function createHost(options: HostOptions): Promise<Host> {
     await (host ?? lock)[Symbol.asyncDispose]();
     throw error;
   }
-}
-
-function warn(text: string): void {
-  process.emitWarning(text, "CoterieWarning");
 }
 
 class RealHost implements Host {
@@ -142,6 +158,7 @@ class RealHost implements Host {
   readonly health: NodeHealth;
   readonly #failure: AbortController = new AbortController();
   readonly #lock: AsyncDisposable;
+  readonly #log: Log;
   readonly #folder: Claim;
   readonly #guard: ClusterGuard;
   readonly #remembered: RememberedAddresses;
@@ -158,6 +175,7 @@ class RealHost implements Host {
     disk: Disk,
     lock: AsyncDisposable,
     health: NodeHealth,
+    log: Log,
   ) {
     this.id = id;
     this.clock = clock;
@@ -165,6 +183,7 @@ class RealHost implements Host {
     this.restoredAt = folder.restoredAt;
     this.disk = disk;
     this.#lock = lock;
+    this.#log = log;
     this.#folder = folder;
     this.health = health;
     this.#metrics.add("health", () => health.metrics());
@@ -237,7 +256,8 @@ class RealHost implements Host {
   fail(error: Error): void {
     if (this.failed.aborted) return;
     // A process that only waits for jobs makes no call that could report the failure.
-    this.warn(`Node ${this.id} has stopped. Remove the cause, then start it again: ${error?.message}`);
+    const text = `Node ${this.id} has stopped. Remove the cause, then start it again: ${error?.message}`;
+    this.#log.write("error", text, fieldsOfError(error));
     withoutContext(() => this.#failure.abort(error));
   }
 
@@ -263,8 +283,8 @@ class RealHost implements Host {
     return this.#remembered.allowed;
   }
 
-  warn(text: string): void {
-    warn(text);
+  warn(text: string, fields?: LogFields): void {
+    this.#log.write("warn", text, fields);
   }
 
   reach(_point: string): void {}
@@ -282,6 +302,7 @@ class RealHost implements Host {
     this.#remembered[Symbol.dispose]();
     await this.#transport?.[Symbol.asyncDispose]();
     await this.#storing.catch(() => {});
+    this.#log.close();
     await this.#lock[Symbol.asyncDispose]();
   }
 }

@@ -1,3 +1,4 @@
+import { emitWarning } from "@coterie/options";
 import { withoutContext } from "#context";
 import { errorText } from "./errors.ts";
 
@@ -23,7 +24,7 @@ export function guarded(about: string, act: () => void): void {
     const { process, reportError } = globalThis as Partial<typeof globalThis> & {
       reportError?: (error: unknown) => void;
     };
-    if (typeof process?.emitWarning === "function") process.emitWarning(error);
+    if (typeof process?.emitWarning === "function") emitWarning(error);
     else reportError?.(error);
   }
 }

@@ -1,5 +1,6 @@
 import type { Clock, Disk, NodeId, Transport } from "@coterie/ports";
 import type { Health } from "./health.ts";
+import type { LogFields } from "./log.ts";
 import type { MetricsSource } from "./metrics.ts";
 import type { Random } from "./random.ts";
 
@@ -55,8 +56,8 @@ export interface Host extends AsyncDisposable {
    * stored addresses may then belong to another cluster, so the configured addresses are tried first.
    */
   recall?(): Promise<void>;
-  /** Shows a warning to the operator. Simulated hosts do not have this method. */
-  warn?(text: string): void;
+  /** Shows a warning to the operator. Only a logger gets `fields`. Simulated hosts do not have this method. */
+  warn?(text: string, fields?: LogFields): void;
   /** The problems of a node that still runs, and the background checks of its stored data. Simulated hosts do not have it. */
   readonly health?: Health;
   /** Marks a point at which a crash may be critical, such as `raft:after-persist`. A simulated host can crash exactly there. */

@@ -3,3 +3,4 @@ export { type Chosen, chooseOptions, type OptionRule, type OptionTable } from ".
 export { decodeTextFile, plainValue, splitList, unexpandedVariable, unquote } from "./text.ts";
 export { nearest, warnOfSetting, warnOfUnknown } from "./unknown.ts";
 export { warnOfUnknownVariables } from "./variables.ts";
+export { divertWarnings, emitWarning, type WarningListener } from "./warnings.ts";

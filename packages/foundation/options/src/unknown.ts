@@ -1,3 +1,5 @@
+import { emitWarning } from "./warnings.ts";
+
 /**
  * The warnings emitted so far. Each warning is emitted only once, because a program may make the same call thousands of times.
  */
@@ -36,9 +38,7 @@ export function warnOfSetting(text: string): void {
 }
 
 function warn(text: string): void {
-  const { process, console } = globalThis;
-  if (typeof process?.emitWarning === "function") process.emitWarning(text, "CoterieOptionWarning");
-  else console.warn(text);
+  emitWarning(text, "CoterieOptionWarning");
 }
 
 /** The known name that is most similar to the given one; `undefined` if none is similar. */

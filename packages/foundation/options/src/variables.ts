@@ -7,7 +7,7 @@ const ofAnyPackage: ReadonlySet<string> = new Set(
   [
     "ID DATA CLUSTER LISTEN ADVERTISE SEEDS FOUNDERS SECRET RESTORE", // openCluster
     "DIRECTORY HTTP PEERS JOIN KEYS CONSENSUS GROUPS BEGIN_WITH_MAJORITY", // coterie node
-    "URL VOTERS TLS_CERT TLS_KEY", // clients and coterie serve
+    "URL VOTERS TLS_CERT TLS_KEY LOG_FORMAT", // clients and coterie serve
     "NODES API_TOKEN TOKEN", // the command line's clients
     "SOCKETS MPI_RANK MPI_SIZE MPI_PATH",
     "REPOSITORY TEST_RUN PLANT", // this repository's tools

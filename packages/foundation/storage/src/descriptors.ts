@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { emitWarning } from "@coterie/options";
 
 /** How long a call waits for a file descriptor. A longer shortage is a leak, which only a restart cures. */
 const waitMsMax = 60_000;
@@ -21,9 +22,8 @@ export async function withDescriptor<Result>(open: () => Promise<Result>): Promi
       if (!lacksDescriptor(error) || waitedMs >= waitMsMax) throw error;
     }
     if (!hasWarned)
-      process.emitWarning(
+      emitWarning(
         "this process has no free file descriptor, so some writes to disk wait. Raise the limit (ulimit -n), or accept fewer connections",
-        "CoterieWarning",
       );
     hasWarned = true;
     const pauseMs = Math.min(waitedMs + 1, pauseMsMax);

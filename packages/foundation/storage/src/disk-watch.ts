@@ -1,3 +1,5 @@
+import { emitWarning } from "@coterie/options";
+
 /** How often a disk with pending calls is looked at. */
 const tickMs = 250;
 /** If a call takes longer, each disk warns once, because slow syncs delay leases, elections and every write. */
@@ -58,6 +60,6 @@ export class DiskWatch {
     if (ms >= stalledMs) this.#endStall ??= this.#onStall?.(text);
     if (ms < slowMs || this.#hasWarned) return;
     this.#hasWarned = true;
-    process.emitWarning(text, "CoterieSlowDiskWarning");
+    emitWarning(text, "CoterieSlowDiskWarning");
   }
 }

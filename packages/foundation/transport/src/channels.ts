@@ -1,4 +1,4 @@
-import { errorText, withoutContext } from "@coterie/node-kit";
+import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
 import { channelId, decodeNext, FrameReader, release } from "@coterie/node-kit/wire";
 import type { Channel, ChannelOptions, Codec, NodeId, Receiver } from "@coterie/ports";
 import { ChannelInUseError } from "./errors.ts";
@@ -32,7 +32,7 @@ export type ReceiverErrorListener = (error: unknown, channel: string) => void;
 
 function warn(error: unknown, channel: string): void {
   const text = errorText(error, "stack");
-  process.emitWarning(`the receiver of channel "${channel}" threw: ${text}`, "CoterieReceiverWarning");
+  emitWarning(`the receiver of channel "${channel}" threw: ${text}`, "CoterieReceiverWarning");
 }
 
 /** The open channels of one transport. Delivers the records of received frames to their receivers. */

@@ -1,4 +1,4 @@
-import { errorText, withoutContext } from "@coterie/node-kit";
+import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 
 /** A peer that this node has refused, or that has refused this node. */
@@ -18,7 +18,7 @@ export type RefusedListener = (refused: RefusedPeer) => void;
 export function warnOfRefusal({ peer, address, reason, by }: RefusedPeer): void {
   const who = `"${peer}" at ${address}`;
   const text = by === "here" ? `${who} is refused: ${reason}` : `${who} refuses this node: ${reason}`;
-  process.emitWarning(text, "CoterieRefusedWarning");
+  emitWarning(text, "CoterieRefusedWarning");
 }
 
 const rememberedMax = 10_000;
@@ -40,7 +40,7 @@ export class RefusedPeers {
     try {
       withoutContext(() => this.#listener(refused));
     } catch (error) {
-      process.emitWarning(`onRefused threw: ${errorText(error)}`, "CoterieRefusedWarning");
+      emitWarning(`onRefused threw: ${errorText(error)}`, "CoterieRefusedWarning");
     }
   }
 

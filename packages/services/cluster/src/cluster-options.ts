@@ -1,3 +1,4 @@
+import { type Log, withoutContext } from "@coterie/host";
 import type { ClientOptions } from "./client/connect.ts";
 import type { ServicesOptions } from "./node/services.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
@@ -41,6 +42,7 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   gateway: true,
   version: true,
   log: true,
+  logger: true,
   documents: true,
   voters: true,
   steadyMs: true,
@@ -56,6 +58,14 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
 };
 
 /** The option `log`, or its default. */
-export function logOf({ log }: ReportingOptions): (line: string) => void {
-  return log ?? ((line) => console.error(`coterie: ${line}`));
+export function logOf({ log, logger }: ClusterOptions): (line: string) => void {
+  return log ?? (logger ? () => {} : (line) => console.error(`coterie: ${line}`));
+}
+
+/** Returns a function that writes a line to the options `logger` and `log`. */
+export function informing(options: ClusterOptions, log: Log): (line: string) => void {
+  return (line) => {
+    log.write("info", line);
+    withoutContext(() => logOf(options)(line));
+  };
 }

@@ -1,7 +1,7 @@
-import { warnOfSetting, warnOfUnknown, withoutContext } from "@coterie/host";
+import { openLog, warnOfSetting, warnOfUnknown } from "@coterie/host";
 import { connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
-import { type ClusterOptions, logOf, optionNames } from "./cluster-options.ts";
+import { type ClusterOptions, informing, optionNames } from "./cluster-options.ts";
 import { ClusterOptionError } from "./errors.ts";
 import { folderKey } from "./local/handles.ts";
 import { replaceOnReload } from "./local/reload.ts";
@@ -12,6 +12,7 @@ const clientOptions: readonly string[] = [
   "url",
   "token",
   "log",
+  "logger",
   "version",
   "signal",
   "coordination",
@@ -44,11 +45,21 @@ const nodeVariables = [
  * Throws `ClusterOptionError`, `ClusterBackupError`, what `createHost` throws, or the signal's reason. If it throws, nothing stays open.
  */
 export async function openCluster(options: ClusterOptions = {}): Promise<ClusterHandle> {
+  // The logger also gets the warnings from before there is a node or a client.
+  const log = openLog(options?.logger);
+  try {
+    return await openHandle(options, informing(options, log));
+  } finally {
+    log.close();
+  }
+}
+
+async function openHandle(options: ClusterOptions, inform: (line: string) => void): Promise<ClusterHandle> {
   warnOfUnknown("openCluster", options, optionNames);
   checkRole(options);
   // A test that asks for a node in memory must not reach the cluster of its environment.
   const urls = options.inMemory && options.url === undefined ? [] : urlsOf(options);
-  if (urls.length > 0) reportUnused(options);
+  if (urls.length > 0) reportUnused(options, inform);
   const open = (more: ClusterOptions = {}): Promise<ClusterHandle> =>
     urls.length > 0 ? connectTo(urls, { ...options, ...more }) : openFolder({ ...options, ...more });
   const handle = await open();
@@ -59,7 +70,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
         ? undefined
         : folderKey(settingsOf(options).directory);
   if (key !== undefined)
-    replaceOnReload(handle, { key, log: logOf(options), openAnother: (signal) => open({ signal }) });
+    replaceOnReload(handle, { key, log: inform, openAnother: (signal) => open({ signal }) });
   return handle;
 }
 
@@ -76,7 +87,7 @@ function urlKey(urls: readonly URL[], { url, token }: ClusterOptions): string | 
 }
 
 /** A program for nodes must also run as a client, so settings for nodes are no error. */
-function reportUnused(options: ClusterOptions): void {
+function reportUnused(options: ClusterOptions, inform: (line: string) => void): void {
   const given = Object.entries(options).filter(
     ([name, value]) => name in optionNames && value !== undefined && value !== false,
   );
@@ -87,6 +98,6 @@ function reportUnused(options: ClusterOptions): void {
   if (unused.length === 0) return;
   const cause = options.url === undefined ? "COTERIE_URL" : "The option url";
   const text = `${cause} makes this process a client, so it does not use these settings of a node: ${unused.join(", ")}.`;
-  if (options.url === undefined) withoutContext(() => logOf(options)(text));
+  if (options.url === undefined) inform(text);
   else warnOfSetting(text);
 }

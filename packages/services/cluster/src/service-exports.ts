@@ -19,7 +19,15 @@ export {
   StaleTokenError,
   WatchBehindError,
 } from "@coterie/coordination";
-export { BusyError, OptionError, StoppedError, TimeoutError, type Wait } from "@coterie/host";
+export {
+  BusyError,
+  type LogFields,
+  type Logger,
+  OptionError,
+  StoppedError,
+  TimeoutError,
+  type Wait,
+} from "@coterie/host";
 export { CommandTooLargeError } from "@coterie/log-engine";
 export {
   type Broadcast,

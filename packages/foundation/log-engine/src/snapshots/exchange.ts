@@ -1,4 +1,4 @@
-import type { Cancel, Channel, NodeId } from "@coterie/host";
+import { type Cancel, type Channel, emitWarning, type NodeId } from "@coterie/host";
 import { DiskFullError, FileNotFoundError, isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StoppedError } from "../errors.ts";
@@ -338,7 +338,7 @@ export class Snapshots {
     const times = this.#refused.get(to) ?? 0;
     this.#refused.set(to, times + 1);
     if (times === 0)
-      globalThis.process?.emitWarning?.(
+      emitWarning(
         `"${to}" needs a snapshot of group ${this.#opened.options.group} but the transfer has failed: ${refusal}. It is retried after longer and longer pauses`,
         "CoterieSnapshotWarning",
       );

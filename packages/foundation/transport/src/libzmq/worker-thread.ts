@@ -1,5 +1,5 @@
 import { isMainThread } from "node:worker_threads";
-import { endsWithin, systemClock } from "@coterie/node-kit";
+import { emitWarning, endsWithin, systemClock } from "@coterie/node-kit";
 import { closeObservers, observersEnded } from "./observe.ts";
 
 let warned = false;
@@ -20,7 +20,7 @@ export function closeWithThread(close: () => void): (lingerMs: number) => Promis
   if (isMainThread) return async () => {};
   open++;
   if (!warned)
-    process.emitWarning(
+    emitWarning(
       "dispose of this thread's transports before worker.terminate() or process.exit() of the main thread ends it: " +
         "ZeroMQ would abort the whole process. COTERIE_SOCKETS=net avoids this",
       "CoterieWorkerWarning",

@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/node-kit";
+import { emitWarning, errorText } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 
 const reportedMax = 1_000;
@@ -11,6 +11,6 @@ export class LinkWarnings {
     const text = `cannot connect to "${peer}": ${errorText(error)}`;
     if (this.#reported.has(text) || this.#reported.size >= reportedMax) return;
     this.#reported.add(text);
-    process.emitWarning(text, "CoterieLinkWarning");
+    emitWarning(text, "CoterieLinkWarning");
   }
 }

@@ -4,6 +4,7 @@ import {
   type Driver,
   drive,
   Events,
+  emitWarning,
   FastWriter,
   type Host,
   journalExtent,
@@ -248,7 +249,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   }
 
   #warn(text: string): void {
-    process.emitWarning(`Map "${this.#settings.name}" on ${this.#host.id}: ${text}`, "CoterieClockWarning");
+    emitWarning(`Map "${this.#settings.name}" on ${this.#host.id}: ${text}`, "CoterieClockWarning");
   }
 
   #tell(entry: Entry): void {

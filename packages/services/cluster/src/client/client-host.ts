@@ -1,4 +1,14 @@
-import { type Host, MetricsRegistry, seededRandom, systemClock, withoutContext } from "@coterie/host";
+import {
+  emitWarning,
+  fieldsOfError,
+  type Host,
+  type Logger,
+  MetricsRegistry,
+  openLog,
+  seededRandom,
+  systemClock,
+  withoutContext,
+} from "@coterie/host";
 import { type Carrier, Link } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "../errors.ts";
 import type { LocalNode } from "./node-view.ts";
@@ -14,7 +24,7 @@ export function onlyOnNodes(what: string, local: LocalNode | undefined): Error {
   );
 }
 
-export const warn = (text: string): void => withoutContext(() => process.emitWarning(text, "CoterieWarning"));
+export const warn = (text: string): void => withoutContext(() => emitWarning(text));
 
 /** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
 export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>, name?: string): Link {
@@ -32,18 +42,22 @@ export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>, name
 }
 
 /** The host of a client's services. It has no disk and no transport, and fails when the link stops by itself. */
-export function clientHost(link: Link, local?: LocalNode): Host {
+export function clientHost(link: Link, local?: LocalNode, logger?: Logger): Host {
+  const log = openLog(logger, { client: link.id });
   const metrics = new MetricsRegistry();
   const failure = new AbortController();
   const fail = (error: Error): void => {
     if (failure.signal.aborted) return;
     // A process that only waits for jobs makes no call that could report the failure.
-    warn(`The client has stopped. Remove the cause, then start it again: ${error?.message}`);
+    const text = `The client has stopped. Remove the cause, then start it again: ${error?.message}`;
+    log.write("error", text, fieldsOfError(error));
     withoutContext(() => failure.abort(error));
     link.stop(error);
   };
   // Programs exit with an error when `failed` is aborted, so closing is no failure.
   link.stopped.addEventListener("abort", () => link.isClosed || fail(link.stopped.reason));
+  link.stopped.addEventListener("abort", log.close);
+  if (link.stopped.aborted) log.close();
   metrics.add("client", () => link.metrics());
   return {
     id: link.id,
@@ -58,7 +72,7 @@ export function clientHost(link: Link, local?: LocalNode): Host {
     },
     failed: failure.signal,
     fail,
-    warn,
+    warn: (text, fields) => log.write("warn", text, fields),
     reach() {},
     founderMarks: () => link.marks,
     metrics: () => metrics.read(),

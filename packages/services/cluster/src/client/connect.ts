@@ -1,4 +1,4 @@
-import { plainValue, splitList, TimeoutError, type Wait } from "@coterie/host";
+import { type Logger, plainValue, splitList, TimeoutError, type Wait } from "@coterie/host";
 import type { Link } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
@@ -20,6 +20,11 @@ export interface ClientOptions {
   readonly url?: string | readonly string[] | undefined;
   /** The client's token. Without one, only a gateway on this machine that has no tokens serves it. `COTERIE_TOKEN`. */
   readonly token?: string | undefined;
+  /**
+   * Gets all messages, with levels and fields. A logger of pino fits. Default: none, so problems are process warnings, and other
+   * messages go to standard error.
+   */
+  readonly logger?: Logger | undefined;
 }
 
 /** The gateways of the option or of the variable; none if neither is set. Throws `ClusterOptionError`. */
@@ -77,13 +82,13 @@ export async function connectTo(
 /** Resolves once the link has connected. If it throws, the link is closed. */
 export async function openClient(
   link: Link,
-  options: ServicesOptions & Wait,
+  options: Pick<ClientOptions, "logger"> & ServicesOptions & Wait,
   local?: LocalNode,
 ): Promise<ClusterClient> {
   try {
     const view = new NodeView(link, local);
     await view.start({ signal: options.signal, timeoutMs: options.timeoutMs ?? defaultWaitMs });
-    return new ClusterClient(clientHost(link, local), link, options, view, local);
+    return new ClusterClient(clientHost(link, local, options.logger), link, options, view, local);
   } catch (error) {
     link[Symbol.dispose]();
     throw error;

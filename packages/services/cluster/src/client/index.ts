@@ -1,6 +1,6 @@
 // All that `@coterie/client` exports. Its build fails if this file reaches the code of a node.
 import type { Coordination } from "@coterie/coordination";
-import { type Host, type Wait, warnOfUnknown } from "@coterie/host";
+import { type Host, openLog, type Wait, warnOfUnknown } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
@@ -62,6 +62,7 @@ export interface Client extends AsyncDisposable {
 const optionNames: Readonly<Record<keyof ConnectOptions, true>> = {
   url: true,
   token: true,
+  logger: true,
   coordination: true,
   store: true,
   queues: true,
@@ -85,6 +86,15 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
     throw new ClusterOptionError(
       "A client cannot run a node in memory. Use openCluster of @coterie/cluster.",
     );
+  const log = openLog(options.logger);
+  try {
+    return await connectWith(options);
+  } finally {
+    log.close();
+  }
+}
+
+function connectWith(options: ConnectOptions): Promise<Client> {
   warnOfUnknown("connect", options, optionNames);
   const urls = urlsOf(options);
   if (urls.length === 0)

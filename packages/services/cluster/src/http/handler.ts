@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { errorText } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/host";
 
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => boolean;
 
@@ -15,7 +15,7 @@ export function httpHandler(
     const at = url.split("?", 1)[0]!.indexOf(`${basePath}/`);
     if (at < 0) return false;
     serve(request, response, url.slice(at + basePath.length)).catch((error: unknown) => {
-      process.emitWarning(`Coterie could not answer an HTTP request: ${errorText(error)}`, "CoterieWarning");
+      emitWarning(`Coterie could not answer an HTTP request: ${errorText(error)}`);
       response.destroy();
     });
     return true;

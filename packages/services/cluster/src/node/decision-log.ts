@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { type Channel, errorText, type Host, withoutContext } from "@coterie/host";
+import { type Channel, errorText, type Host, type Log, type LogFields, withoutContext } from "@coterie/host";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision, DecisionLine } from "../cluster.ts";
 import type { Change } from "../core/next-change.ts";
@@ -32,13 +32,20 @@ export class DecisionLog implements Disposable {
   readonly #host: Host;
   readonly #membership: Membership;
   readonly #log: ((line: string) => void) | undefined;
+  readonly #structured: Log | undefined;
   readonly #channel: Channel<DecisionLine>;
   #lines: readonly DecisionLine[] = [];
 
-  constructor(host: Host, membership: Membership, log: ((line: string) => void) | undefined) {
+  constructor(
+    host: Host,
+    membership: Membership,
+    log: ((line: string) => void) | undefined,
+    structured?: Log,
+  ) {
     this.#host = host;
     this.#membership = membership;
     this.#log = log;
+    this.#structured = structured;
     this.#channel = host.transport.open("cluster/decisions", jsonCodec<DecisionLine>(), { droppable: true });
     this.#channel.receive((_, line) => this.#keep(line));
   }
@@ -47,11 +54,12 @@ export class DecisionLog implements Disposable {
     return this.#lines;
   }
 
-  write(text: string, isProblem = false, kind?: DecisionLine["kind"]): void {
+  write(text: string, isProblem = false, kind?: DecisionLine["kind"], fields?: LogFields): void {
     const { id: leader, clock } = this.#host;
     const line = { at: clock.wall(), leader, text, isProblem, ...(kind && { kind }) };
     this.#keep(line);
     for (const { id } of this.#membership.alive()) if (id !== leader) this.#channel.send(id, line);
+    this.#structured?.write(isProblem ? "warn" : "info", text, { kind, ...fields });
     try {
       withoutContext(() => this.#log?.(text));
     } catch (error) {

@@ -197,7 +197,9 @@ export class MemberKeeper implements Disposable {
 
   #report(decision: Decision): void {
     if (this.#isClosed) return;
-    this.#parts.log.write(describeDecision(decision), decision.error !== undefined);
+    this.#parts.log.write(describeDecision(decision), decision.error !== undefined, undefined, {
+      group: decision.group,
+    });
     this.#parts.decided(decision);
   }
 

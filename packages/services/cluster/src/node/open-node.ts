@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
-import { createHost, errorText, type Host, OutdatedFolderError, withoutContext } from "@coterie/host";
+import { createHost, errorText, type Host, OutdatedFolderError, openLog } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
 import {
@@ -13,7 +13,7 @@ import {
   restoreSettings,
   warnOfUnusedTime,
 } from "../backup/settings.ts";
-import { type ClusterOptions, logOf } from "../cluster-options.ts";
+import { type ClusterOptions, informing, logOf } from "../cluster-options.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { withTokenVariable } from "../gateway/token-options.ts";
 import { LocalClients } from "../local/local-clients.ts";
@@ -45,7 +45,6 @@ export interface NodeMode {
 
 /** Starts a node in this thread. Unless it is exclusive or in memory, it serves the other processes of its folder. Throws like `openCluster`. */
 export async function openNode(options: ClusterOptions, mode: NodeMode): Promise<ClusterNode> {
-  const log = logOf(options);
   const gateway = withTokenVariable(options.gateway);
   // Only the process that gets the folder tells about it.
   const lines: string[] = [];
@@ -62,6 +61,8 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
   let failed: AbortSignal | undefined;
   try {
     if (scratch) closing.push(() => rm(scratch, { recursive: true, force: true }));
+    const log = openLog(options.logger, { node: id });
+    closing.push(async () => log.close());
     const early: string[] = [];
     let report = (text: string): void => void early.push(text);
     const real: Host = await createHost({
@@ -71,6 +72,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       directory,
       undecided: true,
       keepAlive: mode.keepAlive,
+      logger: options.logger,
       ...(scratch && { disk: memoryDisk }),
       transport: {
         // Raft and gossip detect failures. These heartbeats only find stuck connections.
@@ -88,7 +90,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     });
     closing.push(() => real[Symbol.asyncDispose]());
     failed = real.failed;
-    for (const line of lines) withoutContext(() => log(line));
+    lines.forEach(informing(options, log));
     const locals = new LocalClients(real);
     closing.push(() => locals[Symbol.asyncDispose]());
     const isShared = !scratch && !options.exclusive;
@@ -117,7 +119,8 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       queues: withFolder("queues", options.queues, stateFolder).folder,
     };
     const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
-    const more = { ...backups, cluster, founders, seedAddresses, log, hasFixedAddress, watchProblems };
+    const more = { ...backups, cluster, founders, seedAddresses, hasFixedAddress, watchProblems };
+    const logs = { log: logOf(options), decisionLog: options.logger && log };
     const node = (await startCluster(
       host,
       membership,
@@ -127,6 +130,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
         ...machine,
         store: { ...shardVariables(), ...options.store },
         gateway,
+        ...logs,
         zone: settings.zone,
       },
       close,

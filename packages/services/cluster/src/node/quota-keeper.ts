@@ -213,7 +213,7 @@ export class QuotaKeeper implements Disposable {
     const reached = share < fullShare ? warningShare : fullShare;
     if (warning === undefined || reached <= (this.#warnedOf.get(name) ?? 0)) return;
     this.#warnedOf.set(name, reached);
-    this.#parts.log.write(warning);
+    this.#parts.log.write(warning, true, undefined, { service: name });
   }
 
   async #measure(): Promise<void> {

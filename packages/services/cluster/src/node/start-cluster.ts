@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { type Clock, chooseOptions, type Host, type NodeId, withHost } from "@coterie/host";
+import { type Clock, chooseOptions, type Host, type Log, type NodeId, withHost } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
 import {
   createRaftGroups,
@@ -94,6 +94,8 @@ export interface NodeStartOptions extends StartOptions {
   readonly onRestored?: ((time: number) => void) | undefined;
   /** The clock by which the replicated logs measure delays and leases. Default: the host's clock. */
   readonly logClock?: Clock | undefined;
+  /** Also gets the lines of the option `log`, with their levels. */
+  readonly decisionLog?: Log | undefined;
 }
 
 /**
@@ -108,7 +110,7 @@ export async function startCluster(
   options: StartOptions,
   closed: () => Promise<void> = async () => {},
 ): Promise<ClusterHandle> {
-  const { continuousBackup: backup, continuousRestore, logClock } = options as NodeStartOptions;
+  const { continuousBackup: backup, continuousRestore, logClock, decisionLog } = options as NodeStartOptions;
   const { voters, steadyMs, replaceAfterMs } = options;
   const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
   const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);
@@ -132,7 +134,7 @@ export async function startCluster(
   const groups = new Map<string, Group>();
   const meter = await NodeMeter.open(host, groups, options.stateFolder !== undefined);
   const rpc = openCalls(host);
-  const log = new DecisionLog(host, membership, write);
+  const log = new DecisionLog(host, membership, write, decisionLog);
   const tell = (text: string, isProblem = true, kind?: "damage" | "repair"): void => {
     log.write(text, isProblem, kind);
     if (options.log === undefined) host.warn?.(text);

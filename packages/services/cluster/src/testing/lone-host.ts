@@ -12,7 +12,7 @@ export function loneHost(clock: Clock, warn: (text: string) => void, onWrite: ()
     id,
     epoch: 1,
     clock,
-    warn,
+    warn: (text) => warn(text),
     random: seededRandom(id),
     transport: loopback(clock),
     disk: watchedDisk(onWrite),

@@ -1,5 +1,7 @@
 // The messages between the application's thread and the thread of its node, apart from the client's calls.
+
 import type { MessagePort } from "node:worker_threads";
+import type { LogFields, LogLevel } from "@coterie/host";
 import type { SentError } from "@coterie/service-kit/remote";
 import type { ClusterOptions } from "../cluster-options.ts";
 import type { Endpoint } from "../local/local-socket.ts";
@@ -7,6 +9,7 @@ import type { Endpoint } from "../local/local-socket.ts";
 export interface ThreadData {
   readonly nodeOptions: ClusterOptions;
   readonly client: string | undefined;
+  readonly hasLogger: boolean;
 }
 
 export type ToThread =
@@ -17,6 +20,7 @@ export type ToThread =
 export type FromThread =
   | { readonly type: "started"; readonly endpoint: Endpoint | undefined }
   | { readonly type: "log"; readonly line: string }
+  | { readonly type: "logger"; readonly level: LogLevel; readonly fields: LogFields; readonly text: string }
   | { readonly type: "warning"; readonly name: string; readonly message: string }
   /** The node could not start or close, or has failed. */
   | { readonly type: "failed"; readonly error: SentError };

@@ -1,4 +1,5 @@
 import type { MessagePort } from "node:worker_threads";
+import type { Logger, LogLevel } from "@coterie/host";
 import { sentError } from "@coterie/service-kit/remote";
 import type { Endpoint } from "../local/local-socket.ts";
 import { after } from "../local/timers.ts";
@@ -7,7 +8,10 @@ import type { FromThread, ThreadData, ToThread } from "./messages.ts";
 import { portCarrier } from "./port-carrier.ts";
 
 /** Runs a node in this worker thread, and ends the thread when the node has closed. */
-export async function runNode(parent: MessagePort, { nodeOptions, client }: ThreadData): Promise<void> {
+export async function runNode(
+  parent: MessagePort,
+  { nodeOptions, client, hasLogger }: ThreadData,
+): Promise<void> {
   const send = (message: FromThread): void => parent.postMessage(message);
   const fail = (error: unknown): void => send({ type: "failed", error: sentError(error) });
   process.removeAllListeners("warning");
@@ -19,8 +23,13 @@ export async function runNode(parent: MessagePort, { nodeOptions, client }: Thre
     endpoint = own;
   };
   const log = (line: string): void => send({ type: "log", line });
+  const at =
+    (level: LogLevel): Logger[LogLevel] =>
+    (fields, text) =>
+      send({ type: "logger", level, fields, text });
+  const logger = hasLogger ? { info: at("info"), warn: at("warn"), error: at("error") } : undefined;
   const opening = openNode(
-    { ...nodeOptions, log, signal: stop.signal },
+    { ...nodeOptions, log, logger, signal: stop.signal },
     { keepAlive: true, isInThread: true, client, onListening },
   );
   parent.on("message", (message: ToThread) => {

@@ -8,6 +8,7 @@ import {
   guarded,
   lockFolder,
   NewerDataError,
+  openLog,
   StoppedError,
   withoutContext,
 } from "@coterie/host";
@@ -38,6 +39,7 @@ export function threadOptions({
   signal: __,
   tasks: ___,
   thread: ____,
+  logger: _____,
   ...options
 }: ClusterOptions): ClusterOptions {
   const check = (value: unknown, path: readonly string[]): void => {
@@ -76,8 +78,12 @@ export async function startThread(
   directory: string,
   mode: NodeMode,
 ): Promise<OwnNode> {
-  const { signal } = options;
-  const workerData: ThreadData = { nodeOptions: threadOptions(options), client: mode.client };
+  const { signal, logger } = options;
+  const workerData: ThreadData = {
+    nodeOptions: threadOptions(options),
+    client: mode.client,
+    hasLogger: !!logger,
+  };
   const entry = await entryOf(options);
   // A thread takes much longer to start than this takes to fail.
   if (!options.inMemory && existsSync(join(directory, "host")))
@@ -92,6 +98,8 @@ export async function startThread(
   const failure = new AbortController();
   const started = Promise.withResolvers<Pick<OwnNode, "endpoint"> | undefined>();
   const exited = new Promise((resolve) => worker.once("exit", resolve));
+  const log = openLog(logger);
+  void exited.then(log.close);
   let isClosing = false;
   const close = async ({ timeoutMs }: { readonly timeoutMs?: number | undefined } = {}): Promise<void> => {
     isClosing = true;
@@ -102,6 +110,7 @@ export async function startThread(
   worker.on("message", (message: FromThread) => {
     if (message.type === "started") started.resolve(message);
     else if (message.type === "log") guarded("The option log", () => logOf(options)(message.line));
+    else if (message.type === "logger") log.write(message.level, message.text, message.fields);
     else if (message.type === "warning") process.emitWarning(message.message, message.name);
     // Node and preloaded modules may send messages of their own.
     else if (message.type === "failed") failure.abort(receivedError(message.error, errors));

@@ -347,7 +347,10 @@ export class Activation {
         counters.alarm_failures++;
         draft.record = postponed(draft.record, this.#now);
         const reason = messagesOf(describeError(errorOf(outcome)));
-        warn(`alarm of ${type}`, `The alarm of ${type}/${name} failed, and runs again: ${reason}`);
+        warn(`alarm of ${type}`, `The alarm of ${type}/${name} failed, and runs again: ${reason}`, {
+          objectType: type,
+          id: name,
+        });
       }
     } else if (changes || request.isRetry) draft.remember(request, outcome, this.#now);
     if (changes && request?.id !== undefined) stored.rememberId(request.id, outcome, this.#now);
@@ -412,6 +415,7 @@ export class Activation {
   #runtime(afterCommit: Runtime["afterCommit"], keys: Runtime["keys"]): Runtime {
     const { handover, quarantine, options, counters, warn } = this.#parts;
     const activation = this;
+    const fields = { objectType: this.keys.type, id: this.keys.name };
     return {
       get moving() {
         return handover.movingOf(activation);
@@ -423,9 +427,9 @@ export class Activation {
       report: (counter, warning) =>
         afterCommit(() => {
           counters[counter]++;
-          if (warning !== undefined) warn(`${counter} of ${this.keys.type}`, warning);
+          if (warning !== undefined) warn(`${counter} of ${this.keys.type}`, warning, fields);
         }),
-      warn: (text) => afterCommit(() => warn(`runs of ${this.keys.type}`, text)),
+      warn: (text) => afterCommit(() => warn(`runs of ${this.keys.type}`, text, fields)),
       isolate: (lostAttempts) => quarantine.enter(lostAttempts),
     };
   }

@@ -4,6 +4,7 @@ import type { Counters } from "../core/counters.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";
+import type { limitedWarnings } from "./warnings.ts";
 import type { Wiring } from "./wiring.ts";
 
 /** What all parts of a node share. */
@@ -23,5 +24,5 @@ export interface Parts {
   readonly stopped: AbortSignal;
   readonly counters: Counters;
   /** Warns the operator, but only a few times a minute for each topic. */
-  readonly warn: (topic: string, text: string) => void;
+  readonly warn: ReturnType<typeof limitedWarnings>;
 }

@@ -148,12 +148,15 @@ export class Inbox {
     const retryAfterMs = isKept ? parkedMs : Number.POSITIVE_INFINITY;
     message.reject({ reason: lostReason, retryAfterMs }).catch(() => {});
     if (isKept)
-      this.warn(`Message ${message.id} stays in ${message.queue}, and is not processed: ${lostReason}`);
+      this.warn(
+        `Message ${message.id} stays in ${message.queue}, and is not processed: ${lostReason}`,
+        message.queue,
+      );
     return true;
   }
 
-  warn(text: string): void {
-    this.#host.warn?.(text);
+  warn(text: string, queue: string): void {
+    this.#host.warn?.(text, { queue });
   }
 
   /** Returns the receiver's number, for `cancel`. */

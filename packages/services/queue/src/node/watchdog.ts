@@ -84,6 +84,7 @@ export class Watchdog {
     const where = dead?.death ? ` It is now in ${dead.queue}, from where you can retry it.` : "";
     this.#host.warn?.(
       `Message ${latest.id} of ${queue} has failed permanently.${where}${others} The reason: ${shownReason(latest.reason)}`,
+      { queue, id: latest.id },
     );
     Object.assign(failures, { count: 0, cancel: this.#after(warnEveryMs, () => this.#warn(queue)) });
   }

@@ -208,7 +208,7 @@ export class Worker<Body> implements Consumer {
   #warn(what: string, text: string): void {
     if (what === this.#warned) return;
     this.#warned = what;
-    this.#inbox.warn(text);
+    this.#inbox.warn(text, this.#queue);
   }
 
   /** Stops receiving messages, requeues messages that have not been started, and waits for the running handlers. */
