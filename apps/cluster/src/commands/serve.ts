@@ -4,7 +4,7 @@ import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
 import { errorText } from "@coterie/host";
-import { listenOn } from "@coterie/service-kit/node";
+import { addProcessMetrics, listenOn, MetricsText } from "@coterie/service-kit/node";
 import { isLocalRequest, isLoopback } from "@coterie/service-kit/page-server";
 import { pino } from "pino";
 import { aborted, note } from "../command-line/terminal.ts";
@@ -137,8 +137,11 @@ function routesOf(cluster: ClusterHandle): Route {
           () => answer(response, 200, "ok\n"),
           (error: unknown) => answer(response, 503, `${errorText(error)}\n`),
         );
-      case "/metrics":
-        return answer(response, 200, cluster.prometheus());
+      case "/metrics": {
+        const ofProcess = new MetricsText();
+        addProcessMetrics(ofProcess);
+        return answer(response, 200, `${cluster.prometheus()}${ofProcess}`);
+      }
       case "/":
         return response.writeHead(302, { location: "console" }).end();
       default:

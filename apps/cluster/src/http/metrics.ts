@@ -1,4 +1,11 @@
-import { Histogram, labelsOf, MetricsText } from "@coterie/service-kit/node";
+import {
+  addGroupMetrics,
+  Histogram,
+  labelsOf,
+  MetricsText,
+  measureGroup,
+  type OpenGroups,
+} from "@coterie/service-kit/node";
 import { type Counter, collectDefaultMetrics, Registry } from "prom-client";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
 
@@ -18,6 +25,8 @@ export interface Metrics {
   observe(method: string, route: string, status: number, seconds: number): void;
   /** Records the duration of a disk sync. */
   synced(seconds: number): void;
+  /** Adds the metrics of the groups that are in this map at each request. */
+  watch(groups: OpenGroups): void;
   /** All metrics as Prometheus text, including the store's current metrics. */
   text(store: ReplicatedStore): Promise<string>;
 }
@@ -43,6 +52,7 @@ function measureProcess(): Registry {
 /** Metrics of the process, of requests, of the disk and of the store's packages. */
 export function createMetrics(): Metrics {
   let ofProcess: Registry | undefined;
+  let groups: OpenGroups = new Map();
   const requests = new Map<string, Histogram>();
   const syncs = new Histogram([0.0005, ...requestSeconds]);
   return {
@@ -53,6 +63,9 @@ export function createMetrics(): Metrics {
       requests.get(labels)!.observe(seconds);
     },
     synced: (seconds) => syncs.observe(seconds),
+    watch(open) {
+      groups = open;
+    },
     async text(store) {
       const text = new MetricsText();
       const ofRequests = "Time from a request's headers to the end of its response.";
@@ -66,6 +79,7 @@ export function createMetrics(): Metrics {
         if (name.startsWith("transport_") && !transportGauges.includes(name)) values[`${name}_total`] = value;
       for (const [name, value] of Object.entries(values))
         text.add(`coterie_${name}`, value, `${name} of this node.`);
+      addGroupMetrics(text, [...groups.values()].map(measureGroup));
       ofProcess ??= measureProcess();
       return `${text}${await ofProcess.metrics()}`;
     },

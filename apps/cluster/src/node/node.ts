@@ -67,6 +67,7 @@ async function openParts(
     ? parts.use(await openLocks(parts, host, settings, keys.log, logger))
     : undefined;
 
+  metrics.watch(parts.groups);
   const extended = extension && parts.use(await extension.open({ settings, host, keys, gossip }));
   const server = createServer(new ReplicatedStore({ host, consensus, keys, mismatch }), {
     cluster,

@@ -142,6 +142,11 @@ test.serial(
 
     const probe = async (name: string) => (await fetch(new URL(name, api.url))).status;
     t.is(await probe("/readyz"), 200);
+    t.is(await probe("/metrics"), 401);
+    const scrape = async (login: string) =>
+      (await fetch(new URL("/metrics", api.url), { headers: { authorization: `Basic ${btoa(login)}` } }))
+        .status;
+    t.deepEqual([await scrape("ada:x"), await scrape("guest:guest")], [401, 200]);
     for (const index of [1, 2]) await brokers.stop(index);
     t.deepEqual([await probe("/readyz"), await probe("/livez")], [503, 200]);
   },

@@ -76,6 +76,14 @@ test("job metrics: every node measures all attempts, and a restarted node does n
   nodes.world.crash("b");
   await nodes.ask("a", (cluster) => sleep(cluster, 60_000));
   t.like(jobsOf(nodes, "a"), { failed_attempts_total: 3, run_seconds_count: 5, ready: 1 });
+
+  nodes.world.crash("c");
+  await nodes.ask("a", (cluster) => sleep(cluster, 10_000));
+  t.like(
+    jobsOf(nodes, "a"),
+    { completed_total: 3, ready: undefined },
+    "without a leader, the backlog is unknown",
+  );
 });
 
 test("job metrics: names are escaped and bounded, and a removed queue frees its name", async (t) => {

@@ -69,6 +69,12 @@ export class Histogram {
 /** Collects metrics, each with its type and an optional description. */
 export class MetricsText {
   readonly #lines: string[] = [];
+  readonly #descriptions: Readonly<Record<string, string>>;
+
+  /** `descriptions` apply to the metrics that are added without one. */
+  constructor(descriptions: Readonly<Record<string, string>> = {}) {
+    this.#descriptions = descriptions;
+  }
 
   gauge(name: string, values: number | Series<number>, help?: string): void {
     this.#numbers("gauge", name, values, help);
@@ -95,7 +101,7 @@ export class MetricsText {
       this.#lines.push(`${name}${braced(labels)} ${numberText(value)}`);
   }
 
-  #header(type: string, name: string, help: string | undefined): void {
+  #header(type: string, name: string, help: string | undefined = this.#descriptions[name]): void {
     if (help !== undefined) this.#lines.push(`# HELP ${name} ${help}`);
     this.#lines.push(`# TYPE ${name} ${type}`);
   }

@@ -4,6 +4,7 @@ import { BusyError, chooseOptions, type OptionTable, StoppedError, TimeoutError 
 import { listenOn } from "@coterie/service-kit/node";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
+import { metricsTextOf, metricsType } from "../node/metrics-text.ts";
 import { Server } from "../node/server.ts";
 import { secureOptions } from "../node/tls.ts";
 import { mqttSettingsOf } from "../options.ts";
@@ -95,8 +96,7 @@ type Shared = Pick<Request, "server" | "rates" | "listeners" | "warn">;
 async function respond(shared: Shared, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const gone = new AbortController();
   response.once("close", () => gone.abort());
-  const write = ({ status, json, headers: own }: Reply): void => {
-    const text = JSON.stringify(json) ?? "";
+  const write = ({ status, json, text = JSON.stringify(json) ?? "", headers: own }: Reply): void => {
     const type = text === "" ? {} : { "content-type": "application/json" };
     const length = status === 204 ? {} : { "content-length": Buffer.byteLength(text) };
     response.writeHead(status, { ...headers, ...type, ...length, ...own }).end(text);
@@ -115,6 +115,13 @@ async function replyTo(shared: Shared, request: IncomingMessage, signal: AbortSi
   checkSite(request);
   if (path === "/livez") return ok({ status: "ok" });
   if (path === "/readyz") return readiness(server);
+  if (path === "/metrics") {
+    authorize(
+      { server, login: await authenticate(server, request) },
+      { role: "monitoring", params: {} as Request["params"] },
+    );
+    return { status: 200, text: metricsTextOf(server), headers: { "content-type": metricsType } };
+  }
   // Clients that join a base address and a path often repeat the slash.
   const [, below] = /^\/+api\/+(.*)$/s.exec(path) ?? notFound();
   const login = await authenticate(server, request);

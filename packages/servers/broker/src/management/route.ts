@@ -40,6 +40,8 @@ export interface Listener {
 export interface Reply {
   readonly status: number;
   readonly json?: unknown;
+  /** A body that is not JSON. `headers` must name its type. */
+  readonly text?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 

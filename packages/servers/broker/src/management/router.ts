@@ -78,7 +78,10 @@ const roleRefusals: Readonly<Record<Role, string>> = {
 };
 
 /** Throws `HttpError` unless the user may use the route and the vhost in its path. */
-export function authorize(caller: Pick<Request, "server" | "login">, { role, params }: Match): void {
+export function authorize(
+  caller: Pick<Request, "server" | "login">,
+  { role, params }: Pick<Match, "role" | "params">,
+): void {
   for (const needed of ["management", role] as const)
     if (!hasRole(caller.login, needed)) notAuthorised(roleRefusals[needed]);
   if (!Object.hasOwn(params, "vhost")) return;

@@ -10,7 +10,7 @@ import {
 } from "@coterie/host";
 import type { ConsensusStatus } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-kit";
-import { whyNotReady } from "@coterie/service-kit/node";
+import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/service-kit/node";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
@@ -441,6 +441,11 @@ export class Server implements BrokerHandle, ClientOutput {
 
   move(queue: string, target: string, place: QueuePlace & Wait = {}): Promise<number> {
     return this.#internalClient.move(queue, target, place);
+  }
+
+  /** Adds the metrics that every kind of node has. */
+  addMetrics(text: MetricsText): void {
+    addServerMetrics(text, this.#host, this.#log!);
   }
 
   metrics(): Readonly<Record<string, number>> {

@@ -1,9 +1,9 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import type { ConsoleOptions } from "@coterie/console";
-import { MetricsText } from "@coterie/service-kit/node";
 import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/service-kit/page-server";
 import { HttpError } from "../management/http-error.ts";
 import type { Broker, MessageReport } from "../node/broker.ts";
+import { metricsTextOf, metricsType } from "../node/metrics-text.ts";
 import { brokerPanels } from "../panels.ts";
 
 type Reply = readonly [status: number, type: string, text: string];
@@ -49,7 +49,7 @@ async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply>
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://page");
   const routes: Readonly<Record<string, Readonly<Record<string, () => Reply | Promise<Reply>>>>> = {
     "/queues": { GET: () => json(broker.queues()) },
-    "/metrics": { GET: () => [200, "text/plain; version=0.0.4", metricsOf(broker)] },
+    "/metrics": { GET: () => [200, metricsType, metricsTextOf(broker)] },
     "/messages": {
       GET() {
         checkHost(request);
@@ -112,10 +112,4 @@ function shown({ body, ...message }: MessageReport): object {
     text = decoder.decode(body.subarray(0, textMax), { stream: true });
   } catch {}
   return { ...message, bytes: body.length, text };
-}
-
-function metricsOf(broker: Broker): string {
-  const text = new MetricsText();
-  for (const [name, value] of Object.entries(broker.metrics())) text.add(`coterie_broker_${name}`, value);
-  return text.toString();
 }

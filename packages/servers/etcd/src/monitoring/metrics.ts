@@ -1,4 +1,4 @@
-import { MetricsText, processMetrics } from "@coterie/service-kit/node";
+import { addProcessMetrics, addServerMetrics, MetricsText } from "@coterie/service-kit/node";
 import type { Listener } from "../listener.ts";
 import type { Backend } from "../service/backend.ts";
 import { type Members, memberIdOf } from "../service/members.ts";
@@ -6,6 +6,7 @@ import { clusterVersion, version } from "../version.ts";
 import type { CallCounts } from "./call-counts.ts";
 import type { Health } from "./health.ts";
 import type { LogSampler } from "./log-sampler.ts";
+import { descriptions } from "./metric-descriptions.ts";
 import type { PeerProbes } from "./peer-probes.ts";
 
 export interface MetricsSources {
@@ -30,10 +31,11 @@ const streamTypes: Readonly<Record<string, string>> = {
 
 /** Metrics under etcd's names, which dashboards and alerts use. */
 export function metricsText(sources: MetricsSources): string {
-  const text = new MetricsText();
+  const text = new MetricsText(descriptions);
   sources.sampler.sample();
   for (const add of [addServer, addStore, addNetwork, addCalls]) add(text, sources);
-  for (const [name, value] of Object.entries(processMetrics())) text.add(name, value);
+  addProcessMetrics(text);
+  addServerMetrics(text, sources.backend.host, sources.backend.api.log);
   return String(text);
 }
 

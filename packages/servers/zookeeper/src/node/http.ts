@@ -1,9 +1,9 @@
 import { createServer, type Server as HttpServer, type IncomingMessage } from "node:http";
-import { MetricsText, processMetrics } from "@coterie/service-kit/node";
+import { addProcessMetrics, MetricsText } from "@coterie/service-kit/node";
 import { refusalOf } from "@coterie/service-kit/page-server";
 import { commandNames, runCommand } from "./admin-commands.ts";
 import type { Server } from "./server.ts";
-import { monitoredValues } from "./statistics.ts";
+import { descriptions, monitoredValues } from "./statistics.ts";
 
 type Answer = readonly [status: number, type: string, body: string];
 
@@ -58,9 +58,10 @@ function jsonOf(value: unknown): string {
 export function prometheusListener(server: Server): HttpServer {
   return serve(server, (path) => {
     if (path !== "/metrics") return undefined;
-    const values = { ...monitoredValues(server), ...processMetrics() };
-    const text = new MetricsText();
-    for (const [name, value] of Object.entries(values)) text.add(name, value);
+    const text = new MetricsText(descriptions);
+    for (const [name, value] of Object.entries(monitoredValues(server))) text.add(name, value);
+    addProcessMetrics(text);
+    server.addMetrics(text);
     return [200, "text/plain; version=0.0.4; charset=utf-8", text.toString()];
   });
 }

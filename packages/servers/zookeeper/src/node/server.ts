@@ -15,7 +15,7 @@ import {
   readmitVoters,
 } from "@coterie/log-engine";
 import { LogClock, VoteKeeper } from "@coterie/service-kit";
-import { whyNotReady } from "@coterie/service-kit/node";
+import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/service-kit/node";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { readEnsemble, votersOf } from "../core/ensemble.ts";
 import { type Listener, ZooKeeperMachine } from "../core/machine.ts";
@@ -245,6 +245,11 @@ export class Server implements ZooKeeper, Listener {
       // ZooKeeper reports the number of voters, not the size of a majority.
       quorum_size: members.voters.length,
     };
+  }
+
+  /** Adds the metrics that every kind of node has. */
+  addMetrics(text: MetricsText): void {
+    addServerMetrics(text, this.#host, this.#log!);
   }
 
   get status(): LogStatus {

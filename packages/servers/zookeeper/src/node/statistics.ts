@@ -44,6 +44,30 @@ export function watchedBySession({ watches }: Server): ReadonlyMap<bigint, Reado
   return paths;
 }
 
+/** The `# HELP` text of each of the `monitoredValues`. */
+export const descriptions: Readonly<Record<string, string>> = {
+  avg_latency: "Average duration of a request, in milliseconds.",
+  min_latency: "Shortest duration of a request, in milliseconds.",
+  max_latency: "Longest duration of a request, in milliseconds.",
+  packets_received: "Packets received from clients.",
+  packets_sent: "Packets sent to clients.",
+  num_alive_connections: "Number of clients that are connected to this server.",
+  outstanding_requests: "Requests that are waiting for their reply.",
+  znode_count: "Number of nodes in the tree.",
+  watch_count: "Number of watches on this server.",
+  ephemerals_count: "Number of ephemeral nodes.",
+  approximate_data_size: "Size of the tree, in bytes.",
+  global_sessions: "Number of sessions in the ensemble.",
+  auth_failed_count: "Authentications that have failed.",
+  uptime: "Time since this server started, in milliseconds.",
+  open_file_descriptor_count: "Number of open files and sockets.",
+  max_file_descriptor_count: "The limit for open files and sockets.",
+  learners: "On the leader: the number of other servers.",
+  synced_followers: "On the leader: the other voters that have caught up.",
+  pending_syncs: "On the leader: the other voters that have not caught up.",
+  quorum_size: "On the leader: the number of voters.",
+};
+
 export function monitoredValues(server: Server): Readonly<Record<string, number>> {
   const { counters, connections, tree, latency } = server;
   return {

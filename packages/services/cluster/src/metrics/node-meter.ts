@@ -1,6 +1,6 @@
 import { type Cancel, endsWithin, type Host } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { type JobTiming, timeJobs } from "@coterie/queue/remote";
+import { type JobTiming, type QueueLoad, timeJobs } from "@coterie/queue/remote";
 import { type GroupMeasurement, measureGroup, type OpenGroups } from "@coterie/service-kit/node";
 import { ClusterOptionError } from "../errors.ts";
 import type { MetricsHistory, MetricsHistoryOptions, MetricsPeriod } from "../metrics-history.ts";
@@ -18,6 +18,8 @@ const closeMs = 1_000;
 export interface Measurements {
   readonly groups: readonly GroupMeasurement[];
   readonly jobs: readonly JobMeasurement[];
+  /** Whether the backlogs and workers in `jobs` are known. */
+  readonly knowsLoads: boolean;
 }
 
 /** Measures the cluster's jobs and this node's writes, and keeps their history. */
@@ -69,19 +71,25 @@ export class NodeMeter {
     });
   }
 
+  get #isInContact(): boolean {
+    const group = this.#groups.get("queues") ?? this.#groups.get(recordGroup);
+    return (this.#timing?.isCounting ?? true) && group !== undefined && group.status().leader !== null;
+  }
+
+  /** A node that is not in contact would report an outdated backlog, whose age keeps growing. */
+  get #loads(): readonly QueueLoad[] | undefined {
+    return this.#isInContact && !this.#isClosed ? this.#timing?.loads() : undefined;
+  }
+
   #sample(): void {
     const { clock } = this.#host;
     const now = clock.now();
     const passedMs = now - this.#sampledAt;
-    const hasCaughtUp = this.#timing?.isCounting ?? true;
-    const group = this.#groups.get("queues") ?? this.#groups.get(recordGroup);
-    const isInContact = hasCaughtUp && group !== undefined && group.status().leader !== null;
+    const isInContact = this.#isInContact;
     const isSeen = (isInContact || this.#wasInContact) && passedMs <= pauseMsMax;
-    // A node that is not in contact would report an outdated backlog.
-    const loads = isInContact && !this.#isClosed ? this.#timing?.loads() : undefined;
     const sample = {
       node: { seenMs: isSeen ? Math.min(passedMs, sampleMs) : 0, ...this.#takeWrites() },
-      jobs: this.#totals.takeSample(loads),
+      jobs: this.#totals.takeSample(this.#loads),
     };
     [this.#sampledAt, this.#wasInContact] = [now, isInContact];
     const time = clock.wall() - Math.min(passedMs, sampleMs) / 2;
@@ -110,8 +118,12 @@ export class NodeMeter {
   }
 
   measure(): Measurements {
-    const loads = this.#isClosed ? undefined : this.#timing?.loads();
-    return { groups: [...this.#groups.values()].map(measureGroup), jobs: this.#totals.measure(loads ?? []) };
+    const loads = this.#loads;
+    return {
+      groups: [...this.#groups.values()].map(measureGroup),
+      jobs: this.#totals.measure(loads ?? []),
+      knowsLoads: loads !== undefined,
+    };
   }
 
   /** Throws `ClusterOptionError`. */

@@ -25,10 +25,11 @@ const jobMetrics: readonly JobMetric[] = [
   ["failed_total", ({ failed }) => failed, "Jobs that have failed permanently."],
 ];
 
-function addJobMetrics(text: MetricsText, jobs: readonly JobMeasurement[]): void {
+function addJobMetrics(text: MetricsText, { jobs, knowsLoads }: Measurements): void {
   const byQueue = <Value>(pick: (one: JobMeasurement) => Value): (readonly [string, Value])[] =>
     jobs.map((one) => [labelsOf({ queue: one.name }), pick(one)]);
-  for (const [name, pick, help] of jobMetrics) text.add(`coterie_jobs_${name}`, byQueue(pick), help);
+  for (const [name, pick, help] of jobMetrics)
+    if (knowsLoads || name.endsWith("_total")) text.add(`coterie_jobs_${name}`, byQueue(pick), help);
   const ofWait = "Time from when a job became ready until a worker got it, for each attempt.";
   const ofRun = "Time from when a worker got a job until the attempt completed or failed.";
   text.histogram(
@@ -62,6 +63,6 @@ export function prometheusText(
     text[name in counters ? "counter" : "add"](`coterie_${name}`, series, help);
   }
   if (measurements) addGroupMetrics(text, measurements.groups);
-  if (measurements?.jobs.length) addJobMetrics(text, measurements.jobs);
+  if (measurements?.jobs.length) addJobMetrics(text, measurements);
   return text.toString();
 }
