@@ -49,7 +49,7 @@ class Machine {
       return { isCounting: true, loads: () => [] };
     };
     this.meter.watch({ timeJobs });
-    this.meter.start(true);
+    this.meter.start({ health: async () => [] }, true);
   }
 
   /** Completes one job in each minute. */

@@ -1,8 +1,9 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import test from "ava";
-import { openCluster } from "../src/index.ts";
+import { defineWorkflow, openCluster } from "../src/index.ts";
 import { counters, gauges } from "../src/node/metric-descriptions.ts";
 
 const page = readFileSync(new URL("../../../../docs/reference/metrics.md", import.meta.url), "utf8");
@@ -37,9 +38,10 @@ test("the metrics reference lists exactly the metrics of a node with all service
   const backup = { url: join(directory, "backup"), key: "k".repeat(32) };
   await using cluster = await openCluster({ id: "a", directory, backup });
   await cluster.services(["store", "queues", "tasks", "coordination", "documents"]);
-  await using _client = await openCluster({ directory, backup });
-  await cluster.objects({ counter: { initial: 0, methods: {} } });
+  await cluster.objects({ counter: { initial: 0, methods: {} }, flow: defineWorkflow({ async run() {} }) });
   await (await cluster.queues()).open("mails");
+  await using _client = await openCluster({ directory, backup });
+  while (!cluster.prometheus().includes("workflow_runs")) await setTimeout(20);
   const expected = (plain, inGroup) =>
     documented
       .flatMap(({ name, hasGroup }) => (hasGroup ? groups.map((group) => inGroup(name, group)) : plain(name)))

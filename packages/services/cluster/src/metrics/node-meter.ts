@@ -3,9 +3,11 @@ import type { Queues } from "@coterie/queue";
 import { type JobTiming, type QueueLoad, timeJobs } from "@coterie/queue/remote";
 import { type GroupMeasurement, measureGroup, type OpenGroups } from "@coterie/service-kit/node";
 import { ClusterOptionError } from "../errors.ts";
+import type { Inspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions, MetricsPeriod } from "../metrics-history.ts";
 import { recordGroup } from "../node/groups.ts";
 import { type JobMeasurement, JobTotals } from "./job-totals.ts";
+import { type RunCount, RunCounts } from "./run-counts.ts";
 import type { NodeSample } from "./samples.ts";
 import { StoredHistory } from "./stored-history.ts";
 
@@ -20,6 +22,7 @@ export interface Measurements {
   readonly jobs: readonly JobMeasurement[];
   /** Whether the backlogs and workers in `jobs` are known. */
   readonly knowsLoads: boolean;
+  readonly runs: readonly RunCount[];
 }
 
 /** Measures the cluster's jobs and this node's writes, and keeps their history. */
@@ -31,6 +34,7 @@ export class NodeMeter {
   #timing: JobTiming | undefined;
   /** The write times of each group at the last sample. */
   readonly #writes: WeakMap<object, NonNullable<GroupMeasurement["writes"]>> = new WeakMap();
+  #runs: RunCounts | undefined;
   #sampledAt: number;
   #wasInContact = false;
   #cancel: Cancel | undefined;
@@ -49,7 +53,8 @@ export class NodeMeter {
   }
 
   /** Must be called when the node has joined its cluster. Without `hasTimer`, only reading the history takes a sample. */
-  start(hasTimer: boolean): void {
+  start(inspector: Pick<Inspector, "health">, hasTimer: boolean): void {
+    this.#runs = new RunCounts(this.#host.clock, inspector);
     this.#sampledAt = this.#host.clock.now();
     this.#wasInContact = true;
     if (hasTimer) this.#sampleLater();
@@ -123,6 +128,7 @@ export class NodeMeter {
       groups: [...this.#groups.values()].map(measureGroup),
       jobs: this.#totals.measure(loads ?? []),
       knowsLoads: loads !== undefined,
+      runs: (this.#isInContact && !this.#isClosed && this.#runs?.read()) || [],
     };
   }
 

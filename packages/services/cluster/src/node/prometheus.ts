@@ -1,6 +1,7 @@
 import { addGroupMetrics, labelsOf, MetricsText } from "@coterie/service-kit/node";
 import type { JobMeasurement } from "../metrics/job-totals.ts";
 import type { Measurements } from "../metrics/node-meter.ts";
+import { type RunCount, runStatuses } from "../metrics/run-counts.ts";
 import { counters, gauges } from "./metric-descriptions.ts";
 
 type JobMetric = readonly [name: string, valueOf: (jobs: JobMeasurement) => number, help: string];
@@ -44,6 +45,13 @@ function addJobMetrics(text: MetricsText, { jobs, knowsLoads }: Measurements): v
   );
 }
 
+function addRunMetrics(text: MetricsText, runs: readonly RunCount[]): void {
+  const series = runs.flatMap((run) =>
+    runStatuses.map((status) => [labelsOf({ workflow: run.workflow, status }), run[status]] as const),
+  );
+  text.gauge("coterie_workflow_runs", series, "Runs that need attention, up to 1,000 of each status.");
+}
+
 /** Metrics in the text format of Prometheus. The name of a replicated group becomes the label `group`. */
 export function prometheusText(
   metrics: Readonly<Record<string, number>>,
@@ -64,5 +72,6 @@ export function prometheusText(
   }
   if (measurements) addGroupMetrics(text, measurements.groups);
   if (measurements?.jobs.length) addJobMetrics(text, measurements);
+  if (measurements?.runs.length) addRunMetrics(text, measurements.runs);
   return text.toString();
 }

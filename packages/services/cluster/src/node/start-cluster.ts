@@ -216,7 +216,7 @@ export async function startCluster(
     });
     await node.join(signal);
     // A test cluster skips days at once, which a timer for each minute would slow down.
-    meter.start(logClock === undefined);
+    meter.start(node.inspector, logClock === undefined);
     return node;
   } catch (error) {
     await (node?.close() ?? release());
