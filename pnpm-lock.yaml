@@ -2594,6 +2594,9 @@ importers:
       '@coterie/zookeeper':
         specifier: workspace:*
         version: link:../../packages/servers/zookeeper
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   tools/platforms:
     devDependencies:

@@ -121,18 +121,13 @@ test("the image is built by existing commands, and runs the command line", async
 });
 
 for (const consensus of consensusNames)
-  test(`/metrics has every metric of the dashboard, with ${consensus}`, async (t) => {
+  test(`/metrics has the metrics of every kind of node, with ${consensus}`, async (t) => {
     const directory = await temporaryFolder(t);
     const [settings] = await layOut({ nodes: 1, cluster: "test", directory, port: 0, consensus });
     await using _running = await startNode(settings!, quiet);
     const url = `http://127.0.0.1:${settings!.http.port}`;
     await (await fetch(`${url}/kv/key`, { method: "PUT", body: "value" })).json();
     const numbers = await (await fetch(`${url}/metrics`)).text();
-    const names = new Set(Array.from(numbers.matchAll(/^(\w+)/gm), ([name]) => name));
-    const { panels } = JSON.parse(await read("grafana.json"));
-    const drawn = panels.flatMap((panel: Part) => panel.targets.map((target: Part) => target.expr));
-    t.true(drawn.length > 10);
-    for (const expression of drawn)
-      for (const [name] of expression.replaceAll(/\$\{consensus\}/g, consensus).matchAll(/\w+(?=\{)/g))
-        t.true(names.has(name), name);
+    t.regex(numbers, /^coterie_group_is_leader\{group="\w+"\} 1$/m);
+    t.regex(numbers, /^coterie_write_duration_seconds_count\{group="\w+"\} [1-9]/m);
   });

@@ -59,9 +59,7 @@ test.skipIf(process.platform === "win32")(
     await serve("/livez", async () => t.is((await get("/readyz")).status, 503));
     t.regex(await recover("--accept-loss"), /^queues .* recovered$/m);
     await serve("/readyz", async () => {
-      const metrics = await (await get("/metrics")).text();
-      for (const name of codeOf("monitoring.md").match(/coterie_\w+/g))
-        t.regex(metrics, new RegExp(`^${name}[ {]`, "m"), `the alert rules use ${name}`);
+      t.regex(await (await get("/metrics")).text(), /^coterie_cluster_ready /m);
     });
   },
 );

@@ -66,6 +66,9 @@ spec:
   template:
     metadata:
       labels: { app: coterie }
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "7200"
     spec:
       # The variables of the Service `coterie` would look like settings.
       enableServiceLinks: false
@@ -206,6 +209,7 @@ spec:
           resources:
             requests: { cpu: 250m, memory: 128Mi }
 ---
+# To scale by the backlog instead of CPU time, replace this with keda.yaml.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

@@ -1,0 +1,146 @@
+// Plays the series of three nodes to promtool. Each case changes a few series of a healthy cluster, and names the alerts that fire.
+import { execFile, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import test from "ava";
+import { parse } from "yaml";
+import { root } from "./containers.ts";
+
+const rules = join(root, "packages/services/cluster/deploy/alerts.yaml");
+const hasPromtool = spawnSync("promtool", ["--version"]).status === 0;
+
+const [store, mails] = ['group="store"', 'queue="mails"'];
+const writes = (le) => `coterie_write_duration_seconds_bucket{${store},le="${le}"}`;
+const runs = (status) => `coterie_workflow_runs{workflow="order",status="${status}"}`;
+const jobs = (name) => `coterie_jobs_${name}{${mails}}`;
+const group = (name) => `coterie_group_${name}{${store}}`;
+
+/** Each series has 60 steps. A number stays the same; `0+5x60` rises by 5 in each step. An array has one entry for each node. */
+const healthy = {
+  "up{}": 1,
+  [group("has_leader")]: 1,
+  [group("is_leader")]: [1, 0, 0],
+  // A deployment moves the leadership.
+  [group("term")]: "3x50 4 5 6x10",
+  [group("voters")]: 3,
+  [group("pending_writes")]: 20,
+  [writes(1)]: "0+1000x60",
+  [writes(10)]: "0+1001x60",
+  [writes("+Inf")]: "0+1001x60",
+  "coterie_health_problems{}": 0,
+  "coterie_health_damage_found{}": 1,
+  "coterie_health_repairs{}": 1,
+  "coterie_health_scrub_passes{}": "0+2x60",
+  "coterie_cluster_ready{}": 1,
+  "coterie_cluster_voters{}": 3,
+  "coterie_cluster_voters_up{}": 3,
+  "coterie_cluster_zones_critical{}": 0,
+  "coterie_backup_failing{}": 0,
+  "coterie_store_bytes{}": 70,
+  "coterie_store_bytes_max{}": 100,
+  "coterie_queue_used_bytes{}": 70,
+  "coterie_queue_bytes_max{}": 100,
+  "coterie_queue_fullest_ratio{}": 0.7,
+  "coterie_queue_died{}": 4,
+  [jobs("ready")]: 50,
+  [jobs("running")]: 5,
+  [jobs("workers")]: 2,
+  [jobs("paused")]: 0,
+  [jobs("oldest_wait_seconds")]: 20,
+  [jobs("wait_seconds_count")]: "0+110x60",
+  [jobs("completed_total")]: "0+100x60",
+  [jobs("failed_attempts_total")]: "0+10x60",
+  [runs("failed")]: 2,
+  [runs("blocked")]: 0,
+  [runs("stranded")]: 0,
+};
+
+const noWorkers = { [jobs("workers")]: 0, [jobs("running")]: 0 };
+const noAttempts = { ...noWorkers, [jobs("wait_seconds_count")]: 7 };
+const damage = { "coterie_health_damage_found{}": ["0x20 1x40", 0, 0] };
+
+/** The alerts that fire, the changed series, and the length of a step in minutes. */
+const cases = {
+  "a healthy cluster": ["", {}],
+  "a healthy cluster, after two and a half days": ["", {}, 60],
+  "a short restart": ["", { "up{}": ["1x57 0x2", 1, 1], "coterie_cluster_voters_up{}": "3x57 2x2" }],
+  "another program that is down": ["", { 'up{job="other"}': 0 }],
+  "a paused queue": ["", { ...noAttempts, [jobs("paused")]: 1, [jobs("oldest_wait_seconds")]: 900 }],
+  "consumers that poll": ["", noWorkers],
+  "a node that is down": ["NodeDown VoterDown", { "up{}": [1, 1, 0], "coterie_cluster_voters_up{}": 2 }],
+  "all nodes down": ["NodeDown", { "up{}": "1x10 0x50", [group("term")]: "3x10" }],
+  "no leader": ["NoLeader", { [group("has_leader")]: 0, [group("is_leader")]: 0 }],
+  "a node without contact": ["NodeCutOff", { [group("has_leader")]: [1, 1, 0] }],
+  "two voters": ["TooFewVoters", { [group("voters")]: 2 }],
+  "an election each minute": ["FrequentElections", { [group("term")]: "3+1x60" }],
+  "many pending writes": ["WritesPilingUp", { [group("pending_writes")]: [2_000, 0, 0] }],
+  "slow writes": ["SlowWrites", { [writes(1)]: "0+900x60" }],
+  "a disk that hangs": ["NodeHasProblem", { "coterie_health_problems{}": [0, 1, 0] }],
+  "a repair": ["DamagedData", { ...damage, "coterie_health_repairs{}": ["0x21 1x39", 0, 0] }],
+  "damage without a repair": ["DamagedData DamageNotRepaired", damage],
+  "no background check": ["DataNotVerified", { "coterie_health_scrub_passes{}": 9 }, 60],
+  "a node that is not ready": ["NodeNotReady", { "coterie_cluster_ready{}": [1, 0, 1] }],
+  "one zone": ["DependsOnOneZone", { "coterie_cluster_zones_critical{}": 1 }],
+  "a failing backup": ["BackupFailing", { "coterie_backup_failing{}": 1 }],
+  "a full store": ["StoreAlmostFull", { "coterie_store_bytes{}": 90 }],
+  "a full etcd server": [
+    "StoreAlmostFull",
+    {
+      "coterie_store_bytes{}": "_",
+      "etcd_mvcc_db_total_size_in_bytes{}": 9,
+      "etcd_server_quota_backend_bytes{}": 10,
+    },
+  ],
+  "full queues": ["QueuesAlmostFull", { "coterie_queue_used_bytes{}": 90 }],
+  "a full queue": ["OneQueueAlmostFull", { "coterie_queue_fullest_ratio{}": 0.9 }],
+  "a dead letter": ["NewDeadLetters", { "coterie_queue_died{}": "4x55 5x5" }],
+  "an old job": ["JobsWaitTooLong", { [jobs("oldest_wait_seconds")]: "0+60x60" }],
+  "no workers": ["QueueWithoutWorkers", noAttempts],
+  "failing attempts": ["ManyAttemptsFail", { [jobs("failed_attempts_total")]: "0+50x60" }],
+  "a failed run": ["RunsFailed", { [runs("failed")]: "2x55 3x5" }],
+  "more failed runs than a node counts": ["RunsFailed", { [runs("failed")]: 1_000 }],
+  "a blocked run": ["RunsStuck", { [runs("blocked")]: 1 }],
+  "a stranded run": ["RunsStuck", { [runs("stranded")]: 1 }],
+};
+
+const alertsOf = (names) => (names === "" ? [] : names.split(" ").map((name) => `Coterie${name}`));
+
+function unitTestOf([names, changes, stepMinutes = 1]) {
+  const series = Object.entries({ ...healthy, ...changes }).flatMap(([name, given]) =>
+    ["a", "b", "c"].map((node, i) => {
+      const values = Array.isArray(given) ? given[i] : given;
+      const labels = `instance="${node}",${name.includes("job=") ? "" : 'job="app",'}`;
+      return {
+        series: name.replace("{", `{${labels}`),
+        values: typeof values === "number" ? `${values}x60` : values,
+      };
+    }),
+  );
+  const firing = {
+    expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+    eval_time: `${60 * stepMinutes}m`,
+    exp_samples: alertsOf(names).map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+  };
+  const interval = `${stepMinutes}m`;
+  const tests = [{ interval, input_series: series, promql_expr_test: [firing] }];
+  return { rule_files: [rules], evaluation_interval: interval, tests };
+}
+
+test("each alert rule has a case, a severity and advice", (t) => {
+  const all = parse(readFileSync(rules, "utf8")).groups.flatMap((one) => one.rules);
+  const fired = new Set(Object.values(cases).flatMap(([names]) => alertsOf(names)));
+  t.deepEqual(all.map(({ alert }) => alert).sort(), [...fired].sort());
+  for (const { alert, labels, annotations } of all)
+    t.truthy(labels.severity && annotations.summary && annotations.description, alert);
+});
+
+test.runIf(hasPromtool)("in each case, exactly the expected alerts fire", async (t) => {
+  const cwd = mkdtempSync(join(tmpdir(), "alerts-"));
+  t.teardown(() => rmSync(cwd, { recursive: true }));
+  for (const [title, one] of Object.entries(cases))
+    writeFileSync(join(cwd, title), JSON.stringify(unitTestOf(one)));
+  const { stdout } = await promisify(execFile)("promtool", ["test", "rules", ...Object.keys(cases)], { cwd });
+  t.is(stdout.match(/SUCCESS/g).length, Object.keys(cases).length);
+});
