@@ -179,3 +179,17 @@ test("the overview reports a growing backlog and a queue without workers, but no
   t.regex(text, /The backlog of slow has grown from \d+ to 47 jobs in 10 minutes\. Add workers/);
   t.notRegex(text, /backlog of batch/);
 });
+
+test("the overview reports a voter and a spare that do not answer, and a backup that is old", async (t) => {
+  const { node } = await served(t);
+  const status = node.status();
+  const away = (id: string, votes: boolean) => ({ ...status.members[0]!, id, votes, state: "failed" });
+  const backup = { url: "s3://b", ageMs: 7_200_000, problem: "The backup lacks the latest writes." };
+  const reported = { ...status, backup, members: [...status.members, away("b", true), away("c", false)] };
+  const { text } = await userOf({ host: node.host, status: () => reported } as never).open();
+  t.regex(text, /A restore would lose the last 2 h\. Check that the nodes can reach and write s3:/);
+  t.regex(
+    text,
+    /The voter b does not answer\. There is no spare node.*The spare node c does not answer\. Start it/,
+  );
+});

@@ -1,4 +1,5 @@
 import { defineObject, defineWorkflow, resultOf } from "@coterie/cluster";
+import { testCluster } from "@coterie/cluster/testing";
 import test from "ava";
 import { reached, served, shop, until, userOf } from "./workflows.ts";
 
@@ -303,6 +304,9 @@ test("the gateway checks a client's scopes and fields", async (t) => {
   await t.throwsAsync(reader.clients({ search: "", after: "", limit: 1 }), denied);
   await t.throwsAsync(reader.run({ ...run, type: "../x" }), { name: "OptionError" });
   await t.throwsAsync(reader.runs({ limit: 1_001 }), { name: "OptionError" });
+  const { token } = await node.tokens.create({ scopes: ["cluster:read", "store:read:users/"] });
+  await (await node.store()).put("users/ann", "1");
+  t.is((await userOf(await connect(token)).open("Keys", { search: "users/" })).rows.length, 1);
   await t.throwsAsync(writer.runs({ limit: 1 }), denied);
   await t.throwsAsync(writer.act({ ...retry, prefix: "other/" }), denied);
   await t.throwsAsync(writer.act({ ...retry, startedAt: 5 }), { message: /newer run/ });
@@ -347,4 +351,35 @@ test("text of users stays text on the pages of runs and objects", async (t) => {
     t.true(user.status === 200 && user.text.includes("<script>evil()"), String(step));
     t.notRegex(user.html, /<script>|evil\(\)</, String(step));
   }
+});
+
+test("an action ends with advice if the listed worker does not answer, and a bad record hides no other run", async (t) => {
+  await using cluster = await testCluster({ onWarning() {} });
+  const objects = await cluster.objects({ order: shop().order });
+  for (const id of ["o1", "o2"]) await objects.get("order", id).start({ customer: "Ann" });
+  await cluster.advance(1_000);
+  const { store } = objects;
+  const { value } = (await store.range({ prefix: "$objects/nodes/" })).entries[0]!;
+  const closing = objects[Symbol.asyncDispose]();
+  await cluster.advance(1_000);
+  await closing;
+  await store.put("$objects/nodes/killed", value);
+  await store.put("$objects/data/order/o2\0", "a later format");
+  const user = await userOf(cluster).open("Runs");
+  t.regex(user.text, /1 run is left out.* o1 /);
+  let hasEnded = false;
+  const pressing = user.press("Retry order o1").finally(() => {
+    hasEnded = true;
+  });
+  while (!hasEnded) await cluster.advance(500);
+  t.regex((await pressing).text, /No worker of order has answered in time/);
+});
+
+test("runs are found in a store with several shards", async (t) => {
+  const { node, user } = await served(t, { store: { shards: 2 } });
+  await (await node.objects({ order: shop().order })).get("order", "o1").start({ customer: "Ann" });
+  await reached(node, "o1", "failed");
+  t.true(Object.keys(node.status().groups).length > 2);
+  t.regex((await user.open()).text, /1 run of order has failed/);
+  t.deepEqual(idsOf((await user.open("Runs", { search: "ann" })).rows), ["o1"]);
 });

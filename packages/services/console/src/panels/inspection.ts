@@ -1,7 +1,8 @@
 // The cluster reads its runs and objects for the console, so the console needs no package for them.
 import type { Inspector } from "@coterie/cluster";
 import type { ConsoleCluster } from "../console-cluster.ts";
-import type { Link } from "../panel.ts";
+import { shortened } from "../format.ts";
+import type { Link, TextCell } from "../panel.ts";
 
 export type Answer<Method extends keyof Inspector> = NonNullable<Awaited<ReturnType<Inspector[Method]>>>;
 export type RunRow = Answer<"runs">["runs"][number];
@@ -48,6 +49,13 @@ export function addressAt(id: string): Address | undefined {
 
 /** The empty text is a valid name, and would make an invisible link. */
 export const nameText = ({ name }: Address): string => name || '""';
+
+/** The address of a client is `@` and its id. */
+export function workerCell(worker: string | undefined): TextCell {
+  if (worker === undefined) return { text: "none", tone: "warn" };
+  if (!worker.startsWith("@")) return { text: worker, link: { panel: "Members" } };
+  return { text: shortened(worker.slice(1), 20), link: { panel: "Clients", search: worker.slice(1) } };
+}
 
 export const runLink = (address: Address): Link => ({ panel: runsTitle, item: idOf(address) });
 

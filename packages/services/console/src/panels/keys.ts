@@ -61,7 +61,11 @@ async function internalKeys(
   { inspector }: ConsoleCluster,
   signal: AbortSignal,
 ): Promise<Required<Stretch>[]> {
-  const all = ((await inspector?.internalKeys({ signal })) ?? [defaultPrefix])
+  const known = await inspector?.internalKeys({ signal }).catch((error: Error) => {
+    // A client's token may cover only some keys, and its node may run an earlier release.
+    if (error.name !== "AccessDeniedError" && error.name !== "OptionError") throw error;
+  });
+  const all = (known ?? [defaultPrefix])
     // "0" follows "/".
     .map((key) => ({
       from: Buffer.from(key),

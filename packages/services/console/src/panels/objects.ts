@@ -1,6 +1,6 @@
 import type { ConsoleCluster } from "../console-cluster.ts";
-import type { Detail, Section } from "../detail.ts";
-import { counted, shortened } from "../format.ts";
+import type { Detail } from "../detail.ts";
+import { counted } from "../format.ts";
 import type { Cell, Link, Panel } from "../panel.ts";
 import {
   type Answer,
@@ -14,6 +14,7 @@ import {
   typeAt,
   typeId,
   typeText,
+  workerCell,
 } from "./inspection.ts";
 import { warningOf } from "./services.ts";
 
@@ -31,8 +32,6 @@ function alarmCell({ alarm, alarmFailures, isAlarmParked }: ObjectRow): Cell | u
   return alarm === undefined ? undefined : { at: alarm };
 }
 
-const workerCell = ({ worker }: ObjectRow): Cell => worker ?? { text: "none", tone: "warn" };
-
 function objectPage(object: Answer<"object">, isLatest: boolean): Detail {
   const { latestItems, before, alarmRetryAt, items } = object;
   const page = { ...objectsLink(object), item: idOf(object) };
@@ -42,13 +41,6 @@ function objectPage(object: Answer<"object">, isLatest: boolean): Detail {
       : [{ text: "Earlier items", link: { ...page, filters: { before: `${before}` } } }]),
     ...(isLatest ? [] : [{ text: "Latest items", link: page }]),
   ];
-  const itemSections = latestItems.map(({ number, value }): Section => {
-    return {
-      title: `#${number} ${shortened(value.replaceAll(/\s+/g, " "), 100)}`,
-      text: value,
-      isFolded: true,
-    };
-  });
   return {
     title: nameText(object),
     warning: object.isAlarmParked
@@ -62,7 +54,7 @@ function objectPage(object: Answer<"object">, isLatest: boolean): Detail {
     ],
     facts: [
       { label: "Type", value: { text: typeText(object), note: `version ${object.version}` } },
-      { label: "Runs on", value: workerCell(object) },
+      { label: "Runs on", value: workerCell(object.worker) },
       { label: "Alarm", value: alarmCell(object) ?? { text: "none", tone: "quiet" } },
       {
         label: "Next attempt of the alarm",
@@ -75,9 +67,9 @@ function objectPage(object: Answer<"object">, isLatest: boolean): Detail {
       {
         title: "Items",
         summary: items === 0 ? "The object has no items." : `${counted(items, "item")}, the newest first.`,
+        text: latestItems.map(({ number, value }) => `#${number} ${value}`).join("\n") || undefined,
+        links: links.length > 0 ? links : undefined,
       },
-      ...itemSections,
-      ...(links.length > 0 ? [{ links }] : []),
     ],
   };
 }
@@ -121,7 +113,7 @@ export function objectsPanels(cluster: ConsoleCluster): Panel[] {
           id: idOf(object),
           cells: [
             nameText(object),
-            workerCell(object),
+            workerCell(object.worker),
             alarmCell(object) ?? "",
             { text: items },
             { bytes },

@@ -10,7 +10,9 @@ import {
   runsLink,
   runsTitle,
   typeText,
+  workerCell,
 } from "./inspection.ts";
+import { linkToJob } from "./job-cells.ts";
 import { partId, runActions } from "./run-actions.ts";
 
 type Step = RunView["steps"][number];
@@ -97,7 +99,7 @@ function offersOf(run: RunView): Offer[] {
 
 function spanOf(run: RunView, step: Step, isCause: boolean, now: number): Span {
   const { number, name, kind, status, attempts, lostAttempts, error, result, child, taskId, until } = step;
-  const task = taskId === undefined ? undefined : { panel: "All jobs", item: String(taskId) };
+  const task = taskId === undefined ? undefined : linkToJob(taskId);
   const facts: Fact[] = [
     { label: "Started", value: step.startedAt === undefined ? undefined : { at: step.startedAt } },
     { label: "Ended", value: step.endedAt === undefined ? undefined : { at: step.endedAt } },
@@ -177,7 +179,7 @@ function factsOf(run: RunView, now: number): Fact[] {
       label: "Parent",
       value: parent && { text: `${parent.type} ${nameText(parent)}`, link: runLink(parent) },
     },
-    { label: "Worker", value: isUnfinished(run) ? worker : undefined },
+    { label: "Worker", value: isUnfinished(run) ? workerCell(worker) : undefined },
     { label: "Tags", value: tagCells },
     { label: "Key", value: run.key },
     { label: "Retries", value: run.retries || undefined },

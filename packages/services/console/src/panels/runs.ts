@@ -1,6 +1,6 @@
 import type { Inspector } from "@coterie/cluster";
 import type { ConsoleCluster } from "../console-cluster.ts";
-import { clockText, counted, numberText, spanText } from "../format.ts";
+import { clockText, counted, numberText, shortened, spanText } from "../format.ts";
 import type { Cell, Filter, Link, Page, Panel, Row, RowsQuery } from "../panel.ts";
 import {
   type Answer,
@@ -83,7 +83,7 @@ const reachText = ({ scanned, reachedAt = Number.NaN }: Scan): string =>
   `${counted(scanned, "run")}, back to those that started at ${clockText(reachedAt)}`;
 
 function rowOf(run: RunRow, now: number): Row {
-  const { startedAt, endedAt, error, waitingFor, tags } = run;
+  const { startedAt, endedAt, error, waitingFor, tags, parent } = run;
   const about: Cell =
     error === undefined
       ? { text: waitingFor.join(", "), tone: "quiet" }
@@ -92,7 +92,10 @@ function rowOf(run: RunRow, now: number): Row {
     id: idOf(run),
     revision: startedAt,
     cells: [
-      { text: nameText(run), note: tags.join(", ") || undefined },
+      // The id of a child is a hash.
+      parent
+        ? { text: shortened(run.name, 8), note: [`child of ${nameText(parent)}`, ...tags].join(", ") }
+        : { text: nameText(run), note: tags.join(", ") || undefined },
       typeText(run),
       statusCell(run),
       { at: startedAt },

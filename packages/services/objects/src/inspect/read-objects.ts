@@ -79,7 +79,7 @@ export async function readObject(reading: Reading, query: DetailQuery): Promise<
   for (let next = first; next <= last; ) {
     const { entries, hasMore } = await reading.range(keys.entries("i", next, last), pageItems);
     for (const { key, value } of entries)
-      latestItems.unshift({ number: numberOf(key), value: valueText(decode(value), 5_000) ?? "undefined" });
+      latestItems.unshift({ number: numberOf(key), value: valueText(decode(value), 3_000) ?? "undefined" });
     next = (hasMore ? latestItems[0]!.number : last) + 1;
   }
   return {

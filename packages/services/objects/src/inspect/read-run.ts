@@ -129,7 +129,6 @@ export async function readRunView(reading: Reading, query: DetailQuery): Promise
     input: input ? valueText((decode(input.value) as Outcome).value, valueMax) : undefined,
     result: valueText(run.result, valueMax),
     failure: errorView(run.error),
-    parent: run.parent && { prefix, type: run.parent.type, name: run.parent.id },
     steps: [...notable.slice(-pageSteps), ...page].map((step) =>
       stepView(prefix, run, step, lastByName.get(step.name) === step),
     ),

@@ -4,6 +4,7 @@ import { decode } from "../core/json.ts";
 import { nodesPrefix, ObjectKeys, reserveKey } from "../core/keys.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import { decodeRecord, type ObjectRecord } from "../core/record.ts";
+import { ObjectVersionError } from "../errors.ts";
 import { markKey } from "../workflows/run-index.ts";
 import type { RunState, StoredRun } from "../workflows/state.ts";
 import { lineOf } from "./texts.ts";
@@ -91,12 +92,28 @@ export const keysAt = ({ prefix, type, name }: ObjectAddress): ObjectKeys =>
 /** Undefined unless the record is that of a run. Throws `ObjectVersionError`. */
 export function runIn(text: string): FoundRecord | undefined {
   const record = decodeRecord(text);
-  const run = record.state === null ? null : (decode(record.state) as StoredRun | null)?.run;
-  return typeof run?.digest === "string" && Array.isArray(run.open) ? { run, record } : undefined;
+  try {
+    const run = record.state === null ? null : (decode(record.state) as StoredRun | null)?.run;
+    return typeof run?.digest === "string" && Array.isArray(run.open) ? { run, record } : undefined;
+  } catch (cause) {
+    throw new ObjectVersionError("The state of this run has an unknown format. Update this node.", { cause });
+  }
 }
 
 export function runRow({ prefix, type, name }: ObjectAddress, run: RunState): RunRow {
   const { status, startedAt, endedAt, tags = [], error, open } = run;
   const waitingFor = open.slice(0, 3).map((step) => `${step.kind} "${step.name}"`);
-  return { prefix, type, name, status, startedAt, endedAt, tags, error: error && lineOf(error), waitingFor };
+  const parent = run.parent && { prefix, type: run.parent.type, name: run.parent.id };
+  return {
+    prefix,
+    type,
+    name,
+    status,
+    startedAt,
+    endedAt,
+    tags,
+    parent,
+    error: error && lineOf(error),
+    waitingFor,
+  };
 }

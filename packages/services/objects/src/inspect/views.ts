@@ -38,6 +38,7 @@ export interface RunRow extends ObjectAddress {
   readonly startedAt: number;
   readonly endedAt: number | undefined;
   readonly tags: readonly string[];
+  readonly parent: ObjectAddress | undefined;
   /** The first line of the error. */
   readonly error: string | undefined;
   /** The first open steps, such as `event "paid"`. */
@@ -131,7 +132,6 @@ export interface RunView extends RunRow {
   readonly input: string | undefined;
   readonly result: string | undefined;
   readonly failure: ErrorView | undefined;
-  readonly parent: ObjectAddress | undefined;
   /** One page of the steps, in the order of their starts. The latest page also has earlier steps that are open or have failed. */
   readonly steps: readonly StepView[];
   readonly stepCount: number;
