@@ -1197,6 +1197,10 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../transport
+    devDependencies:
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
 
   packages/foundation/state-machine:
     devDependencies:
@@ -1741,6 +1745,12 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
+      '@opentelemetry/sdk-trace-node':
+        specifier: 'catalog:'
+        version: 2.12.1(@opentelemetry/api@1.10.0)
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.1
@@ -1932,6 +1942,12 @@ importers:
       '@coterie/cluster':
         specifier: workspace:^
         version: link:../cluster
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
+      '@opentelemetry/sdk-trace-node':
+        specifier: 'catalog:'
+        version: 2.12.1(@opentelemetry/api@1.10.0)
       '@types/better-sqlite3':
         specifier: 9.6.0
         version: 9.6.0
@@ -2459,6 +2475,9 @@ importers:
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
+      '@opentelemetry/sdk-trace-node':
+        specifier: 'catalog:'
+        version: 2.12.1(@opentelemetry/api@1.10.0)
       '@tiptap/core':
         specifier: 'catalog:'
         version: 3.35.3(@tiptap/pm@3.35.3)

@@ -102,7 +102,7 @@ async function chunksOf(options: BuildOptions): Promise<OutputChunk[]> {
 /** The services that a script does not need to add a job. Their errors and definers are exported, so they load at once. */
 const lazyServices = {
   objects:
-    /\/hashing\/src\/|\/objects\/src\/(node|remote|core\/(draft|placement|record|rich-text)|workflows\/(advance|attempts|execution|jobs|messages|microtasks|step))/,
+    /\/hashing\/src\/|\/objects\/src\/(node|remote|core\/(draft|placement|record|rich-text)|workflows\/(advance|attempts|execution|jobs|messages|microtasks|run-spans|step))/,
   coordination: /\/coordination\/src\/(core|node|remote)\//,
   store: /\/store\/src\/(node|remote)\//,
 };

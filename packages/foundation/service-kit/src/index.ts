@@ -41,4 +41,13 @@ export {
 export { SessionRequests } from "./session-requests.ts";
 export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
 export { abortableStream, eventStream, type StreamEvent } from "./streams/event-stream.ts";
+export {
+  continuing,
+  type TraceContext,
+  traceIdIn,
+  traceOption,
+  untraced,
+  validTraceContext,
+} from "./tracing/trace-context.ts";
+export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
 export { waitForGroup } from "./wait-for-group.ts";

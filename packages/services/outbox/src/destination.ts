@@ -1,5 +1,6 @@
 import { type Clock, isError, OptionError, type Wait } from "@coterie/host";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
+import { continuing } from "@coterie/service-kit";
 import { bodyOf, type Row } from "./table.ts";
 
 /** Where a relay delivers to: the result of `cluster.services(["queues", "tasks"])`, for instance. */
@@ -73,13 +74,13 @@ export class Destination {
     }
   }
 
-  #put({ kind, queue }: Row, body: unknown, options: PutOptions): Promise<number> {
+  #put({ kind, queue, trace }: Row, body: unknown, options: PutOptions): Promise<number> {
     const { queues, tasks } = this.#services;
     if (kind === "message") return queues.existing(queue).put(body, options);
     if (kind !== "task")
       throw new Error(`This release does not know rows of the kind ${kind}: upgrade the relay.`);
     if (tasks === undefined) throw new Error("The row is a task: pass { queues, tasks } to the relay.");
-    return tasks.add(queue, body, options);
+    return tasks.add(queue, body, { ...options, ...continuing(trace) });
   }
 
   #settingsOf(queue: string, left: () => Wait): Promise<Settings> {

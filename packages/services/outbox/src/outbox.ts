@@ -1,5 +1,5 @@
-import { chooseOptions, type Host } from "@coterie/host";
-import { parseInput, type StandardSchema } from "@coterie/service-kit";
+import { chooseOptions, emitWarning, type Host } from "@coterie/host";
+import { activeTracer, parseInput, type StandardSchema, type TraceContext } from "@coterie/service-kit";
 import type { Services } from "./destination.ts";
 import {
   checkId,
@@ -17,6 +17,7 @@ import {
   type OutboxCounts,
   type Statement,
   Table,
+  traceColumn,
 } from "./table.ts";
 
 /** The time limit of queries that are not a relay's. */
@@ -74,14 +75,15 @@ function taskWrite(
   task: string | OutboxTask,
   input: unknown,
   options: MessageOptions,
+  trace: TraceContext | undefined,
 ): Write {
   if (typeof task !== "object" || !task?.defaults)
-    return { statement: layout.insert("task", task as string, input, options) };
+    return { statement: layout.insert("task", task as string, input, options, trace) };
   const { name, defaults } = task;
   checkMessage("add", name, options);
   const { key = defaults.key, priority = defaults.priority, ttlMs = defaults.ttlMs, delayMs, at } = options;
   // Like `tasks.add`, this stores the caller's value. The worker parses it again.
-  const statement = layout.insert("task", name, input, { key, priority, ttlMs, delayMs, at });
+  const statement = layout.insert("task", name, input, { key, priority, ttlMs, delayMs, at }, trace);
   const parsed = task.input && parseInput(task.input, input, `The input of ${name}`);
   return { statement, checked: parsed instanceof Promise ? parsed : undefined };
 }
@@ -94,6 +96,16 @@ export async function openOutbox<Client, Done>(
 ): Promise<OutboxWrites<Client, Done> & Outbox<Client, Done>> {
   const table = new Table(database, layout);
   await table.check(queryMs);
+  const hasTraceColumn = await table.hasTraceColumn(queryMs);
+  let hasWarned = false;
+  const activeTrace = (): TraceContext | undefined => {
+    const trace = activeTracer()?.activeContext;
+    if (trace === undefined || hasTraceColumn) return trace;
+    const text = `The tasks of this outbox do not continue their traces. Run ALTER TABLE ${layout.name} ADD COLUMN ${traceColumn} TEXT, then open the outbox again.`;
+    if (!hasWarned) emitWarning(text);
+    hasWarned = true;
+    return undefined;
+  };
   const relays = new Set<TableRelay>();
   const wake = (): void => {
     for (const relay of relays) relay.onWritten();
@@ -101,7 +113,7 @@ export async function openOutbox<Client, Done>(
   return {
     add(client: Client, task: string | OutboxTask, input: unknown, options: MessageOptions = {}) {
       wake();
-      return insert(client, () => taskWrite(layout, task, input, options));
+      return insert(client, () => taskWrite(layout, task, input, options, activeTrace()));
     },
     put(client: Client, queue: string, body: unknown, options: MessageOptions = {}) {
       wake();

@@ -1,3 +1,4 @@
+import { type TraceContext, validTraceContext } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
 import { OutboxTableError } from "./errors.ts";
 import { checkMessage, holdMsMax, type MessageOptions } from "./options.ts";
@@ -50,6 +51,8 @@ export interface Row {
   readonly attempts: number;
   /** How long ago a relay first claimed the row. */
   readonly triedMs: number;
+  /** The span that was active when the row was written. */
+  readonly trace: TraceContext | undefined;
 }
 
 /** A row that could not be delivered. */
@@ -72,6 +75,8 @@ export interface OutboxCounts {
 
 const columns =
   "id, uid, kind, queue, key, priority, delay_ms, ttl_ms, body, created_at, attempts, tried_at, held_until, failed_at, error";
+/** The tables of earlier releases lack this column, and work without it. */
+export const traceColumn = "trace_context";
 
 /** The layout of the table, which is a stored format, and the statements that need no relay. */
 export class Layout {
@@ -103,21 +108,32 @@ export class Layout {
   tried_at BIGINT,
   held_until BIGINT NOT NULL DEFAULT 0,
   failed_at BIGINT,
-  error TEXT
+  error TEXT,
+  ${traceColumn} TEXT
 );
 CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
   }
 
   /** Throws `OptionError`, and an error if the body cannot be encoded. */
-  insert(kind: Kind, queue: string, body: unknown, options: MessageOptions): Statement {
+  insert(kind: Kind, queue: string, body: unknown, options: MessageOptions, trace?: TraceContext): Statement {
     checkMessage(kind === "task" ? "add" : "put", queue, options);
     const { key = null, priority = 0, delayMs = 0, at, ttlMs = null } = options;
     // A date is stored as the delay from `created_at`, so both must come from the database's clock.
     const delay = at === undefined ? "?" : `CAST(? AS BIGINT) - ${this.dialect.now}`;
     const { buffer, byteOffset, length } = bodies.encode(body);
+    const given = [
+      kind,
+      queue,
+      key,
+      priority,
+      at?.getTime() ?? delayMs,
+      ttlMs,
+      Buffer.from(buffer, byteOffset, length),
+    ];
+    const [column, mark] = trace ? [`, ${traceColumn}`, ", ?"] : ["", ""];
     return [
-      `INSERT INTO ${this.name} (kind, queue, key, priority, delay_ms, ttl_ms, body) VALUES (?, ?, ?, ?, ${delay}, ?, ?)`,
-      [kind, queue, key, priority, at?.getTime() ?? delayMs, ttlMs, Buffer.from(buffer, byteOffset, length)],
+      `INSERT INTO ${this.name} (kind, queue, key, priority, delay_ms, ttl_ms, body${column}) VALUES (?, ?, ?, ?, ${delay}, ?, ?${mark})`,
+      trace ? [...given, JSON.stringify(trace)] : given,
     ];
   }
 }
@@ -148,6 +164,13 @@ export class Table {
           ? new OutboxTableError(this.#name, error)
           : error;
       });
+  }
+
+  /** The join returns one row with all columns, even if the table is empty. */
+  async hasTraceColumn(timeoutMs: number): Promise<boolean> {
+    const sql = `SELECT own.* FROM (SELECT 1) AS one LEFT JOIN (SELECT * FROM ${this.#name} LIMIT 0) AS own ON 1 = 1`;
+    const [row] = await this.#database.query([sql, []], timeoutMs);
+    return row?.[traceColumn] !== undefined;
   }
 
   /**
@@ -185,7 +208,7 @@ export class Table {
     if (claimed === undefined) return undefined;
     if (claimed.length === 0) return [];
     // The bodies are read separately, so that a relay that stops reading cannot hold the lock of the claim.
-    const sql = `SELECT ${columns}, ${now} AS now FROM ${table} WHERE id IN (${idsOf(claimed)}) ORDER BY id`;
+    const sql = `SELECT *, ${now} AS now FROM ${table} WHERE id IN (${idsOf(claimed)}) ORDER BY id`;
     const attempts = new Map(claimed.map(({ id, attempts }) => [Number(id), Number(attempts)]));
     const rows = await this.#database.query([sql, []], leaseMs);
     return rows.map((row) => rowOf(row, attempts.get(Number(row.id))!));
@@ -340,5 +363,15 @@ function rowOf(row: Rows[number], attempts: number): Row {
     },
     attempts,
     triedMs: now - Number(row.tried_at),
+    trace: traceOf(row[traceColumn]),
   };
+}
+
+/** A damaged context must not keep its row from being delivered. */
+function traceOf(text: unknown): TraceContext | undefined {
+  try {
+    return typeof text === "string" ? validTraceContext(JSON.parse(text)) : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -1,6 +1,8 @@
 // What an outbox does on every database.
 import { setTimeout as sleep } from "node:timers/promises";
 import { openCluster } from "@coterie/cluster";
+import { trace } from "@opentelemetry/api";
+import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import test from "ava";
 import type { Services } from "../src/index.ts";
 
@@ -70,6 +72,41 @@ export async function checkRows(t, database): Promise<void> {
 
 export function contract(kind, database) {
   const it = (title, run) => test.serial(`${kind}: ${title}`, async (t) => run(t, await begin(t, database)));
+
+  it("a task continues the trace of its transaction, unless its column is missing or damaged", async (t, {
+    name,
+    outbox,
+    relay,
+  }) => {
+    new NodeTracerProvider().register();
+    t.teardown(() => Reflect.deleteProperty(globalThis, Symbol.for("opentelemetry.js.api.1")));
+    const add = (to, input) =>
+      trace.getTracer("test").startActiveSpan("request", async (span) => {
+        await database.transaction((client) => to.add(client, name, input));
+        return span.spanContext().traceId;
+      });
+    const traces = [await add(outbox, 0), await add(outbox, 1)];
+    await database.run(`UPDATE ${name} SET trace_context = '{' WHERE id = 2`);
+    const seen = [];
+    await using _ = await tasks.work(name, ({ input }) => {
+      seen[input] = trace.getActiveSpan().spanContext().traceId === traces[input];
+    });
+    const first = relay();
+    await until(() => 0 in seen && 1 in seen);
+    await first.close();
+
+    await database.run(`ALTER TABLE ${name} DROP COLUMN trace_context`);
+    const earlier = await database.open({ table: name });
+    const warnings = [];
+    const onWarning = ({ message }) => warnings.push(message);
+    process.on("warning", onWarning);
+    t.teardown(() => process.off("warning", onWarning));
+    traces.push(await add(earlier, 2), await add(earlier, 3));
+    relay({}, services, earlier);
+    await until(() => 2 in seen && 3 in seen);
+    t.deepEqual(seen, [true, false, false, false]);
+    t.is(warnings.filter((text) => text.includes("ADD COLUMN trace_context")).length, 1);
+  });
 
   it("a task arrives when its transaction commits, and never if it rolls back", async (t, {
     name,

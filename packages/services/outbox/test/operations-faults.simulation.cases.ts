@@ -19,7 +19,8 @@ const layout = new Layout("outbox", {
 });
 
 /** The statement's effect, such as "UPDATE held_until attempts". */
-const nameOf = (sql) => /^DELETE|^SELECT \w+|attempts \+|failed_at = |error = |held_until = 0/.exec(sql)[0];
+const nameOf = (sql) =>
+  /^DELETE|^SELECT [\w*]+|attempts \+|failed_at = |error = |held_until = 0/.exec(sql)[0];
 
 /**
  * Each node runs a relay. The database is SQLite with the world's clock. Its writers choose the ids of their rows, so rows can

@@ -1,6 +1,6 @@
 import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
-import { InvalidInputError, type StandardSchema, validateInput } from "@coterie/service-kit";
+import { InvalidInputError, type Span, type StandardSchema, validateInput } from "@coterie/service-kit";
 import { AttemptReports } from "./attempt-reports.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "./definition.ts";
 import { TaskPostponedError } from "./errors.ts";
@@ -101,9 +101,25 @@ export class Attempts {
   };
 
   /** Returns the handler's output, or throws its error. The caller acknowledges or rejects the message, unless this method has settled it. */
-  async run<Input>(
+  run<Input>(
     handler: (task: TaskContext<Input>) => unknown,
     message: Delivery<TaskMessage<Input>>,
+    span: Span | undefined,
+  ): Promise<unknown> {
+    if (span === undefined) return this.#run(handler, message, span);
+    span.failOn(message.signal);
+    const output = this.#run((task) => span.run(() => handler(task)), message, span);
+    output.then(
+      () => span.end(),
+      (error: unknown) => span.fail(error),
+    );
+    return output;
+  }
+
+  async #run<Input>(
+    handler: (task: TaskContext<Input>) => unknown,
+    message: Delivery<TaskMessage<Input>>,
+    span: Span | undefined,
   ): Promise<unknown> {
     const { id, attempt, body, key } = message;
     const { replyTo, scheduledAt, onChildFailure } = body;
@@ -111,6 +127,7 @@ export class Attempts {
     const failed = onChildFailure === "continue" ? undefined : children.find(({ isDone }) => !isDone);
     if (failed !== undefined) {
       const reason = `its child ${failed.id} is not done: ${failed.error}`;
+      span?.fail({ name: "TaskFailedError", message: `The task has failed, because ${reason}` });
       return void message
         .reject({ reason, cause: failed.cause, retryAfterMs: Number.POSITIVE_INFINITY })
         .catch(() => {});
@@ -168,11 +185,15 @@ export class Attempts {
       this.#running.delete(own);
       reports?.close();
     }
-    if (dueAt !== undefined)
+    if (dueAt !== undefined) {
+      span?.end({ "coterie.outcome": "postponed" });
       return void message.requeue({ delayMs: Math.max(0, Math.ceil(dueAt - clock.now())) }).catch(() => {});
+    }
     // The handler may have returned early, so the task is not done.
-    if (own.signal?.aborted || wasCancelled || stored?.isInterrupted)
+    if (own.signal?.aborted || wasCancelled || stored?.isInterrupted) {
+      span?.end({ "coterie.outcome": "requeued" });
       return void message.requeue().catch(() => {});
+    }
     if (schemas.output) output = await parsed(schemas.output, output, `The output of ${this.name}`, message);
     if (replyTo === undefined || message.signal.reason instanceof StoppedError || isCancelled(message))
       return output;

@@ -2,6 +2,7 @@ import { type Consumer, type Delivery, type Queue, reasonOf } from "@coterie/que
 import { TaskFailedError } from "./errors.ts";
 import type { FailedTask } from "./options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
+import { startProcess } from "./task-spans.ts";
 
 /** The queue in which the failures of a name wait for `onFailure`. */
 export function failureQueueOf(name: string): string {
@@ -15,17 +16,23 @@ export function consumeFailures<Input>(
   concurrency: number,
   warn: (text: string) => void,
 ): Consumer {
-  const handle = async ({ body, death, cause, reject }: Delivery<TaskMessage<Input>>): Promise<void> => {
+  const handle = async (message: Delivery<TaskMessage<Input>>): Promise<void> => {
+    const { body, death, cause, reject } = message;
     if (death?.id === undefined)
       return warn(`${queue.name} had a message that is no failure, which is deleted.`);
     const { queue: name, id, reason, attempts } = death;
-    try {
-      await onFailure({
+    const call = (): unknown =>
+      onFailure({
         id,
         input: body.input,
         error: new TaskFailedError(name, id, reason, attempts, "failed", cause),
       });
+    const span = startProcess(message);
+    try {
+      await (span ? span.run(call) : call());
+      span?.end();
     } catch (error) {
+      span?.fail(error);
       warn(`onFailure of ${name} has thrown an error, and is called again later: ${reasonOf(error)}`);
       // The next call must get the task's error again, not the hook's.
       reject({ reason: reasonOf(error), cause }).catch(() => {});

@@ -1,5 +1,6 @@
 import { OptionError } from "@coterie/host";
 import type { ChildOutcome, ErrorInfo, Flow } from "@coterie/queue";
+import { traceOption } from "@coterie/service-kit";
 import { checkInput, type DefinedTask, type NewTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
@@ -24,12 +25,19 @@ export interface ChildResult {
 const tasksMax = 10_000;
 const depthMax = 1_000;
 
-/** Converts tasks to messages, and lists their queues and asynchronous checks. Throws `OptionError` and `InvalidInputError`. */
-export function flowsOf(tasks: readonly NewTask[]): {
-  flows: Flow[];
-  names: Set<string>;
-  checks: Promise<unknown>[];
-} {
+/** The messages of some tasks. */
+export interface Converted {
+  readonly flows: Flow[];
+  readonly names: Set<string>;
+  /** The schemas that check asynchronously. */
+  readonly checks: Promise<unknown>[];
+  /** The messages of the application, which get a trace context. */
+  readonly traced: { readonly name: string; readonly body: object }[];
+}
+
+/** Converts tasks to messages. Throws `OptionError` and `InvalidInputError`. */
+export function flowsOf(tasks: readonly NewTask[], isTraced: boolean): Converted {
+  const traced: Converted["traced"] = [];
   const checks: Promise<unknown>[] = [];
   const names = new Set<string>();
   let count = 0;
@@ -61,6 +69,7 @@ export function flowsOf(tasks: readonly NewTask[]): {
       check?.catch(() => {});
       if (check) checks.push(check);
       const body: TaskMessage<unknown> = onChildFailure === "fail" ? { input } : { input, onChildFailure };
+      if (isTraced && traceOption(task) !== false) traced.push({ name, body });
       return {
         ...options,
         keep: options.keep ?? true,
@@ -71,7 +80,7 @@ export function flowsOf(tasks: readonly NewTask[]): {
       };
     });
   };
-  return { flows: convert(tasks, 1), names, checks };
+  return { flows: convert(tasks, 1), names, checks, traced };
 }
 
 /** `ids` has each parent before its children. */

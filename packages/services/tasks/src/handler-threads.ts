@@ -1,5 +1,14 @@
 import { Worker } from "node:worker_threads";
-import { type ErrorInfo, errorText, type Host, OptionError, rebuildError, within } from "@coterie/host";
+import {
+  type ErrorInfo,
+  errorText,
+  type Host,
+  OptionError,
+  rebuildError,
+  within,
+  withoutContext,
+} from "@coterie/host";
+import { activeTracer } from "@coterie/service-kit";
 import type { TaskContext } from "./attempts.ts";
 
 /** A thread that computes may report progress faster than this process can receive it. */
@@ -20,6 +29,16 @@ const program = `
       cause: cause != null && depth < 4 ? inner(cause) : undefined,
       errors: thrown instanceof AggregateError && depth < 2 ? errors.slice(0, 8).map(inner) : undefined,
     };
+  };
+  // If the thread has an OpenTelemetry SDK of its own, the handler's spans become children of the attempt's span.
+  const inTrace = (trace, act) => {
+    const { context, propagation } = globalThis[Symbol.for("opentelemetry.js.api.1")] ?? {};
+    const getter = { keys: Object.keys, get: (headers, name) => headers[name] };
+    let hasRun = false;
+    const once = () => void (hasRun || ((hasRun = true), act()));
+    try { if (trace && context && propagation) context.with(propagation.extract(context.active(), trace, getter), once); }
+    catch (error) { process.emitWarning(error); }
+    once();
   };
   const writes = [];
   const run = async (handler, task) => {
@@ -64,7 +83,7 @@ const program = `
     // TypeScript compiles a default export to this form of CommonJS.
     const handler = module.default?.__esModule ? module.default.default : module.default;
     if (typeof handler !== "function") throw new Error("Its default export is not a function.");
-    parentPort.on("message", (task) => (task === "written" ? writes.shift()() : void run(handler, task)));
+    parentPort.on("message", (sent) => (sent === "written" ? writes.shift()() : inTrace(sent.trace, () => run(handler, sent.task))));
     post("output");
   }).catch((error) => post("error", describe(error)));`;
 
@@ -86,7 +105,7 @@ class HandlerThread {
   constructor(url: string, name: string, onEnd: (unreported: unknown) => void) {
     this.loaded = this.#call!.promise;
     this.#onEnd = onEnd;
-    this.#worker = new Worker(program, { eval: true, workerData: url, name });
+    this.#worker = withoutContext(() => new Worker(program, { eval: true, workerData: url, name }));
     this.#worker.on("message", (report: Report) => this.#receive(report));
     this.#worker.on("messageerror", (error) => void this.end(error));
     this.#worker.on("error", (error) => void this.end(error));
@@ -102,7 +121,7 @@ class HandlerThread {
 
   run(task: TaskContext): Promise<unknown> {
     const { signal: _, progress: _progress, write: _write, postpone: _postpone, ...data } = task;
-    this.#worker.postMessage(data);
+    this.#worker.postMessage({ task: data, trace: activeTracer()?.activeContext });
     this.#task = task;
     this.#call = Promise.withResolvers();
     return this.#call.promise;

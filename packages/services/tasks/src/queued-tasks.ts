@@ -1,6 +1,6 @@
 import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
-import type { StreamEvent } from "@coterie/service-kit";
+import { type StreamEvent, traceOption } from "@coterie/service-kit";
 import type { Assigner } from "./assigner.ts";
 import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
 import {
@@ -49,6 +49,7 @@ import {
   type TaskRecordsPage,
 } from "./task-history.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
+import { startProcess } from "./task-spans.ts";
 import { TaskWorker } from "./task-worker.ts";
 import type { RunOptions } from "./tasks.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
@@ -123,7 +124,9 @@ export class QueuedTasks implements TasksHandle {
       if (this.#isClosing) throw stopped();
       const attempts = new Attempts(this.#host, task, this.#replies);
       const run = typeof handler === "function" ? handler : threads!.run;
-      const handle = (message: Delivery<TaskMessage<never>>): Promise<unknown> => attempts.run(run, message);
+      const isTraced = traceOption(options) !== false;
+      const handle = (message: Delivery<TaskMessage<never>>): Promise<unknown> =>
+        attempts.run(run, message, isTraced ? startProcess(message) : undefined);
       const { weight: _, ...others } = own;
       const consumers = [this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others)];
       if (failures) consumers.push(consumeFailures(failures, onFailure, own.concurrency ?? 1, attempts.warn));
@@ -140,15 +143,17 @@ export class QueuedTasks implements TasksHandle {
   }
 
   async add(task: Named, input: unknown, options: PutOptions = {}): Promise<number> {
-    return this.#producer.add(task, input, this.#checkAdding("add", options, "{ delayMs: 1_000 }"));
+    const known = this.#checkAdding("add", options, "{ delayMs: 1_000 }");
+    return this.#producer.add(task, input, known, traceOption(options) || undefined);
   }
 
   async addAll(tasks: readonly NewTask[], options: AddAllOptions = {}): Promise<readonly AddedTask[]> {
-    return this.#producer.addAll(tasks, this.#checkAdding("addAll", options));
+    return this.#producer.addAll(tasks, this.#checkAdding("addAll", options), undefined);
   }
 
   async addFlow(task: NewTask, options: AddAllOptions = {}): Promise<AddedTask> {
-    return (await this.#producer.addAll([task], this.#checkAdding("addFlow", options)))[0]!;
+    const known = this.#checkAdding("addFlow", options);
+    return (await this.#producer.addAll([task], known, traceOption(options) || undefined))[0]!;
   }
 
   async run<Output, Progress>(

@@ -8,6 +8,7 @@ import type {
   Queue,
   Queues,
 } from "@coterie/queue";
+import { type TraceContext, traceIdIn } from "@coterie/service-kit";
 import { knownOptions } from "./known-options.ts";
 import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";
@@ -20,6 +21,7 @@ export interface TaskMessage<Input> {
   readonly replyTo?: ReplyTo;
   readonly scheduledAt?: Date;
   readonly onChildFailure?: "continue";
+  readonly trace?: TraceContext;
 }
 
 /** `delayed`: waits for its delay or for a retry. `failed`: has used all its attempts. */
@@ -60,6 +62,8 @@ export interface TaskInfo<Input = unknown> {
   readonly parent: number | undefined;
   /** How many children the task still waits for. */
   readonly childrenLeft: number;
+  /** The id of the task's OpenTelemetry trace, if it has one. */
+  readonly traceId?: string;
 }
 
 export interface TasksPage<Input = unknown> {
@@ -249,5 +253,6 @@ function taskOf({ id, queue, state, body, attempt, reason, death, ...message }: 
     worker: message.heldBy,
     parent: message.parent,
     childrenLeft: message.childrenLeft ?? 0,
+    ...traceIdIn((body as Partial<TaskMessage<unknown>> | null | undefined)?.trace),
   };
 }

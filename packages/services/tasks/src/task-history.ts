@@ -1,6 +1,6 @@
 import { type Clock, Deadline, OptionError, type Wait } from "@coterie/host";
 import { type Attempt, type ErrorInfo, type MessageLife, NoMessageError, type Queues } from "@coterie/queue";
-import { abortableStream, type StreamEvent } from "@coterie/service-kit";
+import { abortableStream, type StreamEvent, traceIdIn } from "@coterie/service-kit";
 import { type AnyTaskDefinition, nameOf } from "./definition.ts";
 import { errorOf, TaskNotFoundError } from "./errors.ts";
 import { knownOptions } from "./known-options.ts";
@@ -36,6 +36,8 @@ export interface TaskRecord<Input = unknown, Output = unknown> {
   readonly parent: number | undefined;
   readonly addedAt: Date | undefined;
   readonly endedAt: Date | undefined;
+  /** The id of the task's OpenTelemetry trace, if it has one. */
+  readonly traceId?: string;
 }
 
 /** Options of `search`. A task must match all of them. */
@@ -183,5 +185,6 @@ function recordOf(life: MessageLife): TaskRecord {
     parent,
     addedAt: life.putAt,
     endedAt,
+    ...traceIdIn((life.body as TaskMessage<unknown>).trace),
   };
 }

@@ -1,15 +1,19 @@
 import { type Clock, Deadline, type Wait } from "@coterie/host";
 import type { Flow, PutOptions, Queue, Queues } from "@coterie/queue";
+import { activeTracer, type Span, type TraceContext } from "@coterie/service-kit";
 import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
-import { type AddedTask, addedTasksOf, flowsOf } from "./flows.ts";
+import { type AddedTask, addedTasksOf, type Converted, flowsOf } from "./flows.ts";
 import { openQueue } from "./open-queue.ts";
 import type { Replies, ReplyTo } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
+import { endSend, failWith, startSend, withTrace } from "./task-spans.ts";
 
 /** Options of `addAll` and `addFlow`. */
 export type AddAllOptions = Wait & Pick<PutOptions, "whenFull">;
 
 type Listener = ((progress: unknown) => void) | undefined;
+/** The context that a call continues instead of the active one. */
+type Parent = TraceContext | undefined;
 
 /** Puts tasks into their queues, and creates the queues. A delayed task does not hold back the other tasks with its key. */
 export class TaskProducer {
@@ -23,11 +27,26 @@ export class TaskProducer {
     this.#replies = replies;
   }
 
-  async add(task: string | AnyTaskDefinition, input: unknown, options: PutOptions): Promise<number> {
-    const time = new Deadline(this.#clock, options);
-    return put(await this.#open(task, input, time), { input }, withDefaults(task, options), time);
+  add(
+    task: string | AnyTaskDefinition,
+    input: unknown,
+    options: PutOptions,
+    parent: Parent,
+  ): Promise<number> {
+    const span = startSend(nameOf(task), parent);
+    return endSend(span, this.#add(task, withTrace({ input }, span?.context ?? parent), options));
   }
 
+  async #add(
+    task: string | AnyTaskDefinition,
+    body: TaskMessage<unknown>,
+    options: PutOptions,
+  ): Promise<number> {
+    const time = new Deadline(this.#clock, options);
+    return put(await this.#open(task, body.input, time), body, withDefaults(task, options), time);
+  }
+
+  /** The span ends when the task is stored, so that it is exported even if this process is killed while it waits. */
   async run(
     task: string | AnyTaskDefinition,
     input: unknown,
@@ -35,13 +54,14 @@ export class TaskProducer {
     onProgress: Listener,
   ): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
-    const queue = await this.#open(task, input, time);
-    return this.#replies.ask(
-      nameOf(task),
-      (replyTo) => put(queue, { input, replyTo }, withDefaults(task, options), time),
-      onProgress,
-      time,
-    );
+    const span = startSend(nameOf(task), undefined);
+    const queue = await failWith(span, () => this.#open(task, input, time));
+    const send = (replyTo: ReplyTo): Promise<number> =>
+      endSend(
+        span,
+        put(queue, withTrace({ input, replyTo }, span?.context), withDefaults(task, options), time),
+      );
+    return failWith(span, () => this.#replies.ask(nameOf(task), send, onProgress, time));
   }
 
   /** Checks the input, and opens the task's queue. */
@@ -51,29 +71,42 @@ export class TaskProducer {
     return check ? awaitSchema(time, check).then(open) : open();
   }
 
-  async addAll(tasks: readonly NewTask[], options: AddAllOptions): Promise<AddedTask[]> {
+  async addAll(tasks: readonly NewTask[], options: AddAllOptions, parent: Parent): Promise<AddedTask[]> {
     const time = new Deadline(this.#clock, options);
-    const flows = await this.#prepare(tasks, time);
-    const ids = await this.#queues.putFlow(flows, { ...options, ...time.left });
+    const { span, ...converted } = tracedFlowsOf(tasks, parent);
+    const flows = await failWith(span, () => this.#prepare(converted, time));
+    const ids = await endSend(span, this.#queues.putFlow(flows, { ...options, ...time.left }));
     return addedTasksOf(flows, ids.values());
   }
 
   async runFlow(task: NewTask, options: AddAllOptions, onProgress: Listener): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
-    const root = (await this.#prepare([task], time))[0]!;
+    const { span, ...converted } = tracedFlowsOf([task], undefined);
+    const root = (await failWith(span, () => this.#prepare(converted, time)))[0]!;
     const putFlow = async (replyTo: ReplyTo): Promise<number> => {
       const body = { ...(root.body as TaskMessage<unknown>), replyTo };
-      return (await this.#queues.putFlow({ ...root, body }, { ...options, ...time.left }))[0]!;
+      return (await endSend(span, this.#queues.putFlow({ ...root, body }, { ...options, ...time.left })))[0]!;
     };
-    return this.#replies.ask(task.name, putFlow, onProgress, time);
+    return failWith(span, () => this.#replies.ask(task.name, putFlow, onProgress, time));
   }
 
-  async #prepare(tasks: readonly NewTask[], time: Deadline): Promise<Flow[]> {
-    const { flows, names, checks } = flowsOf(tasks);
+  async #prepare({ flows, names, checks }: Converted, time: Deadline): Promise<Flow[]> {
     if (checks.length > 0) await awaitSchema(time, Promise.all(checks));
     await Promise.all([...names].map((name) => openQueue(time, this.#queues, name)));
     return flows;
   }
+}
+
+/** All tasks of one call share one span. */
+function tracedFlowsOf(tasks: readonly NewTask[], parent: Parent): Converted & { span?: Span | undefined } {
+  const converted = flowsOf(tasks, parent !== undefined || activeTracer() !== undefined);
+  const { traced } = converted;
+  if (traced.length === 0) return converted;
+  const { name } = traced[0]!;
+  const span = startSend(traced.every((one) => one.name === name) ? name : undefined, parent, traced.length);
+  const trace = span?.context ?? parent;
+  if (trace) for (const { body } of traced) Object.assign(body, { trace });
+  return { ...converted, span };
 }
 
 function awaitSchema(time: Deadline, check: Promise<unknown>): Promise<unknown> {

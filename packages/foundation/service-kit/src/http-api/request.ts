@@ -1,4 +1,5 @@
 import type { Wait } from "@coterie/host";
+import type { TraceContext } from "../tracing/trace-context.ts";
 import { Problem } from "./problem.ts";
 
 /** A request for one route of the API, whichever server it comes from. */
@@ -14,6 +15,8 @@ export interface ApiRequest {
   /** How long the backend may wait for the cluster. Reading it may throw `Problem`. */
   readonly wait: Wait & { readonly timeoutMs: number };
   readonly disconnected: AbortSignal;
+  /** The span that the request's jobs and runs continue. */
+  readonly trace?: TraceContext | undefined;
 }
 
 export interface ApiAnswer {

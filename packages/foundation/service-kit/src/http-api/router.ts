@@ -3,7 +3,7 @@ import { Problem, timeoutMsOf } from "./problem.ts";
 import { type ApiAnswer, type ApiRequest, json, type Routes } from "./request.ts";
 
 /** A request before its route is known. */
-export interface RoutedRequest extends Pick<ApiRequest, "header" | "body"> {
+export interface RoutedRequest extends Pick<ApiRequest, "header" | "body" | "trace"> {
   readonly method: string;
   readonly query: URLSearchParams;
   readonly signal: AbortSignal;
@@ -70,7 +70,7 @@ function namesIn(path: string, route: string): string[] | undefined {
 
 /** Calls the handler for a path. Throws `Problem`, and the handler's errors. */
 export async function runRoute(routes: Routes, path: string, request: RoutedRequest): Promise<ApiAnswer> {
-  const { method, header, body, signal } = request;
+  const { method, header, body, signal, trace } = request;
   const route = Object.keys(routes).find((one) => namesIn(path, one));
   if (route === undefined) {
     const known = Object.keys(routes).join(", ");
@@ -88,5 +88,5 @@ export async function runRoute(routes: Routes, path: string, request: RoutedRequ
   const query = Object.fromEntries(request.query);
   const wait = { signal, timeoutMs: timeoutMsOf(query) };
   const [name = "", ...moreNames] = namesIn(path, route)!.map(decoded);
-  return handlers[method]!({ name, moreNames, query, header, body, wait, disconnected: signal });
+  return handlers[method]!({ name, moreNames, query, header, body, wait, disconnected: signal, trace });
 }

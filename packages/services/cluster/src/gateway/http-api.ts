@@ -1,6 +1,7 @@
 import { addAbortListener, setMaxListeners } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { errorText, isBytes, withoutContext } from "@coterie/host";
+import { validTraceContext } from "@coterie/service-kit";
 import {
   type Access,
   fieldsOf,
@@ -50,6 +51,7 @@ const forwardedFields = {
   target: text(65_536),
   headers: (name: string, value: unknown): unknown => fieldsOf(name, value, headerFields),
   hash: optional(hashField),
+  trace: (_: string, value: unknown): unknown => validTraceContext(value),
   body: (_: string, value: unknown): Uint8Array =>
     demandBody(isBytes(value) && value.length <= bodyBytesMax ? value : undefined),
 };
@@ -141,6 +143,7 @@ export class HttpApi {
       method: call.method,
       query: new URLSearchParams(search),
       header,
+      trace: call.trace,
       signal: ending.signal,
     };
     counts.calls++;

@@ -16,6 +16,10 @@ type Bounded = Parameter<{
 const dayMs = 86_400_000;
 const [text, integer, flag] = [{ type: "string" }, { type: "integer" }, { type: "boolean" }];
 const texts = { type: "array", items: text };
+const traceId = {
+  ...text,
+  description: "The id of the OpenTelemetry trace, as from the header traceparent.",
+};
 
 const bounded = (minimum: number, maximum: number, usual: number, description: string): Bounded => ({
   in: "query",
@@ -101,6 +105,7 @@ const schemas = {
     error: { ...text, description: "Why the latest attempt has failed, or why the output was not kept." },
     tags: texts,
     progress: { description: "What the handler has reported last." },
+    traceId,
     details: object(["addedAt", "endedAt", "attempts"], {
       input: {},
       addedAt: time,
@@ -128,6 +133,7 @@ const schemas = {
     steps: {},
     waitingFor: {},
     events: {},
+    traceId,
   }),
   Token: object(Object.keys(tokenFields), tokenFields),
   CreatedToken: object([...Object.keys(tokenFields), "token"], { ...tokenFields, token: text }),

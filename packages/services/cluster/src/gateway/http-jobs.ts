@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { errorText, type Wait } from "@coterie/host";
 import type { ChildOutcome, LifeState, MessageLife, Queues } from "@coterie/queue";
 import { recordsHistory } from "@coterie/queue/remote";
+import { continuing, traceIdIn } from "@coterie/service-kit";
 import type { Access } from "@coterie/service-kit/gateway";
 import { type ApiAnswer, type ApiRequest, json, Problem, wholeNumber } from "@coterie/service-kit/http-api";
 import type { TasksHandle } from "@coterie/tasks";
@@ -22,6 +23,7 @@ interface Job {
   readonly tags?: readonly string[] | undefined;
   readonly progress?: unknown;
   readonly details?: object | undefined;
+  readonly traceId?: string;
 }
 
 /** Leaves room for the suffixes in a queue's name. */
@@ -84,9 +86,10 @@ export class HttpJobs {
       key: query.key,
     };
     const input = await jsonBody(request);
+    const sending = { ...wait, ...continuing(request.trace) };
     const [tasks, queues] = [await this.#cluster.tasks(wait), await this.#cluster.queues(wait)];
     if (tags.length === 0 && !(await recordsHistory(queues)))
-      return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, wait);
+      return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, sending);
     const id = key && keyPrefix + createHash("sha256").update(key).digest("base64url").slice(0, 27);
     if (id !== undefined) {
       const { messages } = await queues.history!.search({ tags: [id], queue: name, limit: 1, ...wait });
@@ -94,7 +97,7 @@ export class HttpJobs {
       if (known !== undefined) return known;
     }
     const kept = { id, tags: id === undefined ? tags : [...tags, id], keepMs };
-    return tasks.add(name, input, { ...options, ...kept, ...wait, whenFull: "refuse" });
+    return tasks.add(name, input, { ...options, ...kept, ...sending, whenFull: "refuse" });
   }
 
   async get(access: Access, request: ApiRequest): Promise<ApiAnswer> {
@@ -196,6 +199,7 @@ function jobOf(life: MessageLife, hasDetails: boolean): Job {
     tags: tags.length > 0 ? tags : undefined,
     progress: plain(life.progress),
     details: hasDetails ? detailsOf(life) : undefined,
+    ...traceIdIn((life.body as { readonly trace?: unknown } | null)?.trace),
   };
 }
 

@@ -3,6 +3,7 @@
 import type { Wait } from "@coterie/host";
 import type { ChildOutcome, Queues } from "@coterie/queue";
 import { numberOfPut } from "@coterie/queue/remote";
+import { untraced } from "@coterie/service-kit";
 import type { NewTask } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 
@@ -33,7 +34,7 @@ export class HttpReceipts {
     // The receipt expires before it is due, so it never looks like work that waits for a worker.
     const receipt = { name: receiptsOf(job.name), id, ttlMs, delayMs: 2 * ttlMs, children: [job] };
     const tasks = await this.#cluster.tasks(wait);
-    const added = await tasks.addFlow(receipt, { ...wait, whenFull: "refuse" });
+    const added = await tasks.addFlow({ ...receipt, ...untraced }, { ...wait, whenFull: "refuse" });
     this.#trimSoon(job.name);
     return added.children[0]!.id;
   }

@@ -3,6 +3,7 @@ import { Deadline, type Wait } from "@coterie/host";
 import type { Objects } from "@coterie/objects";
 import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/remote";
 import type { RunInfo } from "@coterie/objects/workflows";
+import { continuing } from "@coterie/service-kit";
 import type { Access } from "@coterie/service-kit/gateway";
 import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service-kit/http-api";
 import type { Cluster } from "../cluster.ts";
@@ -58,6 +59,7 @@ export class HttpWorkflows {
     return (await this.#open(wait))
       .call(type, moreNames![0]!, method, values, {
         ...wait,
+        ...continuing(request.trace),
         ...(id !== undefined && { id }),
       })
       .catch(asProblem);

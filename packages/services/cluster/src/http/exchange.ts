@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
+import { activeTracer, type TraceContext, traceIdIn, validTraceContext } from "@coterie/service-kit";
 import {
   type ApiAnswer,
   answerSafely,
@@ -21,6 +22,8 @@ export interface HttpHead {
   readonly headers: Readonly<Partial<Record<(typeof headerNames)[number], string>>>;
   /** The hash of the token; undefined for a program on this machine that has sent none. */
   readonly hash: string | undefined;
+  /** The span of the server's instrumentation, or else that of the request's headers. */
+  readonly trace?: TraceContext | undefined;
 }
 
 export interface HttpCall extends HttpHead {
@@ -89,7 +92,20 @@ async function answer(
   const headers = Object.fromEntries(headerNames.map((name) => [name, all[name]]));
   const declared = all["transfer-encoding"] ? bodyBytesMax : Number(all["content-length"]) || 0;
   const bodyBytes = Math.min(declared, bodyBytesMax);
-  const call = { method, target, headers, hash, bodyBytes, body: () => bodyOf(request, target), signal };
+  const { traceparent, tracestate, baggage } = all;
+  const trace =
+    activeTracer()?.activeContext ??
+    (traceIdIn(all) && validTraceContext({ traceparent, tracestate, baggage }));
+  const call = {
+    method,
+    target,
+    headers,
+    hash,
+    trace,
+    bodyBytes,
+    body: () => bodyOf(request, target),
+    signal,
+  };
   const first = await service(call);
   const { [nextPartHeader]: next, ...others } = first.headers;
   return next === undefined ? first : { ...first, headers: others, body: partsOf(first, call, service) };

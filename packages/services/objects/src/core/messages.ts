@@ -1,3 +1,4 @@
+import type { TraceContext } from "@coterie/service-kit";
 import type { Outcome } from "./outcome.ts";
 import type { CallId } from "./sessions.ts";
 
@@ -24,6 +25,8 @@ export interface Request extends CallId {
   readonly timeoutMs: number;
   /** For a call from a method: the call is rejected if it cannot begin within this time. */
   readonly startMs?: number | undefined;
+  /** The caller's span. Earlier releases ignore it. */
+  readonly trace?: TraceContext | undefined;
 }
 
 /**

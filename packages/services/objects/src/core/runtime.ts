@@ -1,6 +1,6 @@
 // What workflows and the node know of each other, beyond the public types.
 import { StoppedError } from "@coterie/host";
-import type { StandardSchema } from "@coterie/service-kit";
+import type { StandardSchema, TraceContext } from "@coterie/service-kit";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
 import { shareClass } from "./copies.ts";
@@ -18,6 +18,8 @@ export interface Runtime {
   readonly lostAttemptsMax: number;
   readonly methodTimeoutMs: number;
   readonly keys: OuterKeys;
+  /** The caller's span. */
+  readonly trace: TraceContext | undefined;
   /** Calls `act` once the call is durable. */
   afterCommit(act: () => void): void;
   /** Counts and warns once the call is durable. */

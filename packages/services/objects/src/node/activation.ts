@@ -20,6 +20,7 @@ import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
 import type { Runtime } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectLimitError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
+import { endWithOutcome } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
 import type { Committer } from "./committer.ts";
 import type { Handover } from "./handover.ts";
@@ -102,7 +103,7 @@ export class Activation {
       type: this.#type,
       isRun: () => parts.registry.placement.isWorkflow(keys.type),
       memory: () => (this.#memory ??= new Map()),
-      runtime: (afterCommit, keys) => this.#runtime(afterCommit, keys),
+      runtime: (own) => this.#runtime(own),
     };
   }
 
@@ -320,11 +321,13 @@ export class Activation {
       (await endsWithin(host.clock, ended, { timeoutMs: patienceMs })) ||
       (await this.#commit(job));
     if (isValid) this.#finish(job, turn, await ended);
-    else
+    else {
+      turn.span?.end({ "coterie.outcome": "requeued" });
       running.refuse(
         number,
         new StoppedError("The method has seen changes that were not committed, and runs again."),
       );
+    }
     this.#running = undefined;
   }
 
@@ -334,8 +337,10 @@ export class Activation {
     const stored = this.#stored!;
     const { draft } = stored;
     turn.end();
+    if (turn.isDisturbed) turn.span?.end({ "coterie.outcome": "requeued" });
     if (turn.isDisturbed) return job.respond({ kind: "redirected", version: job.version });
     const [outcome, changes] = settle(turn, ending, request);
+    if (turn.span) endWithOutcome(turn.span, outcome);
     if (turn.calls && !isFailure(outcome)) turn.calls.hasSucceeded = true;
     else if (turn.calls?.areOpen && "value" in ending) void turn.withdrawCalls(true);
     if (changes) draft.apply(changes, options.broadcastsKept);
@@ -412,7 +417,7 @@ export class Activation {
     if (works.length > 0 && this.isOwned) for (const work of works) void this.#works.start(work);
   }
 
-  #runtime(afterCommit: Runtime["afterCommit"], keys: Runtime["keys"]): Runtime {
+  #runtime({ afterCommit, keys, trace }: Parameters<TurnParts["runtime"]>[0]): Runtime {
     const { handover, quarantine, options, counters, warn } = this.#parts;
     const activation = this;
     const fields = { objectType: this.keys.type, id: this.keys.name };
@@ -423,6 +428,7 @@ export class Activation {
       lostAttemptsMax: options.lostAttemptsMax,
       methodTimeoutMs: options.methodTimeoutMs,
       keys,
+      trace,
       afterCommit,
       report: (counter, warning) =>
         afterCommit(() => {

@@ -9,6 +9,7 @@ import { startWithOptions } from "../core/runtime.ts";
 import type { CallOptions } from "../definition.ts";
 import { CallCycleError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { timeoutMsMax } from "../options.ts";
+import { endWithCall, traceCall } from "./call-spans.ts";
 import { checkCall } from "./checks.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
@@ -30,7 +31,10 @@ export interface Origin {
 type Target = Pick<Member, "id" | "session">;
 
 interface Call
-  extends Pick<Request, "number" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain"> {
+  extends Pick<
+    Request,
+    "number" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain" | "trace"
+  > {
   readonly object: string;
   /** The length of the arguments. */
   readonly length: number;
@@ -160,6 +164,8 @@ export class Caller {
     const timeoutMs = Math.min(options.timeoutMs ?? settings.timeoutMs, timeoutMsMax);
     const number = ++this.#numbers;
     const mayStandIn = settings.runs === false && isWorkflow && canStandIn(method, values);
+    const isRun = isWorkflow || this.#registry.placement.isWorkflow(type);
+    const traced = traceCall(type, name, called, options, isRun);
     const call: Call = {
       number,
       type,
@@ -172,6 +178,7 @@ export class Caller {
       version,
       id: options.id ?? origin?.idOf(JSON.stringify([object, method, values])),
       ageMs: options.ageMs,
+      trace: traced?.context,
       since: this.#since,
       restarts: 0,
       standInAt: mayStandIn ? host.clock.now() + Math.min(workerPatienceMs, timeoutMs / 2) : undefined,
@@ -193,6 +200,7 @@ export class Caller {
     this.#waitingLength += call.length;
     this.#byObject.set(object, numbers.add(number));
     const ended = this.#waiting.wait(number, options, timeoutMs, this.#failures);
+    if (traced?.span) endWithCall(traced.span, ended);
     origin?.onCall(ended.then(demandSuccess), () => this.#withdraw(call));
     this.#try(call);
     const outcome = demandSuccess(await ended);
@@ -265,6 +273,7 @@ export class Caller {
       isRetry,
       timeoutMs,
       startMs: call.startBy === undefined ? undefined : Math.floor(call.startBy - now),
+      trace: call.trace,
     });
   }
 

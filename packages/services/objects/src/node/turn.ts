@@ -1,4 +1,5 @@
 import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
+import { type Span, validTraceContext } from "@coterie/service-kit";
 import { audienceLine } from "../core/audience.ts";
 import { hasConnectionHooks, type OuterKeys, outerKeysKey } from "../core/connections.ts";
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
@@ -10,6 +11,7 @@ import { type Runtime, runtimeKey } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Item, ItemPageOptions, Items, MethodContext, ObjectContext } from "../definition.ts";
 import { ObjectLimitError, ObjectOptionError, ObjectValueError } from "../errors.ts";
+import { startMethod } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
 import { demandLimit, whole } from "./checks.ts";
 import { InnerCalls } from "./inner-calls.ts";
@@ -24,7 +26,7 @@ export interface TurnParts {
   /** Whether the object is a run, which keeps the version that has started it. */
   readonly isRun: () => boolean;
   readonly memory: () => Map<unknown, unknown>;
-  readonly runtime: (afterCommit: Runtime["afterCommit"], keys: OuterKeys) => Runtime;
+  readonly runtime: (own: Pick<Runtime, "afterCommit" | "keys" | "trace">) => Runtime;
 }
 
 /** One run of a method or of the alarm's handler. It collects the changes, and leaves the draft as it is. */
@@ -33,6 +35,8 @@ export class Turn {
   readonly afterCommit: (() => void)[] = [];
   /** Undefined until the method calls another object. */
   calls: InnerCalls | undefined;
+  /** The methods of a run have none, because they replay its function. */
+  readonly span: Span | undefined;
   isDeleted = false;
   /** Whether a read of the store has failed. The method's outcome then says nothing about the object. */
   isDisturbed = false;
@@ -63,6 +67,7 @@ export class Turn {
     this.#beganAt = own.parts.host.clock.now();
     this.#draft = draft;
     this.#request = request;
+    this.span = own.type.workflow ? undefined : startMethod(request);
     this.#before = draft.record;
     this.#alarm = request ? draft.record.alarm : null;
     this.#isAlarmNew = request === undefined;
@@ -71,6 +76,10 @@ export class Turn {
 
   /** Runs the application's code, and returns or throws what that code does. A run is told if its alarm was lost too often. */
   run(lostAttempts?: number): unknown {
+    return this.span ? this.span.run(() => this.#run(lostAttempts)) : this.#run(lostAttempts);
+  }
+
+  #run(lostAttempts: number | undefined): unknown {
     const { definition, methods, version, workflow } = this.#type;
     const { state, version: from } = this.#before;
     if (state !== null && from < version && definition.migrate) {
@@ -206,7 +215,11 @@ export class Turn {
       Object.assign(context, { [outerKeysKey]: this.#outerKeys() });
     if (this.#type.workflow === undefined) return context;
     return Object.assign(context, {
-      [runtimeKey]: this.#own.runtime((act) => void this.afterCommit.push(act), this.#outerKeys()),
+      [runtimeKey]: this.#own.runtime({
+        afterCommit: (act) => void this.afterCommit.push(act),
+        keys: this.#outerKeys(),
+        trace: validTraceContext(this.#request?.trace),
+      }),
     });
   }
 

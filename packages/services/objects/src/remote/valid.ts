@@ -1,5 +1,6 @@
 // Rebuilds what a client has sent from valid fields. The functions throw `OptionError`.
 import { OptionError } from "@coterie/host";
+import { validTraceContext } from "@coterie/service-kit";
 import {
   type Check,
   type Fields,
@@ -87,6 +88,7 @@ const messageFields: Readonly<Record<Message["kind"], Fields>> = {
     isRetry: flag,
     timeoutMs: duration,
     startMs: optional(duration),
+    trace: (_, value) => validTraceContext(value),
   },
   probe: { ...attemptFields, withdraw: optional(flag) },
   done: { ...attemptFields, outcome, revision: whole },

@@ -14,6 +14,7 @@ import { executionOf, outcomeAt, turnsOf } from "./history.ts";
 import { jobsOf, resume } from "./jobs.ts";
 import { infoOf, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
+import { beginTrace, recordRun, recordWait } from "./run-spans.ts";
 import {
   type Cause,
   type Ending,
@@ -82,6 +83,7 @@ class Advance {
     const run = this.#run;
     // A process without the workflow's code has stored this run, or the run begins again.
     if (run.turns === 0 && !hasEnded(run)) Object.assign(run, { version: this.#workflow.version });
+    if (run.trace === undefined && !hasEnded(run)) beginTrace(this.#object);
     if (cancelNow !== undefined) this.#end({ thrown: new WorkflowCancelledError(cancelNow) });
     const { input: schema } = this.#workflow;
     if (schema && run.turns === 0 && !run.continuations && !run.isInputChecked && !hasEnded(run))
@@ -199,7 +201,10 @@ class Advance {
       if ("value" in execution.ending) this.#warnOfForgotten(execution);
       if (execution.next === undefined || run.cancellation?.isDelivered) return this.#end(execution.ending);
       this.#stopSteps(new WorkflowCancelledError(hasEndedText));
+      recordRun(this.#object, "continued");
       renew(this.#object, execution.next.input, execution.nextNumber);
+      // A run that continues for ever must not have an endless trace.
+      beginTrace(this.#object);
       return this.#continueInNextCall();
     }
     if (run.open.length === 0) {
@@ -265,6 +270,7 @@ class Advance {
     const endsCleanup =
       (isWindingDown && execution.open.get(step.number)!.cleanup === "assumed") || undefined;
     const hasWritten = step.batches ? true : undefined;
+    if (isWait(step)) recordWait(this.#object, execution.open.get(step.number)!, error);
     this.#steps.remove(step);
     return { type: "end", number: step.number, value, step: { ...info, status }, endsCleanup, hasWritten };
   }
@@ -335,6 +341,7 @@ class Advance {
         attempts: 0,
         until: 0,
       };
+    recordRun(this.#object, run.status);
     run.endedAt = this.#steps.now;
     run.events = [];
     run.isParked = undefined;

@@ -5,6 +5,7 @@ import { NonRetryableError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
 import type { Job, JobOptions, Jobs } from "./jobs.ts";
 import { after, infoOf, shortened, stopMs, storable } from "./limits.ts";
+import { inStepSpan } from "./run-spans.ts";
 import {
   addressOf,
   aliasOf,
@@ -168,6 +169,7 @@ export class Attempts {
     const { type, id } = address;
     const key = stepKeyOf(this.#run, step);
     const { isolate } = this.#runtime;
+    const { trace } = this.#run;
     let endIsolation: (() => void) | undefined;
     const work = async (signal: AbortSignal, objects: Objects): Promise<unknown> => {
       if (isQueued) {
@@ -177,10 +179,13 @@ export class Attempts {
         if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();
       }
       const { name, at: firstAt } = command;
-      const value = await runAttempt({ key, attempt, signal, objects, address, firstAt }, (context) =>
-        runWatched(objects.host, { type, id, name, attempt }, () => command.work(context)),
-      );
-      return resultOf(name, value);
+      const watched = { type, id, name, attempt };
+      return inStepSpan(trace, watched, signal, async () => {
+        const value = await runAttempt({ key, attempt, signal, objects, address, firstAt }, (context) =>
+          runWatched(objects.host, watched, () => command.work(context)),
+        );
+        return resultOf(name, value);
+      });
     };
     const onOver: JobOptions["onOver"] = async (left, objects) => {
       endIsolation?.();

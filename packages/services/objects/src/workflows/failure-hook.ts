@@ -3,6 +3,7 @@ import { runtimeOf } from "../core/runtime.ts";
 import { outcomeAt } from "./history.ts";
 import { jobsOf } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
+import { inStepSpan } from "./run-spans.ts";
 import type { RunObject } from "./state.ts";
 import { runWatched } from "./step-watchers.ts";
 import type { Workflow } from "./workflow.ts";
@@ -51,9 +52,13 @@ export async function continueFailureHook(
   const { key, error } = hook;
   const attempt = ++hook.attempts;
   hook.until = undefined;
+  const { trace } = run;
+  const watched = { type, id, name: "onFailure", attempt };
   jobs.start(object, `${key} ${attempt}`, (signal, objects) =>
-    runWatched(objects.host, { type, id, name: "onFailure", attempt }, () =>
-      onFailure({ id, input: input as never, error, key, attempt, signal, objects }),
+    inStepSpan(trace, watched, signal, () =>
+      runWatched(objects.host, watched, () =>
+        onFailure({ id, input: input as never, error, key, attempt, signal, objects }),
+      ),
     ),
   );
   return now + recoveryMs;

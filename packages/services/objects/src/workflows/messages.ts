@@ -1,4 +1,5 @@
 import { messagesOf } from "@coterie/host";
+import { continuing } from "@coterie/service-kit";
 import { removedKey, typePrefix } from "../core/keys.ts";
 import { limiterName, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
@@ -48,10 +49,11 @@ export class Messages {
     const child = stepKeyOf(this.#run, step);
     const method = step.restart ? "_restartChild" : "_startChild";
     const args = [address, { value: command.input, ...command.labels }, step.restart === "retry"];
+    const { trace } = this.#run;
     this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
       command.kind === "task"
-        ? addTask(objects, address, command, signal)
-        : callChild(objects, command.type, child, method, args, signal),
+        ? addTask(objects, address, command, signal, trace)
+        : callChild(objects, command.type, child, method, args, signal, continuing(trace)),
     );
   }
 
@@ -202,9 +204,10 @@ async function callChild(
   method: string,
   args: readonly unknown[],
   signal: AbortSignal,
+  options?: object,
 ): Promise<unknown> {
   try {
-    return await objects.call(type, id, method, args, { signal });
+    return await objects.call(type, id, method, args, { ...options, signal });
   } catch (error) {
     if (!isRefusal(error) || Object.hasOwn(objects.definitions, type)) throw error;
     const { store, prefix } = objects;

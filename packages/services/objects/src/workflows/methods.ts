@@ -1,7 +1,7 @@
 // The methods of a run that also work without the workflow's code.
 import { chooseOptions, OptionError } from "@coterie/host";
-import { type StandardSchema, validateInput } from "@coterie/service-kit";
-import { hooksKey, limiterName, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
+import { type StandardSchema, traceIdIn, validateInput } from "@coterie/service-kit";
+import { hooksKey, limiterName, runtimeOf, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
@@ -163,6 +163,7 @@ export function create(
   const { type, name, now: startedAt, objects } = object;
   const key = keyOf(objects.prefix, type, name, startedAt);
   const inputItem = object.items.add({ value: storable(input, "The input of the run") });
+  const { trace } = runtimeOf(object);
   object.state.run = {
     key,
     version,
@@ -179,6 +180,7 @@ export function create(
     open: [],
     events: [],
     outbox: [],
+    ...(trace && { trace }),
   };
 }
 
@@ -239,5 +241,6 @@ export function summaryOf(id: string, run: RunState): RunSummary {
     ...(error && { error }),
     ...(tags && { tags }),
     ...(key && { key }),
+    ...traceIdIn(run.trace),
   };
 }

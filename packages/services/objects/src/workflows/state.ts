@@ -1,5 +1,6 @@
 // What a run stores. The state has only what is still open; each ended step is an item, which is written once.
 import { createHash } from "node:crypto";
+import type { TraceContext } from "@coterie/service-kit";
 import type { ObjectContext } from "../definition.ts";
 import type { EndedStep, ErrorInfo, RunStatus, StartOptions, StepKind } from "./types.ts";
 
@@ -145,6 +146,8 @@ export interface RunState {
   slots?: number;
   /** The broadcasts up to this one are those of an earlier run with the same id. */
   readonly streamAfter?: number | undefined;
+  /** The span of the run's start. Earlier releases keep and ignore it. */
+  trace?: TraceContext;
 }
 
 /** What makes the function continue. */

@@ -1,4 +1,5 @@
 import { type ErrorInfo, OptionError } from "@coterie/host";
+import { continuing, type TraceContext, untraced } from "@coterie/service-kit";
 import type { Objects } from "../definition.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
@@ -14,14 +15,17 @@ interface EndedTask {
 
 /** The part of `Tasks` of `@coterie/tasks` that workflows use. */
 export interface WorkflowTasks {
-  addFlow(task: {
-    name: string;
-    id: string;
-    input: unknown;
-    onChildFailure: "continue";
-    keep?: boolean;
-    children: { name: string; input: unknown }[];
-  }): Promise<{ readonly children: readonly { readonly id: number }[] }>;
+  addFlow(
+    task: {
+      name: string;
+      id: string;
+      input: unknown;
+      onChildFailure: "continue";
+      keep?: boolean;
+      children: { name: string; input: unknown }[];
+    },
+    options?: object,
+  ): Promise<{ readonly children: readonly { readonly id: number }[] }>;
   work(
     name: string,
     handler: (task: { readonly input: Address; readonly children: readonly EndedTask[] }) => Promise<void>,
@@ -51,7 +55,7 @@ export async function connectTasks(objects: Connected, tasks: WorkflowTasks): Pr
     async ({ input: address, children }) => {
       await objects.call(address.type, address.id, "_report", [address, outcomeOf(children[0]!)]);
     },
-    { concurrency: 16, retryAfterMs: () => 1_000 },
+    { concurrency: 16, retryAfterMs: () => 1_000, ...untraced },
   );
   slotOf(objects)[tasksKey] = tasks;
   return {
@@ -87,16 +91,21 @@ export async function addTask(
   to: Address,
   { name, input, labels, definition }: Command & { kind: "task" },
   signal: AbortSignal,
+  trace: TraceContext | undefined,
 ): Promise<number> {
-  const { children } = await tasksOf(objects).addFlow({
-    name: queueOf(objects),
-    id: keyOf(to.runKey, to.step),
-    input: to,
-    onChildFailure: "continue",
-    // Searches for tasks should not find this report.
-    keep: false,
-    children: [{ name, input, ...(definition?.with(input as never, labels as never) ?? labels) }],
-  });
+  const { children } = await tasksOf(objects).addFlow(
+    {
+      name: queueOf(objects),
+      id: keyOf(to.runKey, to.step),
+      input: to,
+      onChildFailure: "continue",
+      // Searches for tasks should not find this report.
+      keep: false,
+      ...untraced,
+      children: [{ name, input, ...(definition?.with(input as never, labels as never) ?? labels) }],
+    },
+    continuing(trace),
+  );
   const { id } = children[0]!;
   // The run has stopped waiting before it knew the number.
   if (signal.reason instanceof WorkflowCancelledError) await tasksOf(objects).cancel(id);

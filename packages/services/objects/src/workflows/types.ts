@@ -247,6 +247,8 @@ export interface RunSummary {
   /** The options of the start. Undefined if they were not given. */
   readonly tags?: readonly string[] | undefined;
   readonly key?: string | undefined;
+  /** The id of the run's OpenTelemetry trace, if it has one. */
+  readonly traceId?: string | undefined;
 }
 
 export interface RunInfo<Result = unknown> extends RunSummary {

@@ -2,6 +2,7 @@ import { BusyError, type Clock, StoppedError, TimeoutError } from "@coterie/host
 import { type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { CronTimes } from "../schedule.ts";
 import type { TaskMessage } from "../stored-tasks.ts";
+import { endSend, startSend, withTrace } from "../task-spans.ts";
 import { Turns } from "../turns.ts";
 import { type Declaration, titleOf, zoneOf } from "./declaration.ts";
 import { type Due, DueRuns } from "./due-runs.ts";
@@ -262,7 +263,9 @@ export class ScheduledRuns implements Timed, Due {
     const { input, overlap, priority, ttlMs, key: given } = this.declaration;
     const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
     if (overlap === "skip" && (await queue.list({ key, limit: 1 })).messages.length > 0) return;
-    await queue.put({ input, ...about }, { id, key, priority, ttlMs, keep: true });
+    const span = startSend(queue.name, null);
+    const body = withTrace({ input, ...about }, span?.context);
+    await endSend(span, queue.put(body, { id, key, priority, ttlMs, keep: true }));
   }
 
   /**

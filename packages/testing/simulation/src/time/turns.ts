@@ -3,6 +3,8 @@ import { forbiddenGlobals, type Globals, real, realProcess } from "./ambient.ts"
 /** How many turns run before the real event loop gets a turn. The number is fixed, so that all runs are the same. */
 const turnsPerBreath = 4096;
 
+const sdkKey: symbol = Symbol.for("opentelemetry.js.api.1");
+
 const settled: Promise<void> = Promise.resolve();
 
 /** Passes unhandled rejections to the world whose batch ran last. Listens while any world runs. */
@@ -34,11 +36,15 @@ export function inTurns(
 ): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let left = 0;
+  let sdk: unknown;
 
   const breathe = (): void => {
     left = turnsPerBreath;
     orphanage.adopt = orphan;
     globals.replace();
+    // An OpenTelemetry SDK uses real time and random ids, which would end up in the world's data.
+    sdk = Reflect.get(globalThis, sdkKey);
+    if (sdk) Reflect.set(globalThis, sdkKey, undefined);
     next();
   };
   const next = (): void => {
@@ -57,6 +63,7 @@ export function inTurns(
   const tick = (): void => real.nextTick(next);
   const rest = (then: () => void): void => {
     globals.restore();
+    if (sdk) Reflect.set(globalThis, sdkKey, sdk);
     real.setImmediate(then);
   };
   // Node reports unhandled rejections after the last tick of a batch, so the batch ends one `setImmediate` later.
