@@ -11,14 +11,24 @@ import { openStage } from "./stage.ts";
 const hostile = `<img src=x onerror="document.title='run'">"'</textarea>\n&amp;`;
 let isDown = false;
 let note = "short";
+let ids = ["a", "b", "c"];
 const own: Panel = {
   title: "Own",
   columns: ["name", "note"],
   async rows() {
     if (isDown) throw new Error("The database is down.");
-    return { rows: ["a", "b", "c"].map((id) => ({ id, cells: [id, id === "a" ? note : ""] })) };
+    return { rows: ids.map((id) => ({ id, cells: [id, id === "a" ? note : ""] })) };
   },
-  actions: [{ label: "Touch", run: async () => "Touched." }],
+  actions: [
+    { label: "Touch", run: async () => "Touched." },
+    {
+      label: "Drop",
+      async run([id]) {
+        [ids, note] = [ids.filter((one) => one !== id), "much longer ".repeat(24)];
+        return "Dropped.";
+      },
+    },
+  ],
 };
 
 await using cluster = await openCluster({ id: "a", inMemory: true });
@@ -128,6 +138,18 @@ await check("a cell that grows does not push away the row under the pointer", as
   note = "much longer ".repeat(24);
   await refreshed();
   assert.deepEqual(await button("Touch c").boundingBox(), before);
+});
+
+await check("nor does it when the user has just removed that row", async () => {
+  note = "short";
+  await page.goto(stage.addressOf("Own"));
+  await button("Drop c").hover();
+  const before = await button("Drop c").boundingBox();
+  await button("Drop c").click();
+  await page.locator("tr.gone").waitFor();
+  assert.deepEqual(await button("Drop c").boundingBox(), before);
+  ids = ["a", "b", "c"];
+  await page.reload();
 });
 
 await check("without an answer, the page says so and keeps its rows", async () => {

@@ -2,8 +2,9 @@
 import type { Queues } from "@coterie/queue";
 import type { Section, TreeNode } from "../detail.ts";
 import { errorCell, linkToJob, nameCell, progressCell, stateCell } from "./job-cells.ts";
-import { type Job, readJob } from "./job-search.ts";
+import { type Job, readJob, readJobs } from "./job-search.ts";
 import { inputOf, previewOf } from "./messages.ts";
+import type { QueueReader } from "./queue-reader.ts";
 import { here } from "./services.ts";
 
 /** One page reads this many ids of a flow, and begins at most this many levels above its job. */
@@ -20,11 +21,17 @@ async function lastIdOfBatch({ history }: Queues, { putAt }: Job, signal: AbortS
 
 /** The tree of the job's flow; undefined if it has none. `from` is the first id of this page. */
 export async function flowSection(
-  queues: Queues,
+  reader: QueueReader,
   job: Job,
   from: number | undefined,
   signal: AbortSignal,
 ): Promise<Section | undefined> {
+  const queues = await reader.queues(signal);
+  if (job.parent === undefined) {
+    // A first child would have the next id. A failed child loses its parent when it is deleted.
+    const next = await readJob(queues, job.id + 1, signal);
+    if (next && next.parent === undefined && (next.message || next.state !== "failed")) return undefined;
+  }
   const jobs = new Map([[job.id, job]]);
   /** Adds the parents of a job, and returns the highest one. */
   const climb = async (start: Job): Promise<Job> => {
@@ -42,7 +49,7 @@ export async function flowSection(
   const first = Math.max(rootId + 1, from ?? 0);
   const ids = Array.from({ length: idsMax + 1 }, (_, i) => first + i);
   const last = first + idsMax;
-  const read = await Promise.all(ids.map((id) => readJob(queues, id, signal)));
+  const read = await readJobs(reader, ids, signal);
   const members: Job[] = [];
   // One batch may hold several flows. These ids are outside of this one.
   const foreign = new Set<number>();

@@ -147,7 +147,7 @@ export async function jobPage(
   const { queue: name, state, message, progress } = job;
   const [all, flow] = await Promise.all([
     reader.all(signal),
-    flowSection(queues, job, numberIn(filters.from ?? ""), signal),
+    flowSection(reader, job, numberIn(filters.from ?? ""), signal),
   ]);
   const queue = all.find((one) => one.name === name);
   const { list = jobsTitle, actions = [] } = (message && queuedStates[state]) ?? {};

@@ -1,4 +1,5 @@
 // Reads jobs from the queues and their history, the newest first.
+import { sleep } from "@coterie/host";
 import type { History, LivesPage, MessageInfo, MessageLife, Queues, SearchOptions } from "@coterie/queue";
 import { counted, durationText, numberIn } from "../format.ts";
 import type { Filter, Page, Row, RowsQuery } from "../panel.ts";
@@ -39,6 +40,8 @@ const rowsMax = 50;
 /** One step of a scan reads this many jobs, and ends after this time at the latest. */
 export const stepMax = 250;
 const stepMs = 2_000;
+/** After this time of work, the event loop gets a turn. */
+const turnMs = 10;
 const endStates: readonly JobState[] = ["done", "failed", "cancelled", "expired"];
 
 function historyOf({ history }: Queues): History {
@@ -52,6 +55,25 @@ export async function readJob(queues: Queues, id: number, signal: AbortSignal): 
     queues.inspect(id, here(signal)),
   ]);
   return life ? { ...life, message: message ?? undefined } : undefined;
+}
+
+/** Reads a few jobs at a time, and lets the event loop turn if they are large. */
+export async function readJobs(
+  reader: QueueReader,
+  ids: readonly number[],
+  signal: AbortSignal,
+): Promise<(Job | undefined)[]> {
+  const { clock } = reader.cluster.host;
+  const queues = await reader.queues(signal);
+  const jobs: (Job | undefined)[] = [];
+  for (let turnedAt = clock.now(); jobs.length < ids.length; ) {
+    const some = ids.slice(jobs.length, jobs.length + 5);
+    jobs.push(...(await Promise.all(some.map((id) => readJob(queues, id, signal)))));
+    if (clock.now() - turnedAt < turnMs) continue;
+    await sleep(clock, 1, signal);
+    turnedAt = clock.now();
+  }
+  return jobs;
 }
 
 /** One step of a scan. It may outlive its request, so it has a time limit of its own. */
@@ -130,6 +152,7 @@ export async function jobsPage(
     until: until === undefined ? undefined : new Date(until),
   };
   const queues = await reader.queues(signal);
+  const { clock } = reader.cluster.host;
   const [number, words] = [numberIn(search), wordsOf(search)];
   const hasError = (job: MessageLife): boolean => error === undefined || patternOf(job) === error;
   // A plain number may also be a part of an input. With #, it is only the number of a job.
@@ -140,7 +163,13 @@ export async function jobsPage(
     const ids: number[] = [];
     for (let [cursor, seen] = [after, 0]; !isNumberOnly; ) {
       const { messages, next } = await readStep(queues, selection, cursor, isScan ? stepMax : rowsMax + 1);
+      let readAt = clock.now();
       for (const job of messages) {
+        // Large inputs take long to search.
+        if (clock.now() - readAt > turnMs) {
+          yield { ids, seen };
+          readAt = clock.now();
+        }
         seen++;
         if (job.id === number || !(hasError(job) && hasWords(job, words))) continue;
         if (ids.length === rowsMax) return { ids, seen, next: String(ids.at(-1)) };
@@ -158,11 +187,11 @@ export async function jobsPage(
   const { ids = [], seen = 0, next } = scanned.found ?? {};
   // The scan may be older than this request, so the rows are read again.
   const wanted = number !== undefined && after === "" ? [number, ...ids] : ids;
-  const jobs = await Promise.all(wanted.map((id) => readJob(queues, id, signal)));
+  const jobs = await readJobs(reader, wanted, signal);
   const listed = jobs.filter((job): job is Job => !!job && isSelected(job, selection) && hasError(job));
   const isElsewhere = jobs[0] !== undefined && jobs[0].id === number && listed[0] !== jobs[0];
   const sentences = [
-    error !== undefined && `These jobs have failed with “${error}”.`,
+    error !== undefined && `Only jobs${name ? ` named ${name}` : ""} with the error “${error}”.`,
     !scanned.isFinished && `${counted(seen, "job was", "jobs were")} searched so far.`,
     ageText(scanned),
   ];
