@@ -1,4 +1,4 @@
-import { type Clock, endsWithin, errorText, withTimeLimit } from "@coterie/host";
+import { type Clock, emitWarning, endsWithin, errorText, withTimeLimit } from "@coterie/host";
 import { shortened } from "./format.ts";
 
 /** An action that a user has started. */
@@ -84,7 +84,7 @@ export class ActionLog {
     try {
       await this.#onAction?.(record);
     } catch (error) {
-      process.emitWarning(`onAction of the console has thrown: ${errorText(error)}`);
+      emitWarning(`onAction of the console has thrown: ${errorText(error)}`);
     }
   }
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { errorText } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/host";
 import { type ConsoleRequest, localAccess } from "./access.ts";
 import { type Answer, headers } from "./answer.ts";
 import type { Pages } from "./console.ts";
@@ -27,7 +27,7 @@ export function serve(pages: Pages, authorize: ConsoleOptions["authorize"]): Han
     } catch (error) {
       if (error instanceof LongFormError) return failure(413, error.message);
       // The sender may have no access, so only the operator gets the error.
-      process.emitWarning(`The console could not answer a request: ${errorText(error, "stack")}`);
+      emitWarning(`The console could not answer a request: ${errorText(error, "stack")}`);
       return failure(500, "The console has failed. The server's log has the error.");
     }
   };

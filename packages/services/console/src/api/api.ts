@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/host";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -27,7 +27,7 @@ async function checkAccess({ method, head, access }: Arrival): Promise<void> {
     given = await access();
   } catch (error) {
     // The sender is not authorized, so only the operator gets the error's message.
-    process.emitWarning(`authorize of the console has thrown: ${errorText(error)}`);
+    emitWarning(`authorize of the console has thrown: ${errorText(error)}`);
     throw new Problem(403, "NO_ACCESS", "The console could not check this request: see the program's log.");
   }
   const rights = rightsOf(given);
