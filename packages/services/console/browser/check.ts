@@ -231,6 +231,24 @@ await check("a filter has its time in the browser's time zone, and survives a re
   assert.deepEqual(await names(), ["charge\u00a0#6"]);
 });
 
+await check("long text does not make a page of jobs wider than a phone", async () => {
+  const [tasks, long] = [await cluster.tasks(), "W".repeat(100)];
+  await tasks.configure(long, { attemptsMax: 1 });
+  await tasks.work(long, () => Promise.reject(new Error(long.repeat(9))), { onError: () => {} });
+  const job = { name: long, input: long, key: long, tags: [long] };
+  const { id, children } = await tasks.addFlow({ ...job, children: [job] });
+  await tasks.result(id).catch(() => {});
+  const phone = await stage.browser.newPage({ viewport: { width: 360, height: 740 } });
+  const pages = [{ within: long }, { item: String(children[0]!.id) }].map((more) =>
+    stage.addressOf("All jobs", more),
+  );
+  for (const address of [...pages, stage.addressOf("Failed jobs"), stage.addressOf("Errors of jobs")]) {
+    await phone.goto(address);
+    assert.ok(await phone.evaluate(() => document.documentElement.scrollWidth <= innerWidth), address);
+  }
+  await phone.close();
+});
+
 await check("without the script, a reload does not repeat an action", async () => {
   const plain = await stage.browser.newPage({ javaScriptEnabled: false });
   await plain.goto(stage.addressOf("Queues"));

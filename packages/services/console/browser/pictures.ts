@@ -27,8 +27,10 @@ const panels = [
   "Delayed jobs",
   "Running jobs",
   "Schedules",
+  "Runs",
   "Queues",
   "Messages",
+  "History",
   "Locks",
   "Sessions",
   "Keys",
@@ -40,7 +42,7 @@ const panels = [
 
 async function take(page: Page, name: string): Promise<void> {
   const { height, overflow } = await page.evaluate(() => ({
-    height: document.querySelector("main")!.getBoundingClientRect().bottom + 32,
+    height: document.querySelector("main")!.getBoundingClientRect().bottom + 20,
     overflow: Math.max(
       ...[document.documentElement, ...document.querySelectorAll(".scroll")].map(
         (one) => one.scrollWidth - one.clientWidth,
@@ -62,6 +64,11 @@ async function take(page: Page, name: string): Promise<void> {
   for (const fault of faults as string[]) console.log(`${name}: ${fault}`);
 }
 
+// The stacks in the pictures name no folder of this machine.
+const root = new URL("../../../../", import.meta.url).href;
+Error.prepareStackTrace = (error, frames) =>
+  [error, ...frames.map((frame) => `    at ${String(frame).replace(root, "")}`)].join("\n");
+
 await mkdir(folder, { recursive: true });
 await using shop = await openShop();
 await using stage = await openStage(createConsole(shop.nodes[0]!, { title: "Shop" }));
@@ -78,7 +85,7 @@ for (const [look, options] of Object.entries(looks)) {
     ? panels
     : ["", "Failed jobs", "Errors of jobs", "Queues", "Keys", "Members"]) {
     await page.goto(stage.addressOf(panel, panel === "Messages" ? { within: "reminders" } : {}));
-    if (panel === "Failed jobs") await page.locator("summary").first().click();
+    if (panel === "Failed jobs") await page.locator("tbody summary").first().click();
     await take(page, `${look}-${panel.toLowerCase().replaceAll(" ", "-") || "overview"}`);
   }
   const jobs = {
@@ -92,6 +99,8 @@ for (const [look, options] of Object.entries(looks)) {
     await page.locator(".detail").waitFor();
     await take(page, `${look}-${name}`);
   }
+  await page.goto(stage.addressOf("Runs", { item: "order/order-4812" }));
+  await take(page, `${look}-run`);
   await page.goto(stage.addressOf("Delayed jobs"));
   await page.getByLabel("Select all").check();
   await take(page, `${look}-selection`);

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Cluster, openCluster } from "@coterie/cluster";
+import { type Cluster, type ClusterHandle, defineWorkflow, openCluster } from "@coterie/cluster";
 import { createText } from "@coterie/crdt";
 
 export interface Shop extends AsyncDisposable {
@@ -15,7 +15,12 @@ export async function openShop(): Promise<Shop> {
   for (let i = 1; i < 5; i++) nodes.push(await openCluster({ ...common, id: `app-${i}`, seeds }));
   while (first.status().members.filter(({ votes }) => votes).length < 3) await sleep(100);
   const closing = new AbortController();
-  await Promise.all([addJobs(first, closing.signal), addData(first), holdLocks(nodes, closing.signal)]);
+  await Promise.all([
+    addJobs(first, closing.signal),
+    addRuns(first),
+    addData(first),
+    holdLocks(nodes, closing.signal),
+  ]);
   return {
     nodes,
     async [Symbol.asyncDispose]() {
@@ -97,6 +102,27 @@ async function addAlbum(tasks: Awaited<ReturnType<Cluster["tasks"]>>): Promise<v
   });
   const children = [page(1, ["forum.jpg", "pantheon.heic"]), page(2, ["trevi.jpg"])];
   await tasks.addFlow({ name: "album", input: { title: "Rome" }, children });
+}
+
+/** Orders that are completed, wait for an approval, or have failed at their payment. */
+async function addRuns(cluster: ClusterHandle): Promise<void> {
+  const order = defineWorkflow({
+    async run(run, { customer, cents }: { customer: string; cents: number }) {
+      await run.step("reserve stock", () => sleep(400, { shelf: 7 }));
+      await run.step("calculate tax", () => sleep(150, cents / 5));
+      if (cents > 50_000) await run.waitForEvent("approved", { timeoutMs: 86_400_000 });
+      async function chargeCard(): Promise<void> {
+        await sleep(250);
+        if (customer === "Grace") throw new Error("The card was declined");
+      }
+      await run.step("charge card", chargeCard, { retries: 2, backoffMs: 200 });
+      return run.step("ship", () => sleep(300, "shipped"));
+    },
+  });
+  const objects = await cluster.objects({ order });
+  const orders = { Ada: 4_200, Alan: 98_000, Grace: 12_900, Edsger: 1_500 };
+  for (const [i, [customer, cents]] of Object.entries(orders).entries())
+    await objects.get("order", `order-${4_810 + i}`).start({ customer, cents });
 }
 
 async function addData(cluster: Cluster): Promise<void> {

@@ -2,6 +2,7 @@ import test from "ava";
 import { patternOf } from "../src/panels/job-text.ts";
 import { fail, visited } from "./clusters.ts";
 import type { Visitor } from "./visitor.ts";
+import { served, userOf } from "./workflows.ts";
 
 const quiet = { onError: () => {} };
 const job = (user: Visitor, id: number): Promise<Visitor> => user.open("All jobs", { item: String(id) });
@@ -172,6 +173,15 @@ test("equal errors are counted, and a group is opened and retried", async (t) =>
   );
   const reason = "Order 123456 of 0a1b2c3d-0000-4000-8000-00000000abcd: 502";
   t.is(patternOf({ reason }), "Order … of …: 502");
+});
+
+test("a console on a client finds, shows and retries a job", async (t) => {
+  const { node, connect } = await served(t);
+  await fail(node, "mails", ["ann", "bob"]);
+  const user = userOf(await connect());
+  t.deepEqual(await idsIn(user, "Failed jobs", { search: "ann" }), [1]);
+  t.regex((await user.follow("mails #1")).text, /Error no such address .*Input 'ann'/);
+  t.regex((await user.press("Retry")).text, /mails #1 waiting .*1 job was queued again/);
 });
 
 test("the text of a job stays text on its page, in its flow and in the groups", async (t) => {

@@ -11,9 +11,7 @@ test("the first page leads to failed jobs, which are retried one by one, by sele
   await fail(cluster, "other", ["x"]);
   const queues = await cluster.queues();
   const ready = async (name: string) => (await queues.existing(name).list()).messages.map(({ id }) => id);
-  await (await user.open()).follow(
-    "5 jobs have failed for good in mails. Look at the errors, then retry or delete the jobs.",
-  );
+  await (await user.open()).follow("5 jobs have failed for good in mails. Remove the cause, then retry.");
   t.regex(user.rows[0]!, /^mails #5 no such address 1 .*\{ order: 5 \}/);
   t.regex((await user.press("Retry job 2")).text, /1 job was queued again/);
   t.deepEqual(await ready("mails"), [2]);

@@ -56,7 +56,7 @@ main:focus-visible { outline: none; }
 #live button.held::before, #live button.paused::before { background: var(--warn); }
 #live button.silent::before { background: var(--bad); }
 .menu { display: flex; flex-wrap: wrap; gap: 0.15rem; margin: 0.9rem 0 1rem; }
-.menu a { padding: 0.3rem 0.85rem; border-radius: 99px; color: var(--quiet); font-size: 0.94rem; text-decoration: none; }
+.menu a { padding: 0.3rem 0.68rem; border-radius: 99px; color: var(--quiet); font-size: 0.94rem; text-decoration: none; }
 .menu a:hover { color: var(--ink); background: var(--rule); }
 .menu a[aria-current] { background: var(--lead); color: var(--on-lead); }
 .card { min-width: 0; padding: 1.1rem 1.3rem 1.2rem; background: var(--paper); border: 1px solid var(--rule); border-radius: 14px; }

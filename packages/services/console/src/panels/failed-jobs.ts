@@ -136,7 +136,7 @@ export function failedPanel(reader: QueueReader): Panel {
         .map((queue): Problem => {
           const name = queue.sources.length === 1 ? queue.sources[0]! : queue.name;
           return {
-            text: `${counted(sizeOf(queue), "job has", "jobs have")} failed for good in ${name}. Look at the errors, then retry or delete the jobs.`,
+            text: `${counted(sizeOf(queue), "job has", "jobs have")} failed for good in ${name}. Remove the cause, then retry.`,
             link: { panel: failedTitle, within: name },
             action: { label: retryQueue, ids: [queue.name] },
           };
