@@ -175,6 +175,20 @@ test("equal errors are counted, and a group is opened and retried", async (t) =>
   t.is(patternOf({ reason }), "Order … of …: 502");
 });
 
+test("the page of a job names its trace, and a plain message has a page too", async (t) => {
+  const { cluster, user } = await visited(t);
+  const traceId = "0af7651916cd43dd8448eb211c80319c";
+  const trace = { traceparent: `00-${traceId}-b7ad6b7169203331-01` };
+  await (await (await cluster.queues()).open("q")).putAll([
+    { input: 1, trace },
+    null,
+    { trace: { traceparent: 5 } },
+  ]);
+  t.regex((await job(user, 1)).text, new RegExp(`Trace ${traceId} Input 1 `));
+  t.regex((await job(user, 2)).text, /Attempts 0 Input null/);
+  t.regex((await job(user, 3)).text, /Attempts 0 Input \{ trace/);
+});
+
 test("a console on a client finds, shows and retries a job", async (t) => {
   const { node, connect } = await served(t);
   await fail(node, "mails", ["ann", "bob"]);

@@ -1,4 +1,5 @@
 import { inspect } from "node:util";
+import { traceIdIn } from "@coterie/service-kit";
 import type { Detail, DetailQuery, Fact, Section, Span } from "../detail.ts";
 import { counted, numberIn, shortened, spanText } from "../format.ts";
 import type { Tone } from "../panel.ts";
@@ -56,6 +57,7 @@ function factsOf(job: Job, now: number): Fact[] {
   const { worker = message?.heldBy, startedAt, endedAt: stoppedAt } = attempts.at(-1) ?? {};
   const ranMs = startedAt && (stoppedAt?.getTime() ?? now) - startedAt.getTime();
   const dueInMs = state === "delayed" ? message?.dueInMs : undefined;
+  const traceId = traceIdIn((job.body as { readonly trace?: unknown } | null)?.trace)?.traceId;
   const tagCells = tags.map(
     (tag) => ({ text: tag, as: "badge", link: { panel: jobsTitle, filters: { tag } } }) as const,
   );
@@ -77,6 +79,7 @@ function factsOf(job: Job, now: number): Fact[] {
     { label: "Tags", value: tagCells },
     { label: "Key", value: key },
     { label: "Priority", value: priority || undefined },
+    { label: "Trace", value: traceId && { text: traceId, as: "code" } },
     { label: "Parent", value: parent && { text: `#${parent}`, link: linkToJob(parent) } },
   ];
 }
