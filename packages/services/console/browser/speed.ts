@@ -145,7 +145,7 @@ for (const [panel, more] of pages) {
   const of = (name: keyof (typeof loads)[number]): number => median(loads.map((one) => one[name]));
   if (of("rows") === 0) throw new Error(`The page ${panel} has no rows.`);
   slowest = Math.max(slowest, of("answer"));
-  table[`${panel || "Overview"}${more?.after ? ", near the end" : ""}`] = {
+  table[`${panel || "Overview"}${more?.after ? ", near the end" : more?.search ? ", searched" : ""}`] = {
     rows: of("rows"),
     "answered ms": of("answer"),
     "shown ms": of("shown"),
