@@ -2,6 +2,7 @@ import { values } from "@coterie/state-machine";
 import type { Durations, MetricsPeriod, MetricsStep, QueueActivity } from "../metrics-history.ts";
 import {
   addQueue,
+  addQueueSteps,
   emptyJobSample,
   type JobSample,
   jobFields,
@@ -51,7 +52,7 @@ function add<Field extends string>(
 }
 
 function read<Field extends string>(
-  numbers: Float32Array,
+  numbers: ArrayLike<number>,
   fields: readonly Field[],
   step: number,
 ): Record<Field, number> {
@@ -114,10 +115,10 @@ export class HistoryTable {
   }
 
   steps(queue: string | undefined): MetricsStep[] {
-    const chosen = [...this.#jobs].filter(([name]) => name === (queue ?? name));
+    const sums = new Float64Array(this.#steps * jobFields.length);
+    for (const [name, numbers] of this.#jobs) if (name === (queue ?? name)) addQueueSteps(sums, numbers);
     return Array.from({ length: this.#steps }, (_, step) => {
-      const sum = emptyJobSample();
-      for (const [, numbers] of chosen) addQueue(sum, read(numbers, jobFields, step));
+      const sum = read(sums, jobFields, step);
       const { completed, failedAttempts, failed, backlog, oldestWaitMs } = sum;
       const node: NodeSample = read(this.#node, nodeFields, step);
       return {
@@ -135,7 +136,9 @@ export class HistoryTable {
     const activities = [...this.#jobs].map(([name, numbers]) => {
       const column = (field: keyof JobSample): number[] => {
         const offset = jobFields.indexOf(field);
-        return Array.from({ length: this.#steps }, (_, step) => numbers[step * jobFields.length + offset]!);
+        const found: number[] = [];
+        for (let at = offset; at < numbers.length; at += jobFields.length) found.push(numbers[at]!);
+        return found;
       };
       const total = (field: keyof JobSample): number => column(field).reduce((sum, value) => sum + value);
       const oldest = column("oldestWaitMs");

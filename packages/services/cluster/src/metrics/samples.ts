@@ -43,3 +43,12 @@ export function addQueue(sum: JobSample, other: JobSample): void {
   for (const field of jobFields)
     sum[field] = maxima.has(field) ? Math.max(sum[field], other[field]) : sum[field] + other[field];
 }
+
+/** The same for arrays with the fields of one step after another. */
+export function addQueueSteps(sums: Float64Array, other: Float32Array): void {
+  for (const [offset, field] of jobFields.entries()) {
+    const isMaximum = maxima.has(field);
+    for (let at = offset; at < sums.length; at += jobFields.length)
+      sums[at] = isMaximum ? Math.max(sums[at]!, other[at]!) : sums[at]! + other[at]!;
+  }
+}
