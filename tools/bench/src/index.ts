@@ -1,3 +1,4 @@
+export { BareGroup } from "./bare.ts";
 export type { Bench, Better, Comparison, Contender, Figure, Row, Suite } from "./bench.ts";
 export { EtcdGroup, etcdVersion } from "./etcd.ts";
 export { Group, type GroupOptions } from "./group/group.ts";
