@@ -9,7 +9,7 @@ const ofAnyPackage: ReadonlySet<string> = new Set(
     "DIRECTORY HTTP PEERS JOIN KEYS CONSENSUS GROUPS BEGIN_WITH_MAJORITY", // coterie node
     "URL VOTERS TLS_CERT TLS_KEY LOG_FORMAT", // clients and coterie serve
     "NODES API_TOKEN TOKEN", // the command line's clients
-    "SOCKETS MPI_RANK MPI_SIZE MPI_PATH",
+    "SOCKETS CURVE MPI_RANK MPI_SIZE MPI_PATH",
     "REPOSITORY TEST_RUN PLANT", // this repository's tools
   ].flatMap((names) => names.split(" ")),
 );
@@ -42,7 +42,7 @@ function adviceFor(
     .toUpperCase()
     .replace(/^(?:EXPORT|SET)\s+/, "");
   const meant = /^COTERIE[_.-]/.test(tidy)
-    ? (nearest(tidy.replace(/^COTERIE[_.-]+/, ""), [...known, "SOCKETS"]) ?? "")
+    ? (nearest(tidy.replace(/^COTERIE[_.-]+/, ""), [...known, "SOCKETS", "CURVE"]) ?? "")
     : known.find((one) => tidy.endsWith(one) && isNearPrefix(tidy.slice(0, -one.length)));
   if (meant === undefined) return undefined;
   if (meant === "") return `Its variables are ${known.map((one) => `COTERIE_${one}`).join(", ")}.`;

@@ -40,8 +40,15 @@ export { callGroup, type GroupAnswers, type GroupCallOptions } from "./rpc/group
 export { type ExportedObject, exportObject, followReference, type Reference } from "./rpc/reference.ts";
 export * from "./rpc/service.ts";
 export { checkLibzmq, createZmqTransport } from "./zmq/create.ts";
-export { generateKeys, type KeyPair, keysFromSecret, type SecurityOptions } from "./zmq/keys.ts";
+export {
+  generateKeys,
+  type KeyPair,
+  keysFromSecret,
+  keysFromSecrets,
+  type SecurityOptions,
+  type SharedKeys,
+} from "./zmq/keys.ts";
 export type { LinkChange } from "./zmq/link.ts";
-export type { ZmqTransportOptions } from "./zmq/options.ts";
+export type { CertificateOptions, ZmqTransportOptions } from "./zmq/options.ts";
 export type { Refusal } from "./zmq/refusal-events.ts";
 export { whyGuessable } from "./zmq/secret-flaws.ts";

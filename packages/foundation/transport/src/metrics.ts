@@ -16,8 +16,10 @@ export class Counters {
   /** Challenges for links that this node did not open: another process is using this node's id. */
   strangeChallenges = 0;
   refusedKeys = 0;
-  /** Connections whose handshake failed: the peer did not use CURVE, had a wrong key, or disconnected. */
+  /** Connections whose handshake failed: the peer did not encrypt, had a wrong key, or disconnected. */
   refusedHandshakes = 0;
+  /** Incoming connections that were encrypted with CURVE, although this node has TLS. */
+  curveFallbacks = 0;
   oversized = 0;
   unclaimed = 0;
   /** Frames from an earlier incarnation of the sender. */

@@ -25,7 +25,7 @@ async function start(t) {
     const events = [];
     const connection = new NetConnection(
       to,
-      nullMechanism(metadataOf("DEALER", routingId)),
+      [{ mechanism: nullMechanism(metadataOf("DEALER", routingId)) }],
       settings,
       clock,
       {

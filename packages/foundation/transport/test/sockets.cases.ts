@@ -19,7 +19,7 @@ const mechanisms = {
   NULL: () => [nullMechanism(ofDealer), nullMechanism(ofRouter)],
   CURVE: (isAdmitted = true) => [
     curveClient(clientKeys, serverKeys.publicKey, ofDealer),
-    curveServer(serverKeys, ofRouter, () => isAdmitted),
+    curveServer([serverKeys], ofRouter, () => isAdmitted),
   ],
 };
 

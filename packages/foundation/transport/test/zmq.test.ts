@@ -5,6 +5,7 @@ import "./net-sockets.cases.ts";
 import "./options.cases.ts";
 import "./restart.cases.ts";
 import "./runtime.cases.ts";
+import "./tls.cases.ts";
 import "./wire-v1.cases.ts";
 import "./worker-thread.cases.ts";
 import "./zmq.contract.cases.ts";

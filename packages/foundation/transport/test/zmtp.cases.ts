@@ -45,7 +45,7 @@ const [clientKeys, serverKeys, otherKeys] = [0, 1, 2].map(() => permanentKeys(ge
 /** Runs a CURVE handshake. `alter` may replace each of its four commands. */
 function shake(alter = (body: Buffer, _index: number) => body, own = clientKeys!, serverKey = serverKeys!) {
   const client = curveClient(own, serverKey.publicKey, metadataOf("DEALER"));
-  const server = curveServer(serverKeys!, metadataOf("ROUTER"), (key) => key.equals(clientKeys!.publicKey));
+  const server = curveServer([serverKeys!], metadataOf("ROUTER"), (key) => key.equals(clientKeys!.publicKey));
   const welcome = server.step(alter(client.start()!, 0));
   const initiate = client.step(alter(welcome.reply!, 1));
   const ready = server.step(alter(initiate.reply!, 2));

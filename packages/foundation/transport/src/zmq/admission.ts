@@ -48,7 +48,7 @@ export class Admission {
     route: string,
     hello: Hello,
     bytes: Uint8Array,
-    proof: Uint8Array | undefined,
+    proof: readonly Uint8Array[] | "certificate",
   ): Promise<Rejection | undefined> {
     const { from, epoch, incarnation, address, greeting } = hello;
     const connection: IncomingConnection = {
@@ -65,7 +65,7 @@ export class Admission {
     };
     const rejection =
       this.#misdirected(hello) ??
-      this.#unproven(route, hello, bytes, proof) ??
+      (proof === "certificate" ? undefined : this.#unproven(route, hello, bytes, proof)) ??
       this.#unwelcome(connection, greeting) ??
       (await this.#rivalled(connection));
     if (rejection === undefined) this.#admit(route, connection);
@@ -132,15 +132,16 @@ export class Admission {
     route: string,
     { from }: Hello,
     bytes: Uint8Array,
-    proof: Uint8Array | undefined,
+    given: readonly Uint8Array[],
   ): Rejection | undefined {
     const { proofs, settings } = this.#parts;
     if (proofs === undefined) return undefined;
     const key = settings.security && knownKey(settings.security, from);
     if (key === undefined) return { as: "unproven", reason: `no public key of "${from}" is known here` };
     try {
-      const wanted = proofs.of(key, route, bytes);
-      if (proof?.length === wanted.length && timingSafeEqual(proof, wanted)) return undefined;
+      for (const wanted of proofs.all(key, route, bytes))
+        if (given.some((proof) => proof.length === wanted.length && timingSafeEqual(proof, wanted)))
+          return undefined;
     } catch {
       // The key in `security.peers` is invalid.
     }

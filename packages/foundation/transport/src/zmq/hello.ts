@@ -49,6 +49,6 @@ export function createHello(
     greeting: said,
   }).finish();
   const parts = [question, Buffer.from(hello)];
-  if (serverKey !== undefined) parts.push(proofs!.of(serverKey, routingId, hello));
+  if (serverKey !== undefined) parts.push(...proofs!.all(serverKey, routingId, hello));
   return { routingId, nonce, serverKey, hello: parts };
 }

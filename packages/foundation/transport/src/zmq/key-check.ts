@@ -1,4 +1,4 @@
-import { type SecurityOptions, toZ85 } from "./keys.ts";
+import { type SecurityOptions, sharedKeysOf, toZ85 } from "./keys.ts";
 import type { Reports } from "./sockets.ts";
 
 /** Whether a client with this public key may connect. Counts and reports a key that may not. */
@@ -10,6 +10,7 @@ export function admitsKey(
 ): boolean {
   const publicKey = key?.length === 32 ? toZ85(key) : "";
   if (publicKey !== "" && new Set(security.peers.values()).has(publicKey)) return true;
+  if (sharedKeysOf(security).some((keys) => keys.publicKey === publicKey)) return true;
   counters.refusedKeys++;
   refusals.report("key", publicKey);
   refused.refuse({ peer: `key ${publicKey}`, address, reason: "it is not in security.peers", by: "here" });

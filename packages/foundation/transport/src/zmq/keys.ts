@@ -17,6 +17,14 @@ export interface SecurityOptions extends KeyPair {
    * seconds, and a deleted node cannot make new links. The key under `*` is the key of all nodes that the map does not name.
    */
   readonly peers: ReadonlyMap<NodeId, string>;
+  /** Set by `keysFromSecret` and `keysFromSecrets`: the keys of each secret. With them, the links use TLS. */
+  readonly shared?: readonly SharedKeys[];
+}
+
+/** The keys that are derived from one secret. */
+export interface SharedKeys extends KeyPair {
+  /** Keep this key secret. It is independent of the keys for CURVE. */
+  readonly tlsKey: string;
 }
 
 /** Generates the key pair of one node. */
@@ -35,10 +43,31 @@ const privateKeyHeader = Buffer.from("302e020100300506032b656e04220420", "hex");
  * than 16 characters. Every character counts, so it warns about quotes, line breaks and placeholders. Takes about 0.1 s.
  */
 export function keysFromSecret(secret: string): SecurityOptions {
-  if (typeof secret !== "string" || secret.length < 16)
+  return keysFromSecrets([secret]);
+}
+
+/** Each secret costs a connection one more attempt. */
+const secretsMax = 4;
+
+/**
+ * Like `keysFromSecret`, for a node that also connects with nodes that have other secrets, as during a rotation. The node tries
+ * the secrets in their order, so put the newest first. Throws `InvalidOptionError` unless there are one to four.
+ */
+export function keysFromSecrets(secrets: readonly string[]): SecurityOptions {
+  if (!Array.isArray(secrets) || secrets.length === 0 || secrets.length > secretsMax)
+    throw new InvalidOptionError(`the secrets must be an array of 1 to ${secretsMax} texts`);
+  if (secrets.some((secret) => typeof secret !== "string" || secret.length < 16))
     throw new InvalidOptionError("the secret must have at least 16 characters: use a random text");
-  warnOfFlaws(secret);
-  const seed = scryptSync(secret, "coterie transport", 32, { N: 2 ** 15, maxmem: 2 ** 26 });
+  warnOfFlaws(secrets[0]);
+  const shared = [...new Set<string>(secrets)].map(derive);
+  const { publicKey, secretKey } = shared[0]!;
+  return { publicKey, secretKey, peers: new Map([[anyNode, publicKey]]), shared };
+}
+
+function derive(secret: string): SharedKeys {
+  // The first half does not depend on the length, and neither half reveals the other.
+  const bytes = scryptSync(secret, "coterie transport", 64, { N: 2 ** 15, maxmem: 2 ** 26 });
+  const seed = bytes.subarray(0, 32);
   const privateKey = createPrivateKey({
     key: Buffer.concat([privateKeyHeader, seed]),
     format: "der",
@@ -46,7 +75,13 @@ export function keysFromSecret(secret: string): SecurityOptions {
   });
   const { x } = createPublicKey(privateKey).export({ format: "jwk" });
   const publicKey = toZ85(Buffer.from(x!, "base64url"));
-  return { publicKey, secretKey: toZ85(seed), peers: new Map([[anyNode, publicKey]]) };
+  return { publicKey, secretKey: toZ85(seed), tlsKey: toZ85(bytes.subarray(32)) };
+}
+
+/** The keys of the node's secrets. A program may have replaced the key pair or the peers, and then they do not count. */
+export function sharedKeysOf(security: SecurityOptions | undefined): readonly SharedKeys[] {
+  if (security?.shared === undefined || security.shared[0]?.secretKey !== security.secretKey) return [];
+  return [...security.peers.values()].includes(security.publicKey) ? security.shared : [];
 }
 
 /** Only warns: a running cluster may use this very text, and a corrected text would give other keys. */
@@ -54,7 +89,7 @@ function warnOfFlaws(secret: string): void {
   const [guessable, stray] = [whyGuessable(secret), strayPartOf(secret)];
   if (guessable !== undefined)
     warnOfSetting(
-      `The secret ${guessable}, so others can guess it and read all data. Stop all nodes and give them a random secret, such as the output of "openssl rand -hex 32".`,
+      `The secret ${guessable}, so others can guess it and read all data. Give all nodes a random secret, such as the output of "openssl rand -hex 32".`,
     );
   else if (stray !== undefined)
     warnOfSetting(`The secret ${stray}. Nodes connect only if they use exactly the same text.`);
@@ -100,6 +135,8 @@ function checkKey(name: string, key: string): void {
 export function checkSecurity(security: SecurityOptions): void {
   checkKey("publicKey", security.publicKey);
   checkKey("secretKey", security.secretKey);
+  for (const keys of sharedKeysOf(security))
+    for (const name of ["publicKey", "secretKey", "tlsKey"] as const) checkKey(`shared.${name}`, keys[name]);
   for (const [id, key] of security.peers) checkKey(`the key of "${id}"`, key);
   if ([security.publicKey, ...security.peers.values()].includes(security.secretKey))
     throw new InvalidOptionError("this node's secretKey is given as a public key: use its publicKey there");

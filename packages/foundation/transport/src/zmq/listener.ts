@@ -69,7 +69,7 @@ export class Listener {
     const { admission, challenges, counters, refused } = this.#parts;
     const connection = admission.incoming.find(route);
     if (question.equals(frame)) {
-      if (rest[0] !== undefined) await this.#onHello(route, rest[0], rest[1]);
+      if (rest[0] !== undefined) await this.#onHello(route, rest[0], rest.slice(1));
       else if (connection?.rejected !== undefined && connection.wire === 2)
         await this.#reject(route, connection);
       else await this.#parts.sockets.reply(route, this.#answer);
@@ -90,7 +90,7 @@ export class Listener {
     } else counters.malformed++;
   }
 
-  async #onHello(route: string, bytes: Buffer, proof: Buffer | undefined): Promise<void> {
+  async #onHello(route: string, bytes: Buffer, proofs: readonly Buffer[]): Promise<void> {
     const { admission, counters, settings } = this.#parts;
     let hello: Hello;
     let greeting: Uint8Array | undefined;
@@ -101,6 +101,7 @@ export class Listener {
       counters.malformed++;
       return;
     }
+    const proof = this.#parts.sockets.isCertified?.(route) ? "certificate" : proofs;
     // An empty Hello only asks for the id of this node.
     const rejection = hello.from === "" ? undefined : await admission.hello(route, hello, bytes, proof);
     const { id: node } = settings;

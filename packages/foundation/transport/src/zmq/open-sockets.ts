@@ -1,23 +1,55 @@
 import { isIP } from "node:net";
 import { errorText, warnOfSetting } from "@coterie/node-kit";
 import { InvalidOptionError } from "../errors.ts";
-import { endpointOf } from "../zmtp/endpoint.ts";
+import { endpointOf, listenEndpointOf } from "../zmtp/endpoint.ts";
+import { sharedKeysOf } from "./keys.ts";
 import type { ZmqSettings } from "./options.ts";
 import type { Reports, Sockets } from "./sockets.ts";
 
 /** Loads the implementation that the settings select, and listens. Throws `AddressInUseError`, `InvalidAddressError`, `InvalidOptionError`. */
 export async function openSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
-  const libzmq = implementationFor(settings) === "libzmq" ? await libzmqOrFallback(settings) : undefined;
+  const implementation = implementationFor(settings);
+  checkSupport(settings, implementation);
+  const libzmq = implementation === "libzmq" ? await libzmqOrFallback(settings) : undefined;
   if (libzmq) return libzmq.openLibzmqSockets(settings, reports);
-  return (await import("../zmtp/sockets.ts")).openNetSockets(settings, reports);
+  return (await import("../zmtp/sockets.ts")).openNetSockets(settings, reports, usesTls(settings));
+}
+
+/** Throws `InvalidOptionError` if the settings need something that this implementation or runtime lacks. */
+function checkSupport(settings: ZmqSettings, implementation: "net" | "libzmq"): void {
+  const { security, certificates, curve } = settings;
+  const secrets = sharedKeysOf(security).length;
+  const refuse = (need: string, advice: string): never => {
+    throw new InvalidOptionError(`${need}. ${advice}.`);
+  };
+  const useNet = `Listen on an IP address, and set neither COTERIE_SOCKETS=libzmq nor the option sockets: "libzmq"`;
+  if (secrets > 1 && implementation === "libzmq")
+    refuse("The sockets of libzmq accept only one secret", useNet);
+  if (certificates === undefined && (curve || security === undefined)) return;
+  const need = certificates
+    ? "Certificates need TLS"
+    : "CURVE is switched off (COTERIE_CURVE), so this node needs TLS";
+  if (certificates === undefined && secrets === 0)
+    refuse(need, "Use a secret or certificates instead of keys for single nodes");
+  if (!runsTls()) refuse(need, "Run the node on Node.js, or use a secret with CURVE");
+  if (implementation === "libzmq") refuse(`${need}, which the sockets of libzmq lack`, useNet);
+}
+
+function usesTls({ security, certificates }: ZmqSettings): boolean {
+  return runsTls() && (certificates !== undefined || sharedKeysOf(security).length > 0);
+}
+
+/** Pre-shared keys for TLS 1.3 need OpenSSL, which Bun, Deno and Electron do not have. */
+function runsTls(): boolean {
+  return runsAddon() && process.versions.electron === undefined;
 }
 
 /** Bundlers and Next.js leave out files of the addon. If no setting needs it, the node runs without it. */
-async function libzmqOrFallback({ sockets, listen }: ZmqSettings) {
+async function libzmqOrFallback(settings: ZmqSettings) {
   try {
     return await loadLibzmq();
   } catch (error) {
-    if (sockets !== "auto" || !canNetListen(listen)) throw error;
+    if (settings.sockets !== "auto" || !canNetListen(settings)) throw error;
     warnOfSetting(
       `The package zeromq cannot be loaded, so this node uses the sockets of node:net, which encrypt more slowly. Set COTERIE_SOCKETS=net to choose them without this warning. The cause: ${errorText((error as Error).cause).split("\n")[0]}`,
     );
@@ -40,11 +72,13 @@ export async function loadLibzmq(): Promise<{ readonly openLibzmqSockets: typeof
   });
 }
 
-export function implementationFor({ sockets, listen, security, keepAlive }: ZmqSettings): "net" | "libzmq" {
-  if (!canNetListen(listen)) return "libzmq";
+export function implementationFor(settings: ZmqSettings): "net" | "libzmq" {
+  const { sockets, security, keepAlive } = settings;
+  if (!canNetListen(settings)) return "libzmq";
   if (sockets !== "auto") return sockets;
-  if (!runsAddon() || keepAlive === false) return "net";
-  // A cipher in JavaScript is several times slower than libzmq's. Windows has not been measured.
+  if (!runsAddon() || keepAlive === false || usesTls(settings) || sharedKeysOf(security).length > 1)
+    return "net";
+  // CURVE in JavaScript is several times slower than libzmq's. Windows has not been measured.
   return security === undefined && process.platform !== "win32" ? "net" : "libzmq";
 }
 
@@ -53,9 +87,9 @@ function runsAddon(): boolean {
   return process.versions.bun === undefined && process.versions.deno === undefined;
 }
 
-/** Only libzmq knows the names of interfaces, and special paths such as `ipc://*`. */
-function canNetListen(address: string): boolean {
-  const endpoint = endpointOf(address);
+/** Special paths such as `ipc://*` are left to libzmq. So are the names of interfaces, unless the node uses TLS. */
+function canNetListen(settings: ZmqSettings): boolean {
+  const endpoint = (usesTls(settings) ? listenEndpointOf : endpointOf)(settings.listen);
   if ("path" in endpoint) return endpoint.path.startsWith("/") && process.platform !== "win32";
   return isIP(endpoint.host) !== 0;
 }

@@ -12,7 +12,19 @@ import type { Greeting } from "../greeting.ts";
 import type { OutgoingSettings } from "../link/outgoing.ts";
 import { type OutboxLimits, type OutboxOptions, outboxLimits } from "../outbox.ts";
 import type { RefusedListener } from "../refused-peers.ts";
-import { checkSecurity, type SecurityOptions } from "./keys.ts";
+import { checkSecurity, type SecurityOptions, sharedKeysOf } from "./keys.ts";
+
+/** The paths of files in PEM. The node reads them again every five seconds, so you can renew them while it runs. */
+export interface CertificateOptions {
+  /** This node's certificate, followed by any intermediate certificates. It must be valid for servers and for clients. */
+  readonly cert: string;
+  /** The certificate's private key, without a passphrase. */
+  readonly key: string;
+  /** One or more authorities. Any process with a certificate from one of them may connect, under any id. */
+  readonly ca: string;
+  /** A DNS name that each peer's certificate must have. Set it if the authority also signs other certificates. Default: none. */
+  readonly name?: string;
+}
 
 export interface ZmqTransportOptions extends OutboxOptions {
   readonly id: NodeId;
@@ -48,15 +60,22 @@ export interface ZmqTransportOptions extends OutboxOptions {
   readonly linksMax?: number;
   /**
    * The socket implementation. Both use ZeroMQ's protocol, so nodes can choose independently. `net` runs on the event loop
-   * and has lower latency. `libzmq` runs on a separate thread and encrypts faster. `auto` is `libzmq` with `security`
-   * or on Windows, and otherwise `net`. Bun and Deno support only `net`. Default: the environment variable `COTERIE_SOCKETS`, or
-   * `auto`.
+   * and supports TLS. `libzmq` runs on a separate thread and is faster with CURVE. `auto` is `net` with a secret or with
+   * certificates. Otherwise it is `libzmq` with `security` or on Windows, and `net` elsewhere. Bun and Deno support only `net`.
+   * Default: the environment variable `COTERIE_SOCKETS`, or `auto`.
    */
   readonly sockets?: "auto" | "net" | "libzmq";
   /** Whether the open transport keeps the process running. With `false`, `auto` selects `net`, because libzmq always does. Default: true. */
   readonly keepAlive?: boolean;
-  /** Encrypts every link (CURVE), admits only the listed nodes, and verifies their ids by their keys. */
+  /** Encrypts every link, and admits only nodes with the same secret (TLS) or with one of the listed keys (CURVE). */
   readonly security?: SecurityOptions;
+  /** Encrypts every link with mutual TLS. If `security` has the keys of a secret, a peer needs only one of the two. */
+  readonly certificates?: CertificateOptions;
+  /**
+   * Whether a node with a secret uses CURVE with peers that have no TLS: earlier versions, `libzmq`, Bun and Deno. Default: true,
+   * unless the environment variable `COTERIE_CURVE` is `off`.
+   */
+  readonly curve?: boolean;
   /** Allows a node without `security` to listen on a non-loopback address. Default: false. */
   readonly insecure?: boolean;
   /** Called when a receiver throws. Default: a process warning. */
@@ -78,6 +97,7 @@ export interface ZmqSettings extends ZmqTransportOptions {
   readonly link: OutgoingSettings;
   readonly linksMax: number;
   readonly keepAlive: boolean;
+  readonly curve: boolean;
   readonly sockets: "auto" | "net" | "libzmq";
 }
 
@@ -142,6 +162,37 @@ function socketsOf({ sockets }: ZmqTransportOptions): ZmqSettings["sockets"] {
   throw new InvalidOptionError(`${name} is "${value}": use "auto", "net" or "libzmq"`);
 }
 
+function curveOf({ curve }: ZmqTransportOptions): boolean {
+  if (typeof curve === "boolean") return curve;
+  if (curve !== undefined)
+    throw new InvalidOptionError(`curve is ${JSON.stringify(curve)}: use true or false`);
+  const value = process.env.COTERIE_CURVE?.trim() || "on";
+  if (value === "on" || value === "off") return value === "on";
+  throw new InvalidOptionError(`COTERIE_CURVE is "${value}": use "on" or "off"`);
+}
+
+function checkCertificateOptions(
+  certificates: CertificateOptions,
+  security: SecurityOptions | undefined,
+): void {
+  warnOfUnknown("certificates", certificates, { cert: true, key: true, ca: true, name: true });
+  for (const name of ["cert", "key", "ca"] as const) {
+    const path = certificates?.[name];
+    // The message must not repeat the value, which may be a private key.
+    if (typeof path !== "string" || path === "" || path.includes("-----BEGIN"))
+      throw new InvalidOptionError(`certificates.${name} must be the path of a file`);
+  }
+  if (
+    certificates.name !== undefined &&
+    !(typeof certificates.name === "string" && /^\w[\w.-]*$/.test(certificates.name))
+  )
+    throw new InvalidOptionError("certificates.name must be a DNS name, such as nodes.example.com");
+  if (security !== undefined && (sharedKeysOf(security).length === 0 || security.peers.size > 1))
+    throw new InvalidOptionError(
+      "a certificate lets its holder use any id, so it cannot be combined with keys for single nodes: remove certificates or security",
+    );
+}
+
 const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   id: true,
   epoch: true,
@@ -159,6 +210,8 @@ const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   sockets: true,
   keepAlive: true,
   security: true,
+  certificates: true,
+  curve: true,
   insecure: true,
   onError: true,
   greeting: true,
@@ -180,8 +233,8 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
     throw new InvalidOptionError(
       `${listen} means all interfaces: set advertise to the address at which peers reach "${id}"`,
     );
-  if (options.security === undefined && !options.insecure && !onThisMachine.test(listen))
-    throw new InsecureAddressError(listen);
+  const isSecured = options.security !== undefined || options.certificates !== undefined;
+  if (!isSecured && !options.insecure && !onThisMachine.test(listen)) throw new InsecureAddressError(listen);
   const dayMs = 86_400_000;
   const limits = outboxLimits(options);
   const heartbeatIntervalMs = integer("heartbeatIntervalMs", options.heartbeatIntervalMs ?? 1_000, 1, dayMs);
@@ -190,10 +243,12 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
   const pauseMs = integer("reconnectMs", options.reconnectMs ?? 100, 1, dayMs);
   integer("highWaterMarkFrames", options.highWaterMarkFrames ?? 128, 1, 1_000_000);
   if (options.security !== undefined) checkSecurity(options.security);
+  if (options.certificates !== undefined) checkCertificateOptions(options.certificates, options.security);
   return {
     ...options,
     limits,
     sockets: socketsOf(options),
+    curve: curveOf(options),
     keepAlive: options.keepAlive ?? true,
     epoch: integer("epoch", options.epoch ?? Date.now(), 1, Number.MAX_SAFE_INTEGER),
     peersMax: integer("peersMax", options.peersMax ?? 4_096, 1, 1_000_000),

@@ -1,5 +1,5 @@
 import { createHmac, createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
-import { fromZ85, type KeyPair } from "./keys.ts";
+import { fromZ85, type SecurityOptions, sharedKeysOf } from "./keys.ts";
 
 const label = "coterie link 2";
 
@@ -12,8 +12,16 @@ const label = "coterie link 2";
 export class Proofs {
   readonly #own: KeyObject;
   readonly #secrets = new Map<string, Buffer>();
+  /** For the node's further secrets. */
+  readonly #others: readonly Proofs[];
+  readonly #publicKey: string;
 
-  constructor({ publicKey, secretKey }: KeyPair) {
+  constructor(security: SecurityOptions) {
+    const { publicKey, secretKey, peers } = security;
+    this.#publicKey = publicKey;
+    this.#others = sharedKeysOf(security)
+      .slice(1)
+      .map((keys) => new Proofs({ ...keys, peers }));
     const x = fromZ85(publicKey).toString("base64url");
     const d = fromZ85(secretKey).toString("base64url");
     this.#own = createPrivateKey({ key: { kty: "OKP", crv: "X25519", x, d }, format: "jwk" });
@@ -26,6 +34,15 @@ export class Proofs {
       .update(`${routingId.length} ${routingId}`)
       .update(hello)
       .digest();
+  }
+
+  /** One proof for each secret that the peer may have. A peer with its own key has only one. */
+  all(publicKey: string, routingId: string, hello: Uint8Array): Buffer[] {
+    const others = publicKey === this.#publicKey ? this.#others : [];
+    return [
+      this.of(publicKey, routingId, hello),
+      ...others.map((other) => other.of(other.#publicKey, routingId, hello)),
+    ];
   }
 
   #secret(publicKey: string): Buffer {

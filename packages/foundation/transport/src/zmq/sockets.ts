@@ -13,6 +13,8 @@ export interface Sockets {
   read(receiver: RouterReceiver): void;
   /** Sends over a connection that a peer has made. Resolves with false if the connection is gone. */
   reply(route: string, frame: Buffer): Promise<boolean>;
+  /** Whether the peer of a connection has shown a valid certificate. */
+  isCertified?(route: string): boolean;
   /** Opens a DEALER. Never calls `user` before it returns. Throws if there are no resources for a socket. */
   connect(address: string, options: DealerOptions, user: ConnectionUser): Connection;
   /**

@@ -75,7 +75,7 @@ export class ZmqTransport implements Transport, MessageSender {
     const { id, security } = settings;
     const { counters, refused } = reports;
     this.id = id;
-    this.isSecured = security !== undefined;
+    this.isSecured = security !== undefined || settings.certificates !== undefined;
     this.sockets = sockets.kind;
     this.address = settings.advertise ?? sockets.address;
     this.#settings = settings;

@@ -103,19 +103,43 @@ export function curveClient(own: BoxKeys, serverKey: Buffer, metadata: Buffer): 
   };
 }
 
-/** `admits` is asked once the client has proven that it has the secret key of its public key. */
-export function curveServer(own: BoxKeys, metadata: Buffer, admits: (key: Buffer) => boolean): Mechanism {
+/** Returns the first of the server's keys for which the client has sealed its HELLO. Throws `ProtocolError`. */
+function openHello(keys: readonly BoxKeys[], client: Buffer, nonce: Buffer, sealed: Buffer): [BoxKeys, Box] {
+  const own = keys[0]!;
+  const box = new Box(own, client);
+  try {
+    box.open("CurveZMQHELLO---", nonce, sealed);
+    return [own, box];
+  } catch (error) {
+    if (keys.length === 1) throw error;
+    return openHello(keys.slice(1), client, nonce, sealed);
+  }
+}
+
+/**
+ * A server has one key pair for each of its secrets. `admits` is asked once the client has proven that it has the secret key of
+ * its public key.
+ */
+export function curveServer(
+  keys: readonly BoxKeys[],
+  metadata: Buffer,
+  admits: (key: Buffer) => boolean,
+): Mechanism {
   const nonces = new Nonces();
-  let welcomed: { transient: BoxKeys; clientTransient: Buffer; cookie: Buffer } | undefined;
+  let welcomed: { own: BoxKeys; transient: BoxKeys; clientTransient: Buffer; cookie: Buffer } | undefined;
 
   function hello(body: Buffer): Step {
     const data = expectCommand("HELLO", body, 194, 194);
     if (data[0] !== 1 || data[1] !== 0) throw new ProtocolError("the peer has another version of CURVE");
     const clientTransient = data.subarray(74, 106);
-    const first = new Box(own, clientTransient);
-    first.open("CurveZMQHELLO---", nonces.take(data.subarray(106)), data.subarray(114));
+    const [own, first] = openHello(
+      keys,
+      clientTransient,
+      nonces.take(data.subarray(106)),
+      data.subarray(114),
+    );
     // The cookie is opaque to the client. This end keeps its state with the connection, so random bytes are enough.
-    welcomed = { transient: transientKeys(), clientTransient, cookie: randomBytes(cookieBytes) };
+    welcomed = { own, transient: transientKeys(), clientTransient, cookie: randomBytes(cookieBytes) };
     const nonce = randomBytes(16);
     const box = first.seal("WELCOME-", nonce, Buffer.concat([welcomed.transient.publicKey, welcomed.cookie]));
     return { reply: commandBody("WELCOME", nonce, box) };
@@ -127,7 +151,7 @@ export function curveServer(own: BoxKeys, metadata: Buffer, admits: (key: Buffer
     start: () => undefined,
     step(body) {
       if (welcomed === undefined) return hello(body);
-      const { transient, clientTransient, cookie } = welcomed;
+      const { own, transient, clientTransient, cookie } = welcomed;
       const data = expectCommand("INITIATE", body, 248);
       if (!timingSafeEqual(data.subarray(0, cookieBytes), cookie))
         throw new ProtocolError("the cookie is wrong");

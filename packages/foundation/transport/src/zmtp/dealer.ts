@@ -1,5 +1,6 @@
 import { connect, type Socket } from "node:net";
 import type { Cancel, Clock } from "@coterie/ports";
+import type { TlsDialer } from "../tls/tls-links.ts";
 import { readLinkFrame } from "../wire/link-frame.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import { answerBytesMax, type Connection, type ConnectionUser } from "../zmq/sockets.ts";
@@ -13,75 +14,116 @@ const sessionSettings: SessionSettings = { type: "DEALER", messageBytesMax: answ
 const readBuffer = Buffer.allocUnsafeSlow(4_096);
 /** Frames that are waiting share one system call, up to about this many bytes. */
 const writeBytesTarget = 512 * 1024;
+/** TLS completes each write only in the next turn of the event loop. So this many bytes do not mean that the kernel is full. */
+const tlsPendingBytesMax = 64 * 1024;
 const nothing = Buffer.alloc(0);
 
-/** A DEALER over node:net. It writes in the caller's turn, and stops taking frames while the kernel's buffer is full. */
+/** One way to secure a connection. */
+export interface Attempt {
+  readonly tls?: TlsDialer;
+  readonly mechanism: Mechanism;
+}
+
+/**
+ * A DEALER over node:net. It writes in the caller's turn, and stops taking frames while the kernel's buffer is full. If the peer
+ * is reached but a handshake fails, it makes the next attempt at once. The user hears only of the last failure.
+ */
 export class NetConnection implements Connection {
-  readonly ended: Promise<void>;
+  readonly #end = Promise.withResolvers<void>();
+  readonly ended: Promise<void> = this.#end.promise;
   sending = false;
-  readonly #socket: Socket;
-  readonly #session: Session;
+  readonly #address: string;
+  readonly #settings: ZmqSettings;
   readonly #user: ConnectionUser;
   readonly #clock: Clock;
-  readonly #watchdog: Watchdog;
+  #socket!: Socket;
+  /** Undefined during the handshake of TLS. */
+  #session: Session | undefined;
+  #watchdog: Watchdog | undefined;
+  #pendingBytesMax = 0;
   /** Control messages of the link, which are sent before any records. */
   readonly #urgent: Buffer[][] = [];
   /** Cancels the time limit for connecting, or for lingering. */
-  #cancel: Cancel;
+  #cancel: Cancel = () => {};
   #phase: "handshake" | "open" | "closed" = "handshake";
 
   constructor(
     address: string,
-    mechanism: Mechanism,
+    attempts: readonly Attempt[],
     settings: ZmqSettings,
     clock: Clock,
     user: ConnectionUser,
   ) {
+    this.#address = address;
+    this.#settings = settings;
     this.#user = user;
     this.#clock = clock;
+    this.#try(attempts);
+  }
+
+  #try([attempt, ...others]: readonly Attempt[]): void {
+    if (attempt === undefined) throw new Error("the peer has its own key, and CURVE is switched off");
+    const { tls, mechanism } = attempt;
+    const [user, clock, settings] = [this.#user, this.#clock, this.#settings];
+    let session: Session | undefined;
+    let isReached = false;
+    /** Whether the peer has taken part in the handshake of TLS. A proxy without a backend only closes the connection. */
+    let hasAnswered = false;
+    const ended = (reason?: string): void => {
+      if (this.#phase === "handshake" && isReached && others.length > 0) return this.#try(others);
+      if (this.#phase === "handshake" && (hasAnswered || session?.isInHandshake)) user.cutOff?.();
+      this.#break(reason);
+    };
+    const begin = (): void => {
+      hasAnswered = tls !== undefined;
+      session = new Session(socket, mechanism, sessionSettings, {
+        ready: () => {
+          this.#phase = "open";
+          this.#watchdog = new Watchdog(socket, clock, settings.heartbeatTimeoutMs, () => this.#break());
+          this.send();
+        },
+        message: (frame) => {
+          this.#watchdog?.stop();
+          const message = readLinkFrame(frame);
+          if (message !== undefined && this.#phase === "open") user.received(message);
+        },
+        ended: (error) => ended(error?.reason),
+      });
+      this.#session = session;
+    };
     const callback = (length: number): boolean => {
-      this.#session.receive(readBuffer, length);
+      session?.receive(readBuffer, length);
       return true;
     };
-    const socket = connect({
-      ...endpointOf(address),
-      noDelay: true,
-      onread: { buffer: readBuffer, callback },
-    });
+    const target = { ...endpointOf(this.#address), noDelay: true, onread: { buffer: readBuffer, callback } };
+    const socket = tls === undefined ? connect(target) : tls(target, begin);
     this.#socket = socket;
+    this.#session = undefined;
+    this.#pendingBytesMax = tls === undefined ? 0 : tlsPendingBytesMax;
     if (!settings.keepAlive) socket.unref();
-    socket.on("error", (error) => {
-      if (this.#phase === "handshake" && isLocalError(error)) user.failed?.(error);
+    socket.on("error", (error: NodeJS.ErrnoException) => {
+      if (this.#phase !== "handshake") return;
+      if (isLocalError(error)) user.failed?.(error);
+      if (tls !== undefined && isReached && error.code !== "ECONNRESET" && error.code !== "EPIPE")
+        hasAnswered = true;
     });
     // The handshake needs the peer's event loop, which may be busy. The user's limit for the first answer covers it.
     this.#cancel = clock.wake(clock.now() + settings.connectTimeoutMs, () => this.#break());
-    socket.once("connect", this.#cancel);
-    this.ended = new Promise((resolve) =>
-      socket.once("close", () => {
-        this.#cancel();
-        resolve();
-      }),
-    );
-    this.#watchdog = new Watchdog(socket, clock, settings.heartbeatTimeoutMs, () => this.#break());
-    this.#session = new Session(socket, mechanism, sessionSettings, {
-      ready: () => {
-        this.#phase = "open";
-        this.send();
-      },
-      message: (frame) => {
-        this.#watchdog.stop();
-        const message = readLinkFrame(frame);
-        if (message !== undefined && this.#phase === "open") user.received(message);
-      },
-      ended: (error) => {
-        if (this.#session.isInHandshake) user.cutOff?.();
-        this.#break(error?.reason);
-      },
+    socket.once("connect", () => {
+      isReached = true;
+      this.#cancel();
+    });
+    if (tls === undefined) begin();
+    socket.once("close", () => {
+      if (session === undefined) ended();
+      if (socket !== this.#socket) return;
+      this.#cancel();
+      this.#end.resolve();
     });
   }
 
   sendFirst(message: Buffer | Buffer[]): void {
-    if (this.#phase === "open") this.#watchdog.start();
+    if (this.#phase === "open") this.#watchdog?.start();
     this.#urgent.push(Array.isArray(message) ? message : [message]);
     this.send();
   }
@@ -95,7 +137,7 @@ export class NetConnection implements Connection {
       do hasMore = this.#sendUrgent() || this.#sendFrame();
       while (hasMore && socket.writableLength < writeBytesTarget);
       socket.uncork();
-      if (socket.writableLength === 0) continue;
+      if (socket.writableLength <= this.#pendingBytesMax) continue;
       socket.write(nothing, this.#drained);
       return;
     }
@@ -111,24 +153,28 @@ export class NetConnection implements Connection {
     if (this.#phase === "closed") return;
     const lingers = this.#phase === "open" && lingerMs > 0 && this.#socket.writable;
     this.#phase = "closed";
-    this.#watchdog.stop();
-    if (!lingers) return this.#session.destroy();
+    this.#watchdog?.stop();
+    if (!lingers) return this.#destroy();
     while (this.#sendUrgent());
     // The peer closes its end when it has read everything. Closing earlier would reset the connection at its next answer.
     this.#socket.end();
-    this.#cancel = this.#clock.wake(this.#clock.now() + lingerMs, () => this.#session.destroy());
+    this.#cancel = this.#clock.wake(this.#clock.now() + lingerMs, () => this.#destroy());
+  }
+
+  #destroy(): void {
+    (this.#session ?? this.#socket).destroy();
   }
 
   #sendUrgent(): boolean {
     const parts = this.#urgent.shift();
-    if (parts !== undefined) this.#session.send(parts[0]!, parts.length === 1 ? noParts : parts.slice(1));
+    if (parts !== undefined) this.#session!.send(parts[0]!, parts.length === 1 ? noParts : parts.slice(1));
     return parts !== undefined;
   }
 
   #sendFrame(): boolean {
     const frame = this.#user.next();
     if (frame === undefined) return false;
-    this.#session.send(frame.bytes, frame.lent);
+    this.#session!.send(frame.bytes, frame.lent);
     this.#user.sent(frame);
     return true;
   }

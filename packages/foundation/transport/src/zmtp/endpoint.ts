@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 
 /** An address in the form that node:net takes. */
@@ -14,6 +15,14 @@ export function endpointOf(address: string): Endpoint {
     host: host === "*" ? "0.0.0.0" : host.replace(/(?<=%)\d+$/, interfaceName),
     port: Number(rest.slice(colon + 1)) || 0,
   };
+}
+
+/** Like `endpointOf`, but the name of an interface means its first IPv4 address, as in ZeroMQ. */
+export function listenEndpointOf(address: string): Endpoint {
+  const endpoint = endpointOf(address);
+  if ("path" in endpoint || isIP(endpoint.host) !== 0) return endpoint;
+  const own = Object.entries(networkInterfaces()).find(([name]) => name === endpoint.host)?.[1];
+  return { ...endpoint, host: own?.find(({ family }) => family === "IPv4")?.address ?? endpoint.host };
 }
 
 /** ZeroMQ takes the zone of an IPv6 address as a number or a name. Node.js takes only names, except on Windows. */

@@ -3,7 +3,7 @@ import { commandBody, commandData, ProtocolError } from "./frames.ts";
 
 /** One end of a security handshake, without I/O. */
 export interface Mechanism {
-  readonly name: "NULL" | "CURVE";
+  readonly name: "NULL" | "CURVE" | "TLS";
   readonly isServer: boolean;
   /** The command that this end sends after the greetings, if it begins. */
   start(): Buffer | undefined;
@@ -38,6 +38,14 @@ export function nullMechanism(metadata: Buffer): Mechanism {
     step: (body) => ({ metadata: expectCommand("READY", body) }),
   };
 }
+
+/** For a server that accepts only TLS. No client has this mechanism, so each one reports that the mechanisms differ. */
+export const refusingMechanism: Mechanism = {
+  name: "TLS",
+  isServer: true,
+  start: () => undefined,
+  step: () => ({ refused: true }),
+};
 
 /** Returns the data of a command. Throws `ProtocolError` if it is another command, or its data has the wrong length. */
 export function expectCommand(

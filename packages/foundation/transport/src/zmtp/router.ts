@@ -6,25 +6,32 @@ import type { Clock } from "@coterie/ports";
 import { AddressInUseError, InvalidAddressError } from "../errors.ts";
 import type { Counters } from "../metrics.ts";
 import { frameBytesMax } from "../outbox.ts";
+import { detectProtocol } from "../tls/first-bytes.ts";
+import type { TlsLinks } from "../tls/tls-links.ts";
 import { lentBytesMin } from "../wire/lent.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { RouterReceiver } from "../zmq/sockets.ts";
-import { endpointOf } from "./endpoint.ts";
-import type { Mechanism } from "./handshake.ts";
+import { listenEndpointOf } from "./endpoint.ts";
+import { type Mechanism, metadataOf, nullMechanism } from "./handshake.ts";
+import { PendingHandshakes } from "./pending-handshakes.ts";
 import { noParts, Session, type SessionSettings } from "./session.ts";
 
 export interface RouterParts {
   readonly settings: ZmqSettings;
   readonly clock: Clock;
   readonly counters: Counters;
-  /** Creates the server's end of a handshake with the peer at that address. */
+  /** Creates the server's end of a handshake without TLS, with the peer at that address. */
   mechanism(address: string): Mechanism;
+  readonly tls?: TlsLinks | undefined;
 }
 
 /** While this process is busy, the kernel must accept the new connections and the probes of all peers. */
 const backlog = 4_096;
 /** Node.js reads this many bytes at once. After a shorter chunk, it goes on to the next socket by itself. */
-const chunkBytes = 64 * 1024;
+const tcpChunkBytes = 64 * 1024;
+/** TLS delivers a long read in chunks of one record. */
+const tlsChunkBytes = 16 * 1024;
+const insideTls = nullMechanism(metadataOf("ROUTER"));
 /** The time limit for long reads in one turn of the event loop, so that the control lane does not wait for a large transfer. */
 const turnMs = 0.25;
 /** The longest keepalive time that the kernel accepts. */
@@ -36,7 +43,9 @@ export class NetRouter {
   readonly #parts: RouterParts;
   readonly #server: Server;
   readonly #sessionSettings: SessionSettings;
+  readonly #pending: PendingHandshakes;
   readonly #sessions = new Set<Session>();
+  readonly #certified = new WeakSet<Session>();
   /** The sessions whose handshake is complete, by routing id. */
   readonly #routes = new Map<string, Session>();
   #unnamed = 0;
@@ -45,6 +54,7 @@ export class NetRouter {
 
   constructor(parts: RouterParts) {
     this.#parts = parts;
+    this.#pending = new PendingHandshakes(parts.clock, parts.settings.link.openingMs);
     const { limits, heartbeatTimeoutMs } = parts.settings;
     // Messages that are too long but within this limit are received, counted and dropped.
     const messageBytesMax = frameBytesMax(limits) * 2;
@@ -65,7 +75,7 @@ export class NetRouter {
   /** Resolves with the address, including the chosen port. Throws `AddressInUseError` or `InvalidAddressError`. */
   async listen(): Promise<string> {
     const { listen } = this.#parts.settings;
-    const endpoint = endpointOf(listen);
+    const endpoint = listenEndpointOf(listen);
     // A killed process leaves its file behind. libzmq removes it, too.
     if ("path" in endpoint) await unlink(endpoint.path).catch(() => {});
     try {
@@ -87,24 +97,58 @@ export class NetRouter {
     return session !== undefined;
   }
 
+  isCertified(route: string): boolean {
+    const session = this.#routes.get(route);
+    return session !== undefined && this.#certified.has(session);
+  }
+
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve));
     for (const session of this.#sessions) session.destroy();
+    this.#pending.closeAll();
     this.#routes.clear();
     await closed;
   }
 
   #accept(socket: Socket): void {
-    const { settings, clock, counters } = this.#parts;
+    const { settings, counters, tls } = this.#parts;
     if (!settings.keepAlive) socket.unref();
+    const address = socket.remoteAddress ?? "";
+    let isReady = false;
+    const ready = (): void => {
+      isReady = true;
+      this.#pending.remove(socket, address);
+    };
+    this.#pending.add(socket, address);
+    // Every error also closes the socket.
+    socket.on("error", () => {});
+    socket.once("close", () => {
+      this.#pending.remove(socket, address);
+      // A probe sends nothing.
+      if (!isReady && socket.bytesRead > 0) counters.refusedHandshakes++;
+    });
+    if (tls === undefined)
+      return void this.#serve(socket, this.#parts.mechanism(address), tcpChunkBytes, ready);
+    detectProtocol(socket, (protocol) => {
+      if (protocol === "tls")
+        return tls.accept(socket, (secure, isCertified) => {
+          const session = this.#serve(secure, insideTls, tlsChunkBytes, ready);
+          if (isCertified) this.#certified.add(session);
+        });
+      this.#serve(socket.resume(), this.#parts.mechanism(address), tcpChunkBytes, () => {
+        counters.curveFallbacks++;
+        ready();
+      });
+    });
+  }
+
+  #serve(socket: Socket, mechanism: Mechanism, chunkBytes: number, ready: () => void): Session {
     let route: string | undefined;
     /** Settles when all messages so far are handled; undefined if they are. */
     let pending: Promise<void> | undefined;
-    const cancel = clock.wake(clock.now() + settings.link.openingMs, () => socket.destroy());
-    const mechanism = this.#parts.mechanism(socket.remoteAddress ?? "");
     const session = new Session(socket, mechanism, this.#sessionSettings, {
       ready: (routingId) => {
-        cancel();
+        ready();
         route = routingId === "" ? `\0${++this.#unnamed}` : routingId;
         // Version-1 nodes reconnect with the same routing id.
         this.#routes.get(route)?.destroy();
@@ -124,15 +168,10 @@ export class NetRouter {
       },
       ended: () => {
         if (route !== undefined) this.#routes.delete(route);
-        // A probe sends nothing.
-        else if (socket.bytesRead > 0) counters.refusedHandshakes++;
       },
     });
     this.#sessions.add(session);
-    socket.once("close", () => {
-      cancel();
-      this.#sessions.delete(session);
-    });
+    socket.once("close", () => this.#sessions.delete(session));
     socket.on("data", (chunk: Buffer) => {
       const isFull = chunk.length >= chunkBytes;
       if (isFull && this.#isTurnOver()) {
@@ -142,6 +181,7 @@ export class NetRouter {
       session.receive(chunk, chunk.length);
       if (isFull) release(chunk);
     });
+    return session;
   }
 
   #isTurnOver(): boolean {

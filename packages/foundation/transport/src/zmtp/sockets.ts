@@ -1,33 +1,54 @@
 import { endsWithin, systemClock } from "@coterie/node-kit";
 import { admitsKey } from "../zmq/key-check.ts";
-import { fromZ85 } from "../zmq/keys.ts";
+import { fromZ85, sharedKeysOf } from "../zmq/keys.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { DealerOptions, Reports, Sockets } from "../zmq/sockets.ts";
-import { NetConnection } from "./dealer.ts";
-import { type Mechanism, metadataOf, nullMechanism } from "./handshake.ts";
+import { type Attempt, NetConnection } from "./dealer.ts";
+import { type Mechanism, metadataOf, nullMechanism, refusingMechanism } from "./handshake.ts";
 import { NetRouter } from "./router.ts";
 
 /** Opens the sockets of a transport over node:net. They speak ZeroMQ's protocol, and run in the event loop's own thread. */
-export async function openNetSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
+export async function openNetSockets(
+  settings: ZmqSettings,
+  reports: Reports,
+  usesTls: boolean,
+): Promise<Sockets> {
   const clock = systemClock({ keepAlive: settings.keepAlive });
-  const { client, server } = await mechanisms(settings, reports);
-  const router = new NetRouter({ settings, clock, counters: reports.counters, mechanism: server });
+  const { clients, server } = await mechanisms(settings, reports);
+  const tls = usesTls
+    ? await (await import("../tls/tls-links.ts")).TlsLinks.open(settings, reports.refused, clock)
+    : undefined;
+  const router = new NetRouter({ settings, clock, counters: reports.counters, mechanism: server, tls });
+  const address = await router.listen().catch((error: unknown) => {
+    tls?.close();
+    throw error;
+  });
+  /** Every connection tries TLS first, so it returns to TLS as soon as the peer has been upgraded. */
+  const attempts = (to: string, options: DealerOptions): Attempt[] => [
+    ...(tls?.dialers(to, options.serverKey === settings.security?.publicKey) ?? []).map((dialer) => ({
+      tls: dialer,
+      mechanism: nullMechanism(metadataOf("DEALER", options.routingId)),
+    })),
+    ...clients(options).map((mechanism) => ({ mechanism })),
+  ];
   const open = new Set<Promise<void>>();
   return {
     kind: "net",
-    address: await router.listen(),
+    address,
     read(receiver) {
       router.receiver = receiver;
     },
     reply: async (route, frame) => router.reply(route, frame),
-    connect(address, options, user) {
-      const connection = new NetConnection(address, client(options), settings, clock, user);
+    isCertified: (route) => router.isCertified(route),
+    connect(to, options, user) {
+      const connection = new NetConnection(to, attempts(to, options), settings, clock, user);
       const { ended } = connection;
       open.add(ended);
       void ended.then(() => open.delete(ended));
       return connection;
     },
     async close(lingerMs) {
+      tls?.close();
       await router.close();
       // The process may exit next, and no other thread would send what is left.
       await endsWithin(systemClock(), Promise.all(open), { timeoutMs: lingerMs });
@@ -35,24 +56,40 @@ export async function openNetSockets(settings: ZmqSettings, reports: Reports): P
   };
 }
 
+/** The mechanisms for connections without TLS. */
 interface Mechanisms {
-  client(options: DealerOptions): Mechanism;
+  /** To be tried in turn. */
+  clients(options: DealerOptions): Mechanism[];
   server(address: string): Mechanism;
 }
 
-/** Loads the cipher only if the transport has `security`. */
-async function mechanisms({ security }: ZmqSettings, reports: Reports): Promise<Mechanisms> {
+const tlsOnlyReason = "it has another secret or does not use TLS, and this node accepts only TLS";
+
+/** Loads the cipher only if the transport uses CURVE. */
+async function mechanisms(settings: ZmqSettings, reports: Reports): Promise<Mechanisms> {
+  const { security, certificates, curve } = settings;
   const metadata = metadataOf("ROUTER");
-  if (security === undefined)
+  if (security === undefined && certificates === undefined)
     return {
-      client: ({ routingId }) => nullMechanism(metadataOf("DEALER", routingId)),
+      clients: ({ routingId }) => [nullMechanism(metadataOf("DEALER", routingId))],
       server: () => nullMechanism(metadata),
     };
+  if (security === undefined || !curve)
+    return {
+      clients: () => [],
+      server(address) {
+        reports.refused.refuse({ peer: address, address, reason: tlsOnlyReason, by: "here" });
+        return refusingMechanism;
+      },
+    };
   const { curveClient, curveServer, permanentKeys } = await import("./curve.ts");
-  const own = permanentKeys(security);
+  const keys = [security, ...sharedKeysOf(security).slice(1)].map(permanentKeys);
   return {
-    client: ({ routingId, serverKey }) =>
-      curveClient(own, fromZ85(serverKey!), metadataOf("DEALER", routingId)),
-    server: (address) => curveServer(own, metadata, (key) => admitsKey(security, reports, key, address)),
+    clients({ routingId, serverKey }) {
+      const ofDealer = metadataOf("DEALER", routingId);
+      if (serverKey !== security.publicKey) return [curveClient(keys[0]!, fromZ85(serverKey!), ofDealer)];
+      return keys.map((own) => curveClient(own, own.publicKey, ofDealer));
+    },
+    server: (address) => curveServer(keys, metadata, (key) => admitsKey(security, reports, key, address)),
   };
 }

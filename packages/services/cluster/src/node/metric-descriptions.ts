@@ -179,6 +179,8 @@ export const counters: Readonly<Record<string, string>> = {
   transport_refused_keys: "Connections rejected because the peer's public key was unknown.",
   transport_refused_handshakes:
     "Incoming connections whose handshake failed, for example because of a wrong or missing secret.",
+  transport_curve_fallbacks:
+    "Incoming connections that were encrypted with CURVE, although this node has TLS.",
   transport_unproven: "Frames received on connections whose node id had not been verified.",
   transport_strange_challenges:
     "Identity challenges received for links that this node did not open. These challenges indicate that another process is using this node's id.",
