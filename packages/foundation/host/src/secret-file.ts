@@ -1,17 +1,38 @@
 import { readFile } from "node:fs/promises";
-import { keysFromSecret, type SecurityOptions } from "@coterie/transport";
+import { warnOfSetting } from "@coterie/options";
+import { keysFromSecrets, type SecurityOptions } from "@coterie/transport";
 import { HostOptionError } from "./errors.ts";
 
 /**
  * Returns the option `transport.security` for nodes that share the secret in a file. White space around the secret is ignored.
- * Throws `HostOptionError`.
+ * To rotate the secret, put the old one into a file with the same name and the suffix `.previous`. Throws `HostOptionError`.
  */
 export async function keysFromSecretFile(file: string): Promise<SecurityOptions> {
+  let files = file;
   try {
-    return keysFromSecret((await readFile(file, "utf8")).trim());
+    const secret = (await readFile(file, "utf8")).trim();
+    const previous = await readPrevious(`${file}.previous`);
+    if (previous === "") return keysFromSecrets([secret]);
+    files = `${file} or ${file}.previous`;
+    const keys = keysFromSecrets([secret, previous]);
+    warnOfSetting(
+      `This node also accepts the secret in ${file}.previous. Delete that file once all nodes have the new secret.`,
+    );
+    return keys;
   } catch (cause) {
-    throw new HostOptionError(`The secret file ${file} cannot be used: ${(cause as Error).message}.`, {
+    throw new HostOptionError(`The secret file ${files} cannot be used: ${(cause as Error).message}.`, {
       cause,
     });
+  }
+}
+
+async function readPrevious(file: string): Promise<string> {
+  try {
+    return (await readFile(file, "utf8")).trim();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    // Node's permission model may allow only the secret's own file.
+    if (code === "ENOENT" || code === "ERR_ACCESS_DENIED") return "";
+    throw error;
   }
 }

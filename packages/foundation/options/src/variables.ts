@@ -6,6 +6,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const ofAnyPackage: ReadonlySet<string> = new Set(
   [
     "ID DATA CLUSTER LISTEN ADVERTISE SEEDS FOUNDERS SECRET RESTORE", // openCluster
+    "PREVIOUS_SECRET PEER_CERT PEER_KEY PEER_CA PEER_NAME",
     "DIRECTORY HTTP PEERS JOIN KEYS CONSENSUS GROUPS BEGIN_WITH_MAJORITY", // coterie node
     "URL VOTERS TLS_CERT TLS_KEY LOG_FORMAT", // clients and coterie serve
     "NODES API_TOKEN TOKEN", // the command line's clients

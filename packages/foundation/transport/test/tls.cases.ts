@@ -73,10 +73,10 @@ async function serve(t, server) {
 /** Resolves with the number of bytes that a TLS client gets before the node closes its connection. */
 async function visit(address, options) {
   const socket = tls.connect({ ...endpointOf(address), rejectUnauthorized: false, ...options });
-  let bytes = 0;
-  socket.on("error", () => {}).on("data", (chunk) => socket.destroy(void (bytes += chunk.length)));
+  const chunks = [];
+  socket.on("error", () => {}).on("data", (chunk) => socket.destroy(void chunks.push(chunk)));
   await new Promise((resolve) => socket.on("close", resolve));
-  return bytes;
+  return Buffer.concat(chunks).length;
 }
 
 test.serial("nodes with a secret use TLS, with an ephemeral key and a new identity each time", async (t) => {
@@ -246,7 +246,7 @@ test.serial("settings that cannot work together are refused", async (t) => {
       { certificates: { ...certificates, key: "-----BEGIN PRIVATE" } },
       /^certificates.key must be the path of a file$/,
     ],
-    [{ certificates }, /^a.pem cannot be used/],
+    [{ certificates }, /a.pem cannot be used/],
   ])
     await t.throwsAsync(node(t, "a", options), { code: "ERR_INVALID_OPTION", message });
   for (const secrets of [[], "3f9a1c7e5b2d4860", ["3f9a1c7e5b2d4860", "short"]])
@@ -255,15 +255,16 @@ test.serial("settings that cannot work together are refused", async (t) => {
 
 withOpenssl("a node sends nothing to a server that ignores the key and shows a certificate", async (t) => {
   const { cert, key } = authority(t)("server");
-  let [connections, bytes] = [0, 0];
+  let connections = 0;
+  const chunks = [];
   const server = tls.createServer({ cert: readFileSync(cert), key: readFileSync(key) }, (socket) =>
-    socket.on("error", () => {}).on("data", (chunk) => socket.destroy(void (bytes += chunk.length))),
+    socket.on("error", () => {}).on("data", (chunk) => socket.destroy(void chunks.push(chunk))),
   );
   server.on("connection", () => connections++);
   const a = await node(t, "a", { security: old, curve: false });
   a.greet({ id: "b", address: await serve(t, server) });
   await until(t, () => connections >= 3, "it tries again");
-  t.is(bytes, 0);
+  t.deepEqual(chunks, []);
 });
 
 withOpenssl(

@@ -10,13 +10,15 @@ import {
   warnOfUnknownVariables,
   withoutContext,
 } from "@coterie/host";
+import type { CertificateOptions } from "@coterie/transport";
 import type { BackupOptions, RestoreOptions } from "./backup/settings.ts";
 import { ClusterOptionError } from "./errors.ts";
 import type { GatewayOptions } from "./gateway/token-options.ts";
 import { checkIds, checkQuota, checkZone } from "./options.ts";
 import { addressesOf } from "./settings/addresses.ts";
+import { certificatesIn } from "./settings/certificates.ts";
 import { backupPathOf, checkDataFolder, dataFolderOf } from "./settings/paths.ts";
-import { chooseSecret, refuseGuessableSecret } from "./settings/secret.ts";
+import { checkPreviousSecret, chooseSecret, refuseGuessableSecret, secretsOf } from "./settings/secret.ts";
 
 /** Identifies this node, and tells it how to find the others. Each setting also has an environment variable. */
 export interface NodeOptions {
@@ -28,7 +30,7 @@ export interface NodeOptions {
   readonly cluster?: string;
   /**
    * Where to listen for the other nodes. `COTERIE_LISTEN`. Default: a free loopback port, or port 7201 on all interfaces
-   * if `secret` is set.
+   * if `secret` or `certificates` is set.
    */
   readonly listen?: string;
   /** The address at which the others reach this node. `COTERIE_ADVERTISE`. Default: `listen`, or this machine's first address. */
@@ -52,6 +54,15 @@ export interface NodeOptions {
   readonly quotaBytes?: number;
   /** Encrypts the connections, and admits only nodes with the same secret, of at least 16 characters. `COTERIE_SECRET`. */
   readonly secret?: string;
+  /** While you rotate the secret: the old one, with which this node still connects. `COTERIE_PREVIOUS_SECRET`. */
+  readonly previousSecret?: string;
+  /**
+   * Encrypts the connections, and admits only nodes with a certificate of your authority, or with `secret` if that is set too.
+   * `COTERIE_PEER_CERT`, `COTERIE_PEER_KEY`, `COTERIE_PEER_CA` and `COTERIE_PEER_NAME`. `false` ignores these variables.
+   */
+  readonly certificates?: CertificateOptions | false;
+  /** Whether the secret also works with CURVE, for nodes without TLS. `COTERIE_CURVE`, `on` or `off`. Default: true. */
+  readonly curve?: boolean;
   /** Backs the cluster up continuously, to a bucket or a folder. `false` ignores `COTERIE_BACKUP_URL`. */
   readonly backup?: BackupOptions | false;
   /**
@@ -74,6 +85,8 @@ export interface NodeSettings {
   readonly zone: string | undefined;
   readonly quotaBytes: number | undefined;
   readonly secret: string | undefined;
+  readonly previousSecret: string | undefined;
+  readonly certificates: CertificateOptions | undefined;
   readonly restore: string | RestoreOptions | undefined;
 }
 
@@ -92,6 +105,11 @@ const variables = [
   "SHARDS",
   "REPLICAS",
   "SECRET",
+  "PREVIOUS_SECRET",
+  "PEER_CERT",
+  "PEER_KEY",
+  "PEER_CA",
+  "PEER_NAME",
   "RESTORE",
   "RESTORE_AT",
   "RESTORE_PAUSED",
@@ -115,7 +133,8 @@ type GivenSettings = {
     | "advertise"
     | "seeds"
     | "zone"
-    | "secret"]: NodeOptions[Name];
+    | "secret"
+    | "certificates"]: NodeOptions[Name];
 };
 
 /** What the options and the variables say about the node, without defaults. */
@@ -131,6 +150,7 @@ export function givenSettings(options: NodeOptions, env: Environment = process.e
     seeds: options.seeds ?? (seeds === undefined ? undefined : seedsIn(seeds)),
     zone: options.zone ?? plain("ZONE"),
     secret: options.secret ?? literalIn(env, "SECRET"),
+    certificates: options.certificates ?? certificatesIn((name) => literalIn(env, name)),
   };
 }
 
@@ -146,6 +166,7 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     seeds = [],
     zone,
     secret,
+    certificates,
   } = givenSettings(options, env);
   const founderIds = splitList(literal("FOUNDERS") ?? "");
   const founders = options.founders ?? (literal("FOUNDERS") === undefined ? undefined : founderIds);
@@ -153,12 +174,14 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     id,
     directory: dataFolderOf(options.directory, literal("DATA")),
     cluster,
-    ...addressesOf({ listen, advertise, hasSecret: Boolean(secret) }),
+    ...addressesOf({ listen, advertise, hasSecret: Boolean(secret || certificates) }),
     seeds: checkSeeds(seeds),
     founders: founders && checkIds("founders", founders),
     zone: checkZone(zone),
     quotaBytes: checkQuota(options.quotaBytes ?? (plainValue(literal("QUOTA") ?? "") || undefined)),
     secret,
+    previousSecret: checkPreviousSecret(options.previousSecret ?? literal("PREVIOUS_SECRET"), secret),
+    certificates: certificates || undefined,
     restore: options.restore ?? backupPathOf(literal("RESTORE")),
   };
 }
@@ -170,7 +193,7 @@ export async function settingsAtStart(
     readonly signal?: AbortSignal;
     readonly log: (line: string) => void;
   },
-): Promise<NodeSettings & { readonly id: NodeId }> {
+): Promise<NodeSettings & { readonly id: NodeId; readonly secrets: readonly string[] }> {
   const settings = settingsOf(options);
   const directory = options.inMemory ? undefined : settings.directory;
   const owner = directory === undefined ? undefined : await folderOwner(directory);
@@ -182,7 +205,14 @@ export async function settingsAtStart(
     if (isFirstStart) withoutContext(() => options.log(`${id} starts with a new data folder: ${path}`));
   }
   const secret = await chooseSecret({ ...settings, directory, isFirstStart, signal: options.signal });
-  return { ...settings, id, secret, cluster: clusterNameOf(settings.cluster, owner?.cluster) };
+  if (settings.previousSecret !== undefined)
+    withoutContext(() =>
+      options.log(
+        `${id} also accepts the previous secret. Remove COTERIE_PREVIOUS_SECRET once all nodes have the new one.`,
+      ),
+    );
+  const secrets = secretsOf(secret, settings);
+  return { ...settings, id, secret, secrets, cluster: clusterNameOf(settings.cluster, owner?.cluster) };
 }
 
 /** The variables for the store's options `shards` and `replicas`. */

@@ -11,7 +11,7 @@ import {
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost, type Host, keysFromSecretFile } from "@coterie/host";
-import { keysFromSecret } from "@coterie/transport";
+import { keysFromSecret, keysFromSecrets } from "@coterie/transport";
 import test from "ava";
 import { type NodeOptions, openCluster } from "../src/index.ts";
 import { addressesOf } from "../src/settings/addresses.ts";
@@ -181,6 +181,37 @@ test.serial(
     await using running = await earlierNode("running", secret);
     t.like(await start({ directory: "new", secret, seeds: [running.transport.address] }), { secret });
     t.like(await start({ directory: "new", secret }), { secret });
+  },
+);
+
+test.serial("a rotation accepts both secrets in each form, and ends without the quotes", async (t) => {
+  enter("rotation");
+  const [previousSecret, next] = [`"${trimmed}"`, "0684d2b5e7c1a9f3"];
+  await leaveData("data/coterie", previousSecret);
+  const { secrets } = await start({ secret: `${next}\n`, previousSecret });
+  t.deepEqual(secrets, [next, trimmed, previousSecret, `${next}\n`]);
+  t.regex(said.join(), /Remove COTERIE_PREVIOUS_SECRET/);
+  t.deepEqual((await start({ secret: `${next}\n` })).secrets, [next]);
+  for (const wrong of [
+    { previousSecret },
+    { secret: next, previousSecret: "short" },
+    { directory: "new", secret: next, previousSecret: "replace-this-with-your-secret" },
+  ])
+    await t.throwsAsync(start(wrong), { code: "CLUSTER_OPTION", message: /COTERIE_PREVIOUS_SECRET/ });
+  writeFileSync("secret", next);
+  writeFileSync("secret.previous", `${trimmed}\n`);
+  t.deepEqual(await keysFromSecretFile("secret"), keysFromSecrets([next, trimmed]));
+});
+
+test.serial(
+  "the variables for certificates name three files, and make the node listen on all interfaces",
+  (t) => {
+    const env = { COTERIE_PEER_CERT: '"a.pem"', COTERIE_PEER_KEY: "a.key", COTERIE_PEER_CA: "ca.pem" };
+    const { certificates, listen } = settingsOf({}, { ...env, COTERIE_PEER_NAME: "nodes" });
+    t.deepEqual([certificates, said], [{ cert: "a.pem", key: "a.key", ca: "ca.pem", name: "nodes" }, []]);
+    t.regex(listen, /:7201$/);
+    t.is(settingsOf({ certificates: false }, env).certificates, undefined);
+    t.throws(() => settingsOf({}, { ...env, COTERIE_PEER_CA: "" }), { message: /set COTERIE_PEER_CA\.$/ });
   },
 );
 

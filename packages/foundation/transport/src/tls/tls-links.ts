@@ -1,5 +1,6 @@
 import { constants } from "node:crypto";
 import type { NetConnectOpts, Socket } from "node:net";
+import { resolve } from "node:path";
 import {
   type ConnectionOptions,
   connect,
@@ -56,8 +57,10 @@ export class TlsLinks {
   /** Throws `InvalidOptionError` if the certificates cannot be used. */
   static async open(settings: ZmqSettings, refused: RefusedPeers, clock: Clock): Promise<TlsLinks> {
     const links = new TlsLinks(settings, refused);
-    const files = settings.certificates;
-    if (files === undefined) return links;
+    if (settings.certificates === undefined) return links;
+    const { cert, key, ca } = settings.certificates;
+    // The process may change its working directory before it reads the files again.
+    const files = { cert: resolve(cert), key: resolve(key), ca: resolve(ca) };
     const pems = await readCertificates(files);
     await checkCertificates(files, pems);
     links.#use(pems);

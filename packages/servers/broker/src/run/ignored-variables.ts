@@ -2,6 +2,7 @@
 const flagOfVariable: Readonly<Record<string, string>> = {
   COTERIE_DATA: "--data",
   COTERIE_SECRET: "--secret-file",
+  COTERIE_PREVIOUS_SECRET: "the file FILE.previous next to --secret-file FILE",
   COTERIE_SEEDS: "--peers",
   RABBITMQ_DEFAULT_USER: "--user-file",
   RABBITMQ_DEFAULT_PASS: "--user-file",

@@ -7,6 +7,7 @@ import { type FlagValues, flagOfVariable, type Variables } from "./flag-values.t
 const ofOpenCluster: Readonly<Record<string, string>> = {
   COTERIE_DATA: "--data-dir",
   COTERIE_SECRET: "--secret-file",
+  COTERIE_PREVIOUS_SECRET: "the file FILE.previous next to --secret-file FILE",
   COTERIE_SEEDS: "--initial-cluster",
 };
 

@@ -6,6 +6,7 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 const replacements: Readonly<Record<string, string>> = {
   COTERIE_DATA: "--data",
   COTERIE_SECRET: "--secret-file",
+  COTERIE_PREVIOUS_SECRET: "the file FILE.previous next to --secret-file FILE",
   COTERIE_SEEDS: "--servers",
   ZOO_SERVER_ID: "ZOO_MY_ID",
   ZOOKEEPER_SERVER_ID: "ZOO_MY_ID",

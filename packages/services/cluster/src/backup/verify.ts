@@ -141,6 +141,8 @@ async function tryRestore(
       listen: "tcp://127.0.0.1:*",
       advertise: "",
       secret: "",
+      previousSecret: "",
+      certificates: false as const,
     };
     let time = 0;
     const onRestored = (takenAt: number): void => {

@@ -19,6 +19,7 @@ const compared = ["id", "cluster", "listen", "advertise", "seeds"] as const;
 /** What a node tells the other processes of its folder about its settings. */
 export interface SharedSettings {
   readonly pid: number;
+  /** Also true for a node with certificates. */
   readonly hasSecret: boolean;
   readonly hasTokens: boolean;
   readonly hasBackup?: boolean;
@@ -31,7 +32,7 @@ export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
 
 /** The settings of a node that has started with these options, id and cluster name. */
 export function sharedSettings(options: ClusterOptions, id: string, cluster: string): SharedSettings {
-  const { listen, advertise, seeds, zone, secret } = givenSettings(options);
+  const { listen, advertise, seeds, zone, secret, certificates } = givenSettings(options);
   const others = Object.fromEntries(inherited.map((name) => [name, options[name]]));
   // Another process may have another working directory.
   if (typeof options.store?.folder === "string")
@@ -39,7 +40,7 @@ export function sharedSettings(options: ClusterOptions, id: string, cluster: str
   const all = { ...others, id, cluster, listen, advertise, seeds, zone } as SharedSettings["options"];
   return {
     pid: process.pid,
-    hasSecret: Boolean(secret),
+    hasSecret: Boolean(secret || certificates),
     hasTokens: hasTokens(options),
     hasBackup: hasBackup(options.backup),
     options: all,
@@ -65,7 +66,7 @@ export function demandSameNode(directory: string, options: ClusterOptions, runni
       `This process shares node ${running.options.id}, ${difference}. Its seeds count once it runs the node.`,
     );
   }
-  if (given.secret && !running.hasSecret) refuse("which has no secret");
+  if ((given.secret || given.certificates) && !running.hasSecret) refuse("which has no secret");
   if (hasBackup(options.backup) !== (running.hasBackup === true))
     warnOfSetting(
       `This process shares node ${running.options.id} in process ${running.pid}, but only one of the two has the option backup (COTERIE_BACKUP_URL). The backup stops while the other one runs the node. Give all processes the same option.`,
@@ -78,7 +79,7 @@ export function optionsForTakeover(
   former: SharedSettings,
 ): ClusterOptions | undefined {
   const given = givenSettings(options);
-  if (former.hasSecret && !given.secret) return undefined;
+  if (former.hasSecret && !given.secret && !given.certificates) return undefined;
   const own: Readonly<Record<string, unknown>> = { ...options, ...given };
   const missing = Object.entries(former.options).filter(([name]) => own[name] === undefined);
   const all: ClusterOptions = { ...options, ...Object.fromEntries(missing) };

@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, openLog } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
-import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
+import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import {
   backupSettings,
   isContinuous,
@@ -49,7 +49,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
   // Only the process that gets the folder tells about it.
   const lines: string[] = [];
   const settings = await settingsAtStart({ ...options, log: (line) => lines.push(line) });
-  const { id, cluster, listen, advertise, secret, seeds, restore: backup } = settings;
+  const { id, cluster, listen, advertise, secrets, certificates, seeds, restore: backup } = settings;
   // A test that asks for a node in memory must not write to the backup of its environment.
   const continuousBackup = backupSettings(options.backup ?? (options.inMemory ? false : undefined));
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
@@ -85,7 +85,9 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
         },
         ...(mode.isInThread && { sockets: "net" }),
         ...(advertise && { advertise }),
-        ...(secret && { security: keysFromSecret(secret) }),
+        ...(secrets.length > 0 && { security: keysFromSecrets(secrets) }),
+        ...(certificates && { certificates }),
+        ...(options.curve !== undefined && { curve: options.curve }),
       },
     });
     closing.push(() => real[Symbol.asyncDispose]());

@@ -5,29 +5,59 @@ import { createZmqTransport, keysFromSecret, whyGuessable } from "@coterie/trans
 import { ClusterOptionError } from "../errors.ts";
 
 const setting = "The secret (COTERIE_SECRET)";
+const previousSetting = "The previous secret (COTERIE_PREVIOUS_SECRET)";
 const onThisMachine = /^(?:ipc:|tcp:\/\/(?:127\.|localhost:|\[::1\]:))/;
 /** An empty file. It exists if the node last used its secret without the white space and quotes. */
 const marker = "secret-is-trimmed";
 const answerMs = 2_000;
 const askedMax = 32;
 
-/** Throws `ClusterOptionError` if other machines could connect with a secret that they can guess. */
-export function refuseGuessableSecret({
-  secret,
-  listen,
-}: {
-  secret: string | undefined;
-  listen: string;
-}): void {
-  const reason = typeof secret === "string" ? whyGuessable(secret) : undefined;
-  if (reason !== undefined && !onThisMachine.test(listen))
-    throw new ClusterOptionError(
-      `${setting} ${reason}, so others could guess it and read all data. Give all nodes the same random secret, such as the output of "openssl rand -hex 32".`,
-    );
+interface GivenSecrets {
+  readonly secret: string | undefined;
+  readonly previousSecret: string | undefined;
 }
 
-interface SecretParts {
-  readonly secret: string | undefined;
+/** Throws `ClusterOptionError` if other machines could connect with a secret that they can guess. */
+export function refuseGuessableSecret(given: GivenSecrets & { readonly listen: string }): void {
+  for (const [name, secret] of [
+    [setting, given.secret],
+    [previousSetting, given.previousSecret],
+  ]) {
+    const reason = typeof secret === "string" ? whyGuessable(secret) : undefined;
+    if (reason !== undefined && !onThisMachine.test(given.listen))
+      throw new ClusterOptionError(
+        `${name} ${reason}, so others could guess it and read all data. Give all nodes the same random secret, such as the output of "openssl rand -hex 32".`,
+      );
+  }
+}
+
+/** Returns undefined for an empty text. Throws `ClusterOptionError`. */
+export function checkPreviousSecret(
+  previous: string | undefined,
+  secret: string | undefined,
+): string | undefined {
+  if (previous === undefined || previous === "") return undefined;
+  if (typeof previous !== "string" || previous.length < 16)
+    throw new ClusterOptionError(
+      `${previousSetting} must be the cluster's old secret, which has at least 16 characters.`,
+    );
+  if (!secret)
+    throw new ClusterOptionError(`${previousSetting} is set, but no new one. Also set COTERIE_SECRET.`);
+  return previous;
+}
+
+/** All secrets with which the node connects. During a rotation, other nodes may use each with or without its quotes. */
+export function secretsOf(
+  chosen: string | undefined,
+  { secret, previousSecret }: GivenSecrets,
+): readonly string[] {
+  if (!chosen) return [];
+  if (previousSecret === undefined) return [chosen];
+  const trimmed = unquote(previousSecret);
+  return [...new Set([chosen, trimmed.length < 16 ? previousSecret : trimmed, previousSecret, secret!])];
+}
+
+interface SecretParts extends GivenSecrets {
   readonly seeds: readonly string[];
   /** Undefined for a node without a disk. */
   readonly directory: string | undefined;
@@ -38,7 +68,7 @@ interface SecretParts {
 /**
  * Decides whether the white space and quotes around a secret are part of it. In a new cluster they are not. A cluster that an
  * earlier release began may use them, and both its upgraded nodes and its new nodes must then do the same. So the node uses the
- * form that its seeds accept. If no seed answers, it uses the form of its last start.
+ * form that its seeds accept. If no seed answers, it uses the form of its last start. A rotation always ends without them.
  */
 export async function chooseSecret(parts: SecretParts): Promise<string | undefined> {
   const { secret, directory, isFirstStart } = parts;
@@ -47,7 +77,9 @@ export async function chooseSecret(parts: SecretParts): Promise<string | undefin
   const disk = directory === undefined ? undefined : fileDisk(directory);
   const wasTrimmed = isFirstStart || (await disk?.list("host"))?.includes(marker);
   const [usual, other] = wasTrimmed ? [trimmed, secret] : [secret, trimmed];
-  const chosen = !(await isAccepted(usual, parts)) && (await isAccepted(other, parts)) ? other : usual;
+  const ofCluster = async (): Promise<string> =>
+    !(await isAccepted(usual, parts)) && (await isAccepted(other, parts)) ? other : usual;
+  const chosen = parts.previousSecret === undefined ? await ofCluster() : trimmed;
   if (disk !== undefined) {
     await disk.createFolder("host");
     if (chosen === secret) await disk.remove(`host/${marker}`);
@@ -57,7 +89,7 @@ export async function chooseSecret(parts: SecretParts): Promise<string | undefin
   warnOfSetting(
     chosen === trimmed
       ? `${setting} has white space or quotes around it, which this node ignores.`
-      : `${setting} has white space or quotes around it, and this cluster uses them as part of the secret. To remove them, stop all nodes first.`,
+      : `${setting} has white space or quotes around it, and this cluster uses them as part of the secret. To remove them, rotate the secret.`,
   );
   return chosen;
 }
