@@ -207,3 +207,9 @@ export function rethrowAfter(changed: number, error: unknown): never {
 export function isDenial(error: unknown): boolean {
   return (error as Error | undefined)?.name === "AccessDeniedError";
 }
+
+/** Every kind of log has its own code for this error. On a node without a vote, `reason` contains the member's code. */
+export function isTooLarge(error: unknown): boolean {
+  const { code, reason } = error as { readonly code?: string; readonly reason?: string };
+  return String(reason ?? code).endsWith("_COMMAND_TOO_LARGE");
+}

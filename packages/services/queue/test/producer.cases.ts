@@ -29,7 +29,7 @@ class Puts {
     const session = ++this.sessions;
     await this.onOpen(wait);
     const propose = async (command, options) => {
-      await this.onPropose(options, session);
+      await this.onPropose(options, session, command);
       return this.scene.do(command);
     };
     return { propose };
@@ -138,7 +138,10 @@ test("a burst of puts waits for its turn, in order, and the default timeout does
   puts.scene.open("q", { bytesMax: 1e9 });
   const held = [];
   puts.onPropose = () => new Promise((resolve) => held.push(resolve));
-  const all = Promise.all(Array.from({ length: 7_000 }, (_, i) => puts.put(i)));
+  // Puts with a signal share no command.
+  const all = Promise.all(
+    Array.from({ length: 7_000 }, (_, i) => puts.put(i, { signal: new AbortController().signal })),
+  );
   const rounds = [];
   for (await tick(); held.length > 0; await tick()) {
     rounds.push(held.length);
@@ -147,6 +150,43 @@ test("a burst of puts waits for its turn, in order, and the default timeout does
   }
   t.deepEqual(rounds, [2_048, 2_048, 2_048, 856]);
   t.true((await all).every(([id], i) => id === i + 1));
+});
+
+test("concurrent puts share a command, and keep their order, their ids and their own timeouts", async (t) => {
+  const puts = new Puts();
+  const commands = [];
+  for (const queue of ["q", "other"]) puts.scene.open(queue, { bytesMax: 1e9 });
+  await puts.put("opens the session");
+  puts.onPropose = async ({ timeoutMs }, _, { messages }) => void commands.push([messages.length, timeoutMs]);
+  const numbers = await Promise.all([
+    ...["alone", "a", "b"].map((text) => puts.put(text)),
+    puts.put("with tags", { tags: ["tag"] }),
+    ...["c", "d"].map((text) => puts.put(text)),
+    ...["e", "f"].map((text) => puts.producer.put("other", [text], {})),
+    ...["g", "h"].map((text) => puts.put(text)),
+    puts.put("hurried", { timeoutMs: 100 }),
+  ]);
+  t.deepEqual(numbers.flat(), [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
+  t.deepEqual(commands, [...[1, 2, 1, 2, 2, 2].map((count) => [count, 1_000]), [1, 100]]);
+  const withIds = await Promise.all(["w", "x", "y", "x"].map((id) => puts.put(id, { id })));
+  t.deepEqual(withIds.flat(), [13, 14, 15, 14]);
+});
+
+test("if a shared command is refused, each put gets its own outcome", async (t) => {
+  const tooLarge = Object.assign(new Error("too large"), { code: "RAFT_COMMAND_TOO_LARGE" });
+  for (const [refuse, wanted] of [
+    [(puts) => puts.scene.open("q", { bytesMax: 2 * (limits.messageBytes + 20) }), [1, 2, "QUEUE_FULL"]],
+    [() => Promise.reject(tooLarge), [1, 2, 3]],
+    [() => Promise.reject(Object.assign(new Error("lost"), { code: "UNKNOWN" })), [1, "UNKNOWN", "UNKNOWN"]],
+  ]) {
+    const puts = new Puts();
+    puts.scene.open("q", { bytesMax: 1e9 });
+    puts.onPropose = async (_, __, { messages }) => messages.length > 1 && refuse(puts);
+    const all = ["a", "b", "c"].map((text) =>
+      puts.put(text, { whenFull: "refuse" }).catch(({ code }) => code),
+    );
+    t.deepEqual((await Promise.all(all)).flat(), wanted);
+  }
 });
 
 test("a queue whose dead letters are full takes no messages until they have room", async (t) => {

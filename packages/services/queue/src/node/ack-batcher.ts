@@ -10,7 +10,7 @@ import {
 import { type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import { DeliveryLostError, isDenial } from "../errors.ts";
+import { DeliveryLostError, isDenial, isTooLarge } from "../errors.ts";
 import type { QueuesLog, Sessions } from "../options.ts";
 import type { ReportRoute } from "./history/reports.ts";
 import type { InboxView } from "./views.ts";
@@ -26,6 +26,8 @@ interface Ack extends BatchSize {
 }
 
 const retryMs = 100;
+/** Lazy endings wait until the previous batch is this old. */
+const lazyMs = 20;
 /** The size of the results in one command. */
 const batchBytes = 524_288;
 
@@ -40,7 +42,7 @@ export const closingMs = 1_500;
  * messages would stay assigned to this node.
  *
  * One batch is in flight at a time. The next batch waits for the end of the event loop's turn, unless this node puts or asks
- * for a message first. Both commands then share their messages and disk writes.
+ * for a message first. Both commands then share their messages and disk writes. A batch of only lazy endings waits longer.
  */
 export class AckBatcher {
   readonly #log: QueuesLog;
@@ -52,8 +54,12 @@ export class AckBatcher {
   readonly #waiting: Ack[] = [];
   #inFlight: Promise<void> | undefined;
   #cancelFlush: Cancel | undefined;
+  #flushAt = Number.POSITIVE_INFINITY;
+  #sentAt = Number.NEGATIVE_INFINITY;
   #closed: (() => Error) | undefined;
   #last = 0;
+  /** How many of the waiting endings are lazy. */
+  #lazy = 0;
   /** The maximum number of deliveries in the next command. Halved after a command that was too large for the log. */
   #countMax: number = limits.stepMax;
 
@@ -73,7 +79,13 @@ export class AckBatcher {
   }
 
   /** Resolves once the group has applied the ending. Throws `DeliveryLostError`, `TimeoutError`, or the signal's reason. */
-  async settle(session: number, queue: string, ending: Ending, wait: Wait = {}): Promise<void> {
+  async settle(
+    session: number,
+    queue: string,
+    ending: Ending,
+    wait: Wait = {},
+    isLazy = false,
+  ): Promise<void> {
     if (this.#closed) throw this.#closed();
     const number = ++this.#last;
     const timedOut = (_: number, timeoutMs: number): Error =>
@@ -91,8 +103,14 @@ export class AckBatcher {
       count: 1,
       bytes: (ending.result ?? ending.error)?.length ?? 0,
     });
+    if (isLazy) this.#lazy++;
     this.#flushSoon();
     return settled;
+  }
+
+  /** How many callers wait for the group's response. */
+  get size(): number {
+    return this.#callers.size;
   }
 
   get reportRoute(): ReportRoute {
@@ -109,15 +127,25 @@ export class AckBatcher {
   }
 
   #flushSoon(): void {
-    if (this.#canSend) this.#cancelFlush ??= this.#clock.wake(this.#clock.now(), () => this.flush());
+    if (!this.#canSend) return;
+    const now = this.#clock.now();
+    const at = this.#lazy === this.#waiting.length ? Math.max(now, this.#sentAt + lazyMs) : now;
+    if (at >= this.#flushAt) return;
+    this.#cancelFlush?.();
+    this.#flushAt = at;
+    this.#cancelFlush = this.#clock.wake(at, () => this.flush());
   }
 
   /** Proposes the next batch now, unless a batch is in flight. */
   flush(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
+    this.#flushAt = Number.POSITIVE_INFINITY;
     if (!this.#canSend) return;
     const batch = takeFitting(this.#waiting, { count: this.#countMax, bytes: batchBytes });
+    // Endings that remain or are repeated have waited long enough.
+    this.#lazy = 0;
+    this.#sentAt = this.#clock.now();
     this.#inFlight = this.#send(batch).then(() => {
       this.#inFlight = undefined;
       this.#flushSoon();
@@ -199,10 +227,4 @@ export class AckBatcher {
         ),
     );
   }
-}
-
-/** Every kind of log has its own code for this error. On a node without a vote, `reason` contains the member's code. */
-function isTooLarge(error: unknown): boolean {
-  const { code, reason } = error as { readonly code?: string; readonly reason?: string };
-  return String(reason ?? code).endsWith("_COMMAND_TOO_LARGE");
 }

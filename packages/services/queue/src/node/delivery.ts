@@ -54,9 +54,10 @@ export interface Delivery<Body = unknown> {
   readonly signal: AbortSignal;
   /**
    * Removes the message, and resolves once a majority has confirmed this. The history and the message's parent get the
-   * `result`. Throws `DeliveryLostError` or `TimeoutError`.
+   * `result`. With `lazy`, the call may wait 20 ms to share a commit, if that holds back no other message. Throws
+   * `DeliveryLostError` or `TimeoutError`.
    */
-  acknowledge(options?: Wait & { readonly result?: unknown }): Promise<void>;
+  acknowledge(options?: Wait & { readonly result?: unknown; readonly lazy?: boolean }): Promise<void>;
   /**
    * Reports that processing has failed. The message is redelivered later, or becomes a dead letter after `attemptsMax`
    * failures. Throws the same errors as `acknowledge`.
@@ -131,17 +132,19 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #isCancelled = false;
   readonly #acks: AckBatcher;
   readonly #settling: (message: HeldMessage<Body>) => void;
+  readonly #hasRoom: () => boolean;
   /** Created on demand: most deliveries end before their signal is used. */
   #lost: AbortController | undefined;
   #isLost = false;
   #ending: Ending | undefined;
   #settled: Promise<void> | undefined;
 
-  /** `settling` is called as soon as the holder settles the message. */
+  /** `settling` is called as soon as the holder settles the message. `hasRoom` tells whether the consumer can get more messages without that. */
   constructor(
     message: Delivered,
     acks: AckBatcher,
     settling: (message: HeldMessage<Body>) => void = () => {},
+    hasRoom: () => boolean = () => false,
   ) {
     this.id = message.id;
     this.queue = message.queue;
@@ -160,6 +163,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#acks = acks;
     if (message.isCancelled) this.cancel();
     this.#settling = settling;
+    this.#hasRoom = hasRoom;
     try {
       this.body = bodies.decode(bytesOf(message.body)) as Body;
     } catch (error) {
@@ -193,7 +197,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   }
 
   // Handlers destructure messages: `({ body, reject }) => ...`.
-  readonly acknowledge = (options?: Wait & { readonly result?: unknown }): Promise<void> =>
+  readonly acknowledge: Delivery["acknowledge"] = (options) =>
     this.#settle({ how: "acknowledged", ...(this.#wantsResult && encoded(options?.result)) }, options);
 
   readonly reject = async (options: RejectOptions & Wait = {}): Promise<void> => {
@@ -280,8 +284,9 @@ export class HeldMessage<Body> implements Delivery<Body> {
     return this.#settled;
   }
 
-  #send(ending: Ending, wait: Wait | undefined): Promise<void> {
-    const send = (): Promise<void> => this.#acks.settle(this.#session, this.queue, ending, wait);
+  #send(ending: Ending, wait: (Wait & { readonly lazy?: boolean }) | undefined): Promise<void> {
+    const isLazy = wait?.lazy === true && this.key === undefined && this.#parent === 0 && this.#hasRoom();
+    const send = (): Promise<void> => this.#acks.settle(this.#session, this.queue, ending, wait, isLazy);
     return this.#reports?.isBusy ? this.#reports.sent.then(send) : send();
   }
 

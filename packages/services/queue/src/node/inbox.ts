@@ -1,7 +1,8 @@
 import { type Chosen, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
 import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
 import type { Result, Wanted } from "../core/commands.ts";
-import type { QueueSettings } from "../core/settings.ts";
+import { hasKeyLimits } from "../core/key-limits.ts";
+import { hasLimits, type QueueSettings } from "../core/settings.ts";
 import { errorOf, isDenial } from "../errors.ts";
 import type { QueuesLog, QueuesOptions, Sessions } from "../options.ts";
 import { AckBatcher, closingMs } from "./ack-batcher.ts";
@@ -280,9 +281,28 @@ export class Inbox {
       if (this.#view.holderOf(message.id, message.attempt) === message.session) this.#receive(message);
   }
 
+  /** Whether the receiver would get further messages, even if the group learned of an ending only later. */
+  #hasRoom(receiver: Receiver | undefined): boolean {
+    if (receiver === undefined || 2 * (this.#held.size + this.acks.size + 1) > receiver.prefetch)
+      return false;
+    return !this.isLimited(receiver.queue);
+  }
+
+  /** Whether the time of a held message runs, or the message counts against a limit. */
+  isLimited(queue: string): boolean {
+    const settings = this.settingsOf(queue);
+    if (settings === undefined) return false;
+    return Number.isFinite(settings.holdMsMax) || hasLimits(settings) || hasKeyLimits(settings);
+  }
+
   #receive(message: Delivered): void {
     const receiver = this.#receivers.get(message.consumer);
-    const held = new HeldMessage(message, this.acks, (ended) => this.#release(ended));
+    const held = new HeldMessage(
+      message,
+      this.acks,
+      (ended) => this.#release(ended),
+      () => this.#hasRoom(receiver),
+    );
     if (receiver === undefined) {
       // The receiver gave up before the message arrived. The group does not know this yet, or the `cancel` command was lost.
       void held.requeue().catch(() => {});

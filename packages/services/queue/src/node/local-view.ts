@@ -1,6 +1,7 @@
 import type { Clock, Wait } from "@coterie/host";
 import { ifAvailable, isUnavailable } from "@coterie/service-kit/disk";
 import type { QueuesMachine } from "../core/machine.ts";
+import { bytesMaxOf } from "../core/quota.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import { rethrowAfter } from "../errors.ts";
 import type { QueuesLog } from "../options.ts";
@@ -38,6 +39,13 @@ export class LocalView implements ProducerView, InboxView {
 
   lackFor(command: PutCommand): Lack | undefined {
     return this.room.lackForDeadLetters(this.queuesOf(command));
+  }
+
+  hasRoom(name: string, bytes: number): boolean {
+    const { state } = this.#machine;
+    const queue = state.queues.get(name);
+    if (queue === undefined || state.usedBytes + bytes > state.bytesMax) return false;
+    return queue.bytes + bytes <= bytesMaxOf(state, queue);
   }
 
   checkBeforePut(flows: Flows): void {

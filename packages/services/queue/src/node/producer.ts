@@ -6,9 +6,18 @@ import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
 import { tagBytesOf } from "../core/history/life.ts";
 import { limits } from "../core/limits.ts";
 import { idBytes } from "../core/put-ids.ts";
-import { QueueFullError, valuesOf } from "../errors.ts";
+import { isTooLarge, QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
-import { afterWait, flowPutsOf, type PutCommand, putsOf, upgradeFor, versioned } from "./put-commands.ts";
+import { batchBytesMax, PutBatcher, type SinglePut } from "./put-batcher.ts";
+import {
+  afterWait,
+  flowPutsOf,
+  needsVersion7,
+  type PutCommand,
+  putsOf,
+  upgradeFor,
+  versioned,
+} from "./put-commands.ts";
 import type { Lack } from "./room.ts";
 import type { ProducerView } from "./views.ts";
 
@@ -16,6 +25,8 @@ import type { ProducerView } from "./views.ts";
 const running = { countMax: 2_048, bytesMax: 8_388_608 };
 /** A waiting put takes about 3 KB in addition to its body. */
 const waitingMax = 500_000;
+/** A batch counts as one waiting put, so the puts in batches have a limit of their own. */
+const batchedMax = 50_000;
 
 /** The remaining time of a put. */
 type LeftWait = Wait & { readonly timeoutMs: number };
@@ -40,6 +51,10 @@ export class Producer {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #admission: Admission;
+  readonly #batcher: PutBatcher = new PutBatcher((queue, puts) => void this.#putBatch(queue, puts));
+  /** How many commands have not ended, and how many puts are in batches. */
+  #open = 0;
+  #batched = 0;
   #session: Session<Command, Result> | undefined;
   #isOpening = false;
   /** How many calls wait for an upgrade. */
@@ -67,8 +82,50 @@ export class Producer {
   put(queue: string, all: readonly unknown[], options: PutOptions): Promise<readonly number[]> {
     const at = this.#wall();
     const messages = putsOf(all, options, this.#trusted(at));
-    const command = { type: "put", queue, messages, at } as const;
-    return this.#whenThereIsRoom({ name: queue, command, messages }, options);
+    const bytes = bytesOf(messages);
+    if (!this.#mayBatch(queue, messages, bytes, options))
+      return this.#send(putCall(queue, messages, at), options);
+    this.#batched++;
+    return this.#batcher.add(queue, messages[0]!, bytes, options);
+  }
+
+  /**
+   * A lone put goes at once. A batch is added or refused as a whole, so it takes no put that could be the reason for a refusal,
+   * and none while the queue is nearly full.
+   */
+  #mayBatch(queue: string, messages: readonly Put[], bytes: number, { signal }: PutOptions): boolean {
+    if (this.#open === 0 || this.#batched >= batchedMax || messages.length !== 1 || signal !== undefined)
+      return false;
+    return (
+      bytes < batchBytesMax &&
+      !needsVersion7(messages) &&
+      this.#view.hasRoom?.(queue, running.bytesMax) === true
+    );
+  }
+
+  async #putBatch(queue: string, puts: readonly SinglePut[]): Promise<void> {
+    const since = this.#clock.now();
+    const at = this.#wall();
+    const messages = puts.map(({ message }) => message);
+    try {
+      const { timeoutMs } = puts[0]!.options;
+      const numbers = await this.#send(putCall(queue, messages, at), { timeoutMs, whenFull: "refuse" });
+      for (const [i, { resolve }] of puts.entries()) resolve([numbers[i]!]);
+    } catch (error) {
+      const mayFitAlone = error instanceof QueueFullError || isTooLarge(error);
+      for (const { message, options, resolve, reject } of puts)
+        if (mayFitAlone)
+          resolve(this.#send(putCall(queue, [message], at), this.#after(since, options), since));
+        else reject(error);
+    }
+    this.#batched -= puts.length;
+  }
+
+  #after(since: number, options: PutOptions): PutOptions {
+    const { timeoutMs } = options;
+    return timeoutMs === undefined
+      ? options
+      : { ...options, timeoutMs: Math.max(0, since + timeoutMs - this.#clock.now()) };
   }
 
   /** Puts one message into all queues that subscribe to its subject. */
@@ -76,7 +133,7 @@ export class Producer {
     const at = this.#wall();
     const message = { ...putsOf([body], options, this.#trusted(at))[0]!, subject };
     const command = { type: "publish", message, at } as const;
-    return this.#whenThereIsRoom({ name: subject, command, messages: [message] }, options);
+    return this.#send({ name: subject, command, messages: [message] }, options);
   }
 
   /** `nameHere` returns the name that a queue has in this cluster. */
@@ -95,7 +152,7 @@ export class Producer {
     const { signal, timeoutMs = this.#timeoutMs } = options;
     const deadline = this.#clock.now() + timeoutMs;
     this.#view.checkBeforePut?.(flows);
-    const numbers = await this.#whenThereIsRoom({ name: messages[0]!.queue, command, messages }, options);
+    const numbers = await this.#send({ name: messages[0]!.queue, command, messages }, options);
     await this.#view.checkAfterPut?.(flows, numbers, {
       signal,
       timeoutMs: Math.max(0, deadline - this.#clock.now()),
@@ -111,11 +168,25 @@ export class Producer {
     return Math.round(this.#clock.wall());
   }
 
-  async #whenThereIsRoom(call: Call, options: PutOptions): Promise<readonly number[]> {
+  /** The delays of the messages count from `since`. */
+  async #send(
+    call: Call,
+    options: PutOptions,
+    since: number = this.#clock.now(),
+  ): Promise<readonly number[]> {
+    this.#batcher.flush();
+    this.#open++;
+    try {
+      return await this.#whenThereIsRoom(call, options, since);
+    } finally {
+      this.#open--;
+    }
+  }
+
+  async #whenThereIsRoom(call: Call, options: PutOptions, since: number): Promise<readonly number[]> {
     const { signal, timeoutMs = this.#timeoutMs, whenFull } = options;
     const { name, messages } = call;
-    const since = this.#clock.now();
-    let deadline = since + timeoutMs;
+    let deadline = this.#clock.now() + timeoutMs;
     const left = (): LeftWait => ({ signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) });
     const attempt = async (until: number): Promise<Result | Lack> => {
       deadline = until;
@@ -190,9 +261,14 @@ export class Producer {
   }
 
   close(error: () => Error): void {
+    this.#batcher.flush();
     this.#admission.close(error);
     this.#view.room.close(error);
   }
+}
+
+function putCall(queue: string, messages: readonly Put[], at: number): Call {
+  return { name: queue, command: { type: "put", queue, messages, at }, messages };
 }
 
 function bytesOf(messages: readonly Put[]): number {

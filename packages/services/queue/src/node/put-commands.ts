@@ -36,7 +36,11 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
     keep: options.keep || undefined,
     keepMs: options.keepMs,
   };
-  const given = Object.fromEntries(Object.entries(about).filter(([, value]) => value !== undefined));
+  const given: Record<string, unknown> = {};
+  for (const name in about) {
+    const value = about[name as keyof typeof about];
+    if (value !== undefined) given[name] = value;
+  }
   return all.map((body) => ({ ...given, body: bodies.encode(body) }));
 }
 
@@ -89,10 +93,14 @@ export function upgradeFor(
   return to3 && to7 ? Promise.all([to3, to7]) : (to3 ?? to7);
 }
 
-/** Uses version 3 only if the messages need it, and all members support it. The options of version 7 do not work without it. */
+/** Whether the messages have options that do not work without version 7. */
+export function needsVersion7(messages: readonly Put[]): boolean {
+  return messages.some(({ replace, attemptsMax, tags }) => replace || attemptsMax || tags);
+}
+
+/** Uses version 3 only if the messages need it, and all members support it. */
 export function versioned(command: PutCommand, messages: readonly Put[], isUpgraded: boolean): Command {
-  if (messages.some(({ replace, attemptsMax, tags }) => replace || attemptsMax || tags))
-    return { ...command, version: 7 } as unknown as Command;
+  if (needsVersion7(messages)) return { ...command, version: 7 } as unknown as Command;
   const isNew = isUpgraded && messages.some(({ id, isAside }) => id !== undefined || isAside);
   return (isNew ? { ...command, version: 3 } : command) as Command;
 }

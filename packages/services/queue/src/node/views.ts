@@ -25,6 +25,8 @@ export interface ProducerView extends Upgrades {
   readonly room: Pick<Room, "wait" | "close"> & Partial<Pick<Room, "onChange">>;
   /** The room that is known to be missing before the command is proposed. */
   lackFor?(command: PutCommand): Lack | undefined;
+  /** Whether the queue and the group are known to have room for this many bytes. */
+  hasRoom?(queue: string, bytes: number): boolean;
   /** The room that was missing, if that is why the log has thrown this error. */
   lackIn?(error: unknown): Lack | undefined;
   /** Throws `FlowConflictError`. */

@@ -8,8 +8,6 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { hasKeyLimits } from "../core/key-limits.ts";
-import { hasLimits } from "../core/settings.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
@@ -92,12 +90,7 @@ export class Worker<Body> implements Consumer {
     }
     if (this.#number !== undefined || this.#cancelled || this.#running.size >= this.#concurrency) return;
     const isSingle = this.#isCrowded;
-    // The time of a message that waits on this node would run, or the message would count against a limit.
-    const settings = this.#inbox.settingsOf(this.#queue);
-    const isLimited =
-      settings !== undefined &&
-      (Number.isFinite(settings.holdMsMax) || hasLimits(settings) || hasKeyLimits(settings));
-    const prefetch = isLimited ? this.#concurrency : this.#prefetch;
+    const prefetch = this.#inbox.isLimited(this.#queue) ? this.#concurrency : this.#prefetch;
     this.#number = this.#inbox.add({
       queue: this.#queue,
       prefetch: isSingle ? 1 : prefetch,
