@@ -198,7 +198,13 @@ export class Attempts {
     if (replyTo === undefined || message.signal.reason instanceof StoppedError || isCancelled(message))
       return output;
     // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
-    await this.#replies.sendOutput(replyTo, output, { task: this.name, id, attempts: attempt });
+    const hasArrived = await this.#replies.sendOutput(replyTo, output, {
+      task: this.name,
+      id,
+      attempts: attempt,
+    });
+    // Otherwise the acknowledgement's commit would delay the caller's next task.
+    if (hasArrived) message.acknowledge({ result: output, lazy: true }).catch(() => {});
     return output;
   }
 

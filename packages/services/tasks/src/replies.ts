@@ -11,7 +11,7 @@ import {
 } from "@coterie/host";
 import { type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-kit";
-import { values } from "@coterie/state-machine";
+import { encodePooled, values } from "@coterie/state-machine";
 import { errorOf, TaskCancelledError, TaskFailedError } from "./errors.ts";
 import { isPassing } from "./passing.ts";
 import { ProgressReports } from "./progress.ts";
@@ -40,11 +40,16 @@ export type Content =
 
 export type Reply = Pick<ReplyTo, "epoch" | "call"> & Content;
 
+/** Gives an encoded output to its caller. Returns false if the output must go through the caller's queue. */
+export type TakeOutput = (call: Omit<ReplyTo, "queue">, output: Uint8Array) => boolean;
+
 /** How replies leave and reach this process. */
 export interface ReplyRoute {
   readonly address: Omit<ReplyTo, "call">;
-  /** Resolves once replies can arrive. Every call passes the same listener. */
-  listen(onReply: (reply: Reply) => void, time: Deadline): Promise<void>;
+  /** Resolves once replies can arrive. Every call passes the same listeners. */
+  listen(onReply: (reply: Reply) => void, time: Deadline, take: TakeOutput): Promise<void>;
+  /** Tries to give an encoded output to a caller in another process without storing it. Resolves with whether that caller has it. */
+  offer?(to: ReplyTo, output: Uint8Array): Promise<boolean>;
   /** Tells the route whether any call waits for a reply. */
   setWaiting?(isWaiting: boolean): void;
   /** Only the first reply with the `id` of a task is sent, so a second attempt cannot contradict the first. */
@@ -61,18 +66,28 @@ const sendMsMax = 60_000;
 const closingMsMax = 5_000;
 const retryMs = 100;
 /** A larger output may be too large for the log. Its caller must get that error from any worker. */
-const localBytesMax = 16_384;
+const unstoredBytesMax = 16_384;
 const outputs = values<unknown>();
 
 /** Only the numbers distinguish these calls from those of a replaced node, or of an earlier `createTasks` on this host. */
-function randomStart(host: Host): number {
-  const random = nextOpening(host, "tasks/calls").random.fork("tasks/calls");
+export function randomStart(host: Host, purpose: string): number {
+  const random = nextOpening(host, purpose).random.fork(purpose);
   return random.between(0, 2 ** 20 - 1) * 2 ** 32 + random.uint32();
 }
 
 /** A process that may read one task must not be able to guess the numbers of the caller's other calls, and answer them. */
 function unguessable(counter: number): number {
   return createHash("sha256").update(String(counter)).digest().readUIntBE(0, 6);
+}
+
+/** Undefined for an output that must go through the queue, which finds out whether it can be sent. */
+function encodeSmall(output: unknown): Uint8Array | undefined {
+  try {
+    const bytes = encodePooled(output);
+    return bytes.length <= unstoredBytesMax ? bytes : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function stoppedBy(cause: unknown): Error {
@@ -113,9 +128,9 @@ export class Replies {
     onProgress: ((progress: unknown) => void) | undefined,
     time: Deadline,
   ): Promise<unknown> {
-    await this.#route.listen(this.#onReply, time);
+    await this.#route.listen(this.#onReply, time, this.#take);
     if (this.#closed) throw this.#closed();
-    this.#lastCall ??= randomStart(this.#host);
+    this.#lastCall ??= randomStart(this.#host, "tasks/calls");
     const call = unguessable(++this.#lastCall);
     const timedOut = (): Error =>
       new TimeoutError(`${task} was not done within ${time.timeoutMs} ms. The task continues.`, {
@@ -193,10 +208,17 @@ export class Replies {
 
   /**
    * Sends a task's output to the caller, or the reason why the output cannot be sent. Never throws, because an error here would
-   * repeat finished work.
+   * repeat finished work. Resolves with true if a caller in another process has the output already.
    */
-  async sendOutput(to: ReplyTo, output: unknown, done: Done): Promise<void> {
-    if (this.#answerHere(to, output)) return;
+  async sendOutput(to: ReplyTo, output: unknown, done: Done): Promise<boolean> {
+    const bytes = encodeSmall(output);
+    if (bytes && to.queue === this.#route.address.queue && this.#take(to, bytes)) return false;
+    if (bytes && (await this.#route.offer?.(to, bytes))) return true;
+    await this.#storeOutput(to, output, done);
+    return false;
+  }
+
+  async #storeOutput(to: ReplyTo, output: unknown, done: Done): Promise<void> {
     const { clock } = this.#host;
     const until = clock.now() + sendMsMax;
     const send = (content: Content): Promise<void> => this.#route.send(to, content, done.task, done.id);
@@ -211,22 +233,15 @@ export class Replies {
   }
 
   /**
-   * A caller in this process needs no stored reply: if the process dies, so does the caller. Returns false if the output must
-   * still go through the queue, which keeps it behind progress reports, and finds out whether it can be sent.
+   * A caller that has its output needs no stored reply: if its process dies, so does the caller. With `onProgress`, the output
+   * must go through the queue, which keeps it behind the reports.
    */
-  #answerHere({ queue, epoch, call }: ReplyTo, output: unknown): boolean {
-    const { address } = this.#route;
-    const isHere = queue === address.queue && epoch === address.epoch && this.#calls.has(call);
-    if (!isHere || this.#calls.get(call) !== undefined) return false;
-    try {
-      const bytes = outputs.encode(output);
-      if (bytes.length > localBytesMax) return false;
-      this.#outputs.answer(call, outputs.decode(bytes));
-      return true;
-    } catch {
-      return false;
-    }
-  }
+  readonly #take: TakeOutput = ({ epoch, call }, output) => {
+    const isWaiting = epoch === this.#route.address.epoch && this.#calls.has(call);
+    if (!isWaiting || this.#calls.get(call) !== undefined) return false;
+    this.#outputs.answer(call, outputs.decode(output));
+    return true;
+  };
 
   /** If this reply is lost, the caller notices later that its task is missing. */
   sendCancelled(to: ReplyTo, cancelled: Done): Promise<void> {

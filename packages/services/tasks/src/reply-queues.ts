@@ -1,10 +1,14 @@
 import { BusyError, type Clock, type Deadline, endsWithin, type Host, type Wait } from "@coterie/host";
 import { type Consumer, QueueFullError, type Queues } from "@coterie/queue";
+import type { DirectOutputs } from "./direct-outputs.ts";
 import { awaitQueues, openQueue } from "./open-queue.ts";
-import type { Content, Reply, ReplyRoute, ReplyTo } from "./replies.ts";
+import type { Content, Reply, ReplyRoute, ReplyTo, TakeOutput } from "./replies.ts";
 
 /** Holds the replies for all clients, and has no consumers. Each node has a queue of its own. */
 export const clientRepliesQueue = "coterie.replies";
+
+/** The name of a node's queue is this prefix and the node's id. */
+const prefix = "replies.";
 
 /** Replies are deleted after this time. */
 const ttlMs = 3_600_000;
@@ -26,7 +30,7 @@ export async function putReply(
 ): Promise<void> {
   const isForClient = name === clientRepliesQueue;
   // Any process that may add a task can write its `replyTo`.
-  if (!isForClient && !name.startsWith("replies.")) throw new Error(`${name} is not a queue for replies.`);
+  if (!isForClient && !name.startsWith(prefix)) throw new Error(`${name} is not a queue for replies.`);
   const { id, ...wait } = options;
   const queue = await queues.open<Reply>(name, { ...queueOptions, ...wait });
   const life = "progress" in content ? { ttlMs: progressTtlMs } : isForClient && { ttlMs: clientTtlMs };
@@ -49,21 +53,27 @@ export class ReplyQueue implements ReplyRoute {
   readonly address: Omit<ReplyTo, "call">;
   readonly #clock: Clock;
   readonly #queues: Queues;
+  readonly #direct: DirectOutputs | undefined;
   #consumer: Promise<Consumer> | undefined;
+  #isListening = false;
   #isClosed = false;
 
-  constructor(host: Host, queues: Queues) {
-    this.address = { queue: `replies.${host.id}`, epoch: host.epoch };
+  constructor(host: Host, queues: Queues, direct?: DirectOutputs) {
+    this.address = { queue: prefix + host.id, epoch: host.epoch };
     this.#clock = host.clock;
     this.#queues = queues;
+    this.#direct = direct;
   }
 
-  async listen(onReply: (reply: Reply) => void, time: Deadline): Promise<void> {
+  async listen(onReply: (reply: Reply) => void, time: Deadline, take: TakeOutput): Promise<void> {
+    if (this.#isListening) return;
+    this.#direct?.listen(take);
     // All callers share the consumer, so each caller first waits for its queue with the caller's own limit.
     if (this.#consumer === undefined) await openQueue(time, this.#queues, this.address.queue, queueOptions);
     if (this.#isClosed) return;
     this.#consumer ??= this.#consume(onReply);
     await awaitQueues(time, this.#consumer);
+    this.#isListening = true;
   }
 
   async #consume(onReply: (reply: Reply) => void): Promise<Consumer> {
@@ -77,12 +87,20 @@ export class ReplyQueue implements ReplyRoute {
     }
   }
 
+  async offer(to: ReplyTo, output: Uint8Array): Promise<boolean> {
+    const { queue } = to;
+    // Any process that may add a task can write its `replyTo`.
+    if (typeof queue !== "string" || !queue.startsWith(prefix) || queue === this.address.queue) return false;
+    return this.#direct?.offer(queue.slice(prefix.length), to, output) ?? false;
+  }
+
   send(to: ReplyTo, content: Content, _task: string, id?: number): Promise<void> {
     return putReply(this.#clock, this.#queues, to, content, id === undefined ? {} : { id: `output ${id}` });
   }
 
   async close(time: Deadline): Promise<void> {
     this.#isClosed = true;
+    this.#direct?.[Symbol.dispose]();
     const closed = this.#consumer?.then((consumer) => consumer.close(time.left));
     if (closed !== undefined) await endsWithin(this.#clock, closed, time.left);
   }

@@ -224,7 +224,7 @@ test("an output goes to a local caller only if it is for that caller, and has th
 test("an attempt sends its output before it ends, and none if it was told to stop", async (t) => {
   const attemptWith = async (handler, { stops, reason } = {}) => {
     const [log, lost] = [[], new AbortController()];
-    const sendOutput = () => tick().then(() => log.push("output"));
+    const sendOutput = () => tick().then(() => void log.push("output"));
     const attempts = new Attempts({}, "job", {
       sendOutput,
       reportsTo: () => ({ close: () => log.push("closed") }),
