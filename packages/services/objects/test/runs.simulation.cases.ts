@@ -354,7 +354,57 @@ test("runs: resultOf outlasts failed calls, misses no end, and leaves no subscri
       t.deepEqual([await aborted, await result(10)], ["aborted", "TimeoutError"]);
       onceCalled(/_summary/, (real) => real().finally(() => call("send", "go", 7)));
       onceCalled(/_summary/, fails);
+      onceCalled(/_summary/, fails);
       t.deepEqual([await result(), metric("subscriptions")], [7, 0]);
+    },
+  ));
+
+test("runs: resultOf needs no subscription for a short run, and takes one for a run that is long or waits", (t) =>
+  withRuns(
+    {
+      flow: (run, { pause }, ms) =>
+        ms ? run.step("work", () => pause(ms).then(() => ms)) : run.sleep("rest", 100),
+    },
+    async ({ objects, metric, pause }) => {
+      const subscriptionsAfter = async (workMs, waitMs) => {
+        const id = String(workMs);
+        await objects.call("flow", id, "start", [workMs]);
+        const result = resultOf(objects, "flow", id);
+        await pause(waitMs);
+        return [metric("subscriptions"), await result];
+      };
+      t.deepEqual(await subscriptionsAfter(100, 50), [0, 100]);
+      t.deepEqual(await subscriptionsAfter(1_000, 500), [1, 1_000]);
+      t.deepEqual(await subscriptionsAfter(0, 50), [1, undefined]);
+    },
+  ));
+
+test("runs: calls of resultOf leave room for the run's own calls", (t) =>
+  onObjects(
+    ({ pause }) => ({ flow: defineWorkflow({ run: (run) => run.step("work", () => pause(100)) }) }),
+    { queueMax: 4 },
+    async ({ objects, pause }) => {
+      await objects.call("flow", "1", "start");
+      const results = [];
+      for (let i = 0; i < 4; i++) {
+        results.push(resultOf(objects, "flow", "1"));
+        await pause(15);
+      }
+      await pause(200);
+      t.is((await objects.call("flow", "1", "inspect")).status, "completed");
+      await Promise.all(results);
+    },
+  ));
+
+test("runs: a start that has read an outdated copy of the store does not start the run again", (t) =>
+  withRuns(
+    { flow: (run, { note }, text) => note(run, text) },
+    async ({ call, result, restart, once, log, metric }) => {
+      await call("start", "first");
+      await result();
+      await restart();
+      once("get", /stale/, async () => null);
+      t.deepEqual([await call("start", "second"), metric("conflicts"), log], [false, 1, ["first"]]);
     },
   ));
 

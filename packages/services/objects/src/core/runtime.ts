@@ -25,6 +25,8 @@ export interface Runtime {
   /** Counts and warns once the call is durable. */
   report(counter: keyof Counters, warning?: string): void;
   warn(text: string): void;
+  /** Must be called when the run ends. */
+  onEnd(): void;
   /** Waits until work with this many lost attempts may run. Call the result when the work has ended. */
   isolate(lostAttempts: number): Promise<() => void>;
 }
@@ -41,6 +43,13 @@ export interface WorkflowHooks {
 
 /** `start` with options has its own name in messages. Earlier releases then refuse the call, instead of dropping the options. */
 export const startWithOptions = "startWithOptions";
+
+/**
+ * Whether a call of `_summary` may wait for the end of its run. `values` are the caller and the arguments. Earlier releases ignore
+ * the second argument, and respond at once.
+ */
+export const awaitsEnd = (method: string, values: readonly string[]): boolean =>
+  method === "_summary" && values[2] === "true";
 
 /** The object of a workflow that hands out the slots of its limits. */
 export const limiterName = "\x01limits";

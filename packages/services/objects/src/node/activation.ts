@@ -17,18 +17,19 @@ import { messageBytesMax, valueBytesMax } from "../core/limits.ts";
 import type { Request, Verdict } from "../core/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../core/outcome.ts";
 import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
-import type { Runtime } from "../core/runtime.ts";
+import { awaitsEnd, type Runtime } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectLimitError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { endWithOutcome } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
 import type { Committer } from "./committer.ts";
+import { EndWaiters } from "./end-waiters.ts";
 import type { Handover } from "./handover.ts";
 import type { Parts } from "./parts.ts";
 import type { Quarantine } from "./quarantine.ts";
 import type { Ownership } from "./registry.ts";
 import type { Removals } from "./removals.ts";
-import { StoredObject } from "./stored-object.ts";
+import { StoredObject, startsRun } from "./stored-object.ts";
 import { Turn, type TurnParts } from "./turn.ts";
 import { Works } from "./works.ts";
 
@@ -88,7 +89,11 @@ export class Activation {
   #finished: Finished[] = [];
   /** Undefined until the record is read, and whenever it may be out of date. */
   #stored: StoredObject | undefined;
+  #hasRead = false;
   #memory: Map<unknown, unknown> | undefined;
+  #waiters: EndWaiters<Job> | undefined;
+  /** How many waiters have joined the queue to share the commit that ends the run. */
+  #joined = 0;
   #version = 0;
   /** How many entries of a list the next commit may remove. */
   #sweeps: number = sweepMax;
@@ -97,7 +102,7 @@ export class Activation {
     this.#parts = parts;
     this.keys = keys;
     this.#type = parts.types.get(keys.type)!;
-    this.#works = new Works(parts, keys, () => parts.onIdle(this));
+    this.#works = new Works(parts, keys, () => this.#onIdle());
     this.#turnParts = {
       parts,
       type: this.#type,
@@ -135,6 +140,20 @@ export class Activation {
   }
 
   add(job: Job): void {
+    const { request } = job;
+    if (request && !request.isRetry && !this.isIdle && awaitsEnd(request.method, request.values)) {
+      this.#waiters ??= new EndWaiters(this.#parts.host.clock, (held) => this.#enqueue(held));
+      if (this.#waiters.hold(job)) return;
+    }
+    this.#enqueue(job);
+  }
+
+  #onIdle(): void {
+    if (this.isIdle) this.#waiters?.releaseAll();
+    this.#parts.onIdle(this);
+  }
+
+  #enqueue(job: Job): void {
     this.#queue.push(job);
     if (this.isBusy) return;
     this.isBusy = true;
@@ -193,11 +212,13 @@ export class Activation {
         if (needsRead && !((await this.#read(job, now)) && this.#mayRun(job))) continue;
         const running = this.#run(job, this.#stored!, now);
         if (running) await running;
+        left += this.#joined;
+        this.#joined = 0;
       }
       await this.#commit();
     }
     this.isBusy = false;
-    this.#parts.onIdle(this);
+    this.#onIdle();
   }
 
   #mayRun(job: Job): boolean {
@@ -213,7 +234,9 @@ export class Activation {
   async #read(job: Job, now: number): Promise<boolean> {
     try {
       if (this.#stored === undefined) {
-        const stored = await StoredObject.read(this.#parts, this.keys);
+        const isLikelyNew = !this.#hasRead && startsRun(this.#parts, job.request);
+        this.#hasRead = true;
+        const stored = await StoredObject.read(this.#parts, this.keys, isLikelyNew);
         const { version } = stored.draft.record;
         const { placement } = this.#parts.registry;
         const isOrphan = placement.isWorkflow(this.keys.type) && placement.newest(this.keys.type) < version;
@@ -436,6 +459,9 @@ export class Activation {
           if (warning !== undefined) warn(`${counter} of ${this.keys.type}`, warning, fields);
         }),
       warn: (text) => afterCommit(() => warn(`runs of ${this.keys.type}`, text, fields)),
+      onEnd: () => {
+        this.#joined += this.#waiters?.releaseAll() ?? 0;
+      },
       isolate: (lostAttempts) => quarantine.enter(lostAttempts),
     };
   }

@@ -5,7 +5,7 @@ import { messageBytesMax, waitingLengthMax } from "../core/limits.ts";
 import type { Probe, Request, Response } from "../core/messages.ts";
 import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
-import { startWithOptions } from "../core/runtime.ts";
+import { awaitsEnd, startWithOptions } from "../core/runtime.ts";
 import type { CallOptions } from "../definition.ts";
 import { CallCycleError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { timeoutMsMax } from "../options.ts";
@@ -155,6 +155,9 @@ export class Caller {
         `The calls ${[...chain, object].join(" -> ")} form a cycle, or a chain of more than ${chainMax}. Return the value instead, or make the call in background work.`,
       );
     const numbers = this.#byObject.get(object) ?? new Set();
+    // A call that waits for a run must leave room for the run's own calls.
+    const isCrowded = numbers.size + 2 > settings.queueMax / 2 || this.size + 2 > settings.callsMax / 2;
+    if (isCrowded && awaitsEnd(method, values)) values.pop();
     if (numbers.size >= settings.queueMax) throw busy(object, settings.queueMax);
     if (this.#calls.size >= settings.callsMax) throw busy("objects", settings.callsMax);
     if (this.#waitingLength + joined.length > waitingLengthMax)

@@ -1,3 +1,4 @@
+import { isClient } from "../core/addresses.ts";
 import { Draft } from "../core/draft.ts";
 import { RecentIds } from "../core/ids.ts";
 import type { List, ObjectKeys } from "../core/keys.ts";
@@ -5,11 +6,19 @@ import type { Request } from "../core/messages.ts";
 import type { Outcome } from "../core/outcome.ts";
 import { decodeRecord, isPurgeable, newRecord, type ObjectRecord } from "../core/record.ts";
 import { sequenceAfter } from "../core/removed.ts";
+import { startWithOptions } from "../core/runtime.ts";
 import { recall } from "../core/sessions.ts";
 import type { Parts } from "./parts.ts";
 import type { Removals } from "./removals.ts";
 
 type OwnParts = Parts & { readonly removals: Removals };
+
+/** Whether this is the first attempt to start a run, on a node with a copy of the whole store. */
+export function startsRun({ types, wiring, isSharded }: Parts, request: Request | undefined): boolean {
+  if (request === undefined || request.isRetry || isSharded || isClient(wiring.address)) return false;
+  const { type, method } = request;
+  return types.get(type)!.workflow !== undefined && (method === "start" || method === startWithOptions);
+}
 
 /** What a node has read of an object, and the changes that wait for the next commit. The async methods throw the store's errors. */
 export class StoredObject {
@@ -28,10 +37,12 @@ export class StoredObject {
     this.#created = created;
   }
 
-  /** Also throws `ObjectVersionError`. */
-  static async read(parts: OwnParts, keys: ObjectKeys): Promise<StoredObject> {
+  /** Also throws `ObjectVersionError`. With `isLikelyNew`, it believes this node's copy if that has no record. */
+  static async read(parts: OwnParts, keys: ObjectKeys, isLikelyNew: boolean): Promise<StoredObject> {
     const { store, removals, types } = parts;
-    const entry = await store.get(keys.record);
+    // If the copy is behind, the commit fails.
+    const isNew = isLikelyNew && (await store.get(keys.record, { consistency: "stale" })) === null;
+    const entry = isNew ? null : await store.get(keys.record);
     if (entry)
       return new StoredObject(
         parts,

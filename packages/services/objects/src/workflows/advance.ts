@@ -300,7 +300,7 @@ class Advance {
   #end(ending: Ending): void {
     const run = this.#run;
     const { cancellation } = run;
-    const { report } = runtimeOf(this.#object);
+    const { report, onEnd } = runtimeOf(this.#object);
     if ("thrown" in ending) {
       const isCancelled = cancellation !== undefined && isCancellation(ending.thrown);
       run.status = isCancelled ? "cancelled" : "failed";
@@ -351,6 +351,7 @@ class Advance {
     tellParent(run, "report");
     this.#object.memory.delete(Execution);
     this.#object.broadcast(run.status);
+    onEnd();
   }
 
   #setAlarm(hookAt: number | undefined): void {

@@ -59,7 +59,12 @@ async function endOf<Types extends Definitions>(
   id: string,
   signal: AbortSignal,
 ): Promise<RunSummary & { result?: unknown }> {
-  let startedAt: number | undefined;
+  // The run's node holds this call for a moment, in which a short run ends. The loop repeats a call that has failed.
+  const first = (await objects
+    .call(type, id, "_summary", [true, true], { signal })
+    .catch(() => null)) as RunSummary | null;
+  if (first && hasEnded(first)) return first;
+  let startedAt = first?.startedAt;
   for (;;) {
     // The subscription starts before the read, so the end cannot fall between them.
     const messages = objects.subscribe(type, id, { signal });
