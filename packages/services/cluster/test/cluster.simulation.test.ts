@@ -7,6 +7,7 @@ import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 import "./backup.cases.ts";
 import "./closing.cases.ts";
 import "./cluster-node.cases.ts";
+import "./commits.cases.ts";
 import "./continuous-backup.cases.ts";
 import "./damage.cases.ts";
 import "./damaged-logs.cases.ts";
