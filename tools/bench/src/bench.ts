@@ -21,6 +21,8 @@ export interface Comparison extends Omit<Figure, "ours" | "peers"> {
   readonly ours: Contender;
   /** The peers by name. A peer that could not be installed is `undefined`, and is marked in the table. */
   readonly peers: Readonly<Record<string, Contender | undefined>>;
+  /** Contenders that get a column like a peer, but do not count for the ratio, such as another setup of our package. */
+  readonly others?: Readonly<Record<string, Contender | undefined>>;
   /** The number of rounds. Default: 5. */
   readonly rounds?: number;
 }
@@ -31,6 +33,8 @@ export interface Row extends Figure {
   readonly peers: Readonly<Record<string, number | undefined>>;
   /** The ratio of our figure to the best peer's figure. Above 1, our package is better. `undefined` without a peer. */
   readonly ratio: number | undefined;
+  /** Each contender's figure in each round, which shows the noise. Missing if the row was only reported. */
+  readonly rounds?: Readonly<Record<string, readonly number[]>>;
 }
 
 /** The functions that a suite can use. */

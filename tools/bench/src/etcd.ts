@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Figures, load } from "./group/load.ts";
 import { freePorts } from "./ports.ts";
+import { listening } from "./servers.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Etcd3 = any;
@@ -21,15 +22,22 @@ export class EtcdGroup implements AsyncDisposable {
   readonly #servers: { readonly args: readonly string[]; process: ChildProcess }[] = [];
   #clients: Etcd3[] = [];
   #directory = "";
+  #program = "";
 
-  static async start(etcd3: { Etcd3: new (options: object) => Etcd3 }): Promise<EtcdGroup> {
+  /** `command` starts a server that takes etcd's flags. */
+  static async start(
+    etcd3: { Etcd3: new (options: object) => Etcd3 },
+    command: readonly [string, ...string[]] = ["etcd", "--log-level", "error"],
+  ): Promise<EtcdGroup> {
     const group = new EtcdGroup();
+    group.#program = command[0];
     group.#directory = await mkdtemp(join(tmpdir(), "coterie-bench-etcd-"));
     const ports = await freePorts(6);
     const nodes = ["a", "b", "c"].map((name, i) => ({ name, peer: ports[i]!, port: ports[3 + i]! }));
     const cluster = nodes.map(({ name, peer }) => `${name}=http://127.0.0.1:${peer}`).join(",");
     for (const { name, peer, port } of nodes) {
       const args = [
+        command.slice(1),
         ["--name", name],
         ["--data-dir", join(group.#directory, name)],
         ["--listen-peer-urls", `http://127.0.0.1:${peer}`],
@@ -37,12 +45,18 @@ export class EtcdGroup implements AsyncDisposable {
         ["--listen-client-urls", `http://127.0.0.1:${port}`],
         ["--advertise-client-urls", `http://127.0.0.1:${port}`],
         ["--initial-cluster", cluster],
-        ["--log-level", "error"],
       ].flat();
-      group.#servers.push({ args, process: spawn("etcd", args, { stdio: "ignore" }) });
+      group.#servers.push({ args, process: spawn(group.#program, args, { stdio: "ignore" }) });
     }
     group.#clients = nodes.map(({ port }) => new etcd3.Etcd3({ hosts: `http://127.0.0.1:${port}` }));
-    await group.#whenReady(0);
+    try {
+      // After a few refused calls, etcd3 stops trying for some seconds.
+      for (const { port } of nodes) await listening(port, 30_000);
+      for (const server of nodes.keys()) await group.#whenReady(server);
+    } catch (error) {
+      await group[Symbol.asyncDispose]();
+      throw error;
+    }
     return group;
   }
 
@@ -101,17 +115,14 @@ export class EtcdGroup implements AsyncDisposable {
         await sleep(10);
       }
     const tookMs = performance.now() - killedAt;
-    server.process = spawn("etcd", server.args, { stdio: "ignore" });
+    server.process = spawn(this.#program, server.args, { stdio: "ignore" });
     await this.#whenReady(leader);
     return tookMs;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.close();
-    for (const { process } of this.#servers) {
-      process.kill();
-      await once(process, "exit");
-    }
+    await Promise.all(this.#servers.map(({ process }) => process.kill("SIGKILL") && once(process, "exit")));
     await rm(this.#directory, { recursive: true, force: true });
   }
 }

@@ -1,11 +1,14 @@
 export { BareGroup } from "./bare.ts";
 export type { Bench, Better, Comparison, Contender, Figure, Row, Suite } from "./bench.ts";
+export { type BullMq, startBullMq } from "./bullmq.ts";
 export { EtcdGroup, etcdVersion } from "./etcd.ts";
 export { Group, type GroupOptions } from "./group/group.ts";
-export { type Figures, load } from "./group/load.ts";
+export { type Figures, load, rate } from "./group/load.ts";
 export { type Answer, type Order, serve, type Usage } from "./group/orders.ts";
 export { opsPerSecond } from "./micro.ts";
+export { type PgBoss, startPgBoss } from "./pg-boss.ts";
 export { freePorts } from "./ports.ts";
+export { untilQuiet } from "./quiet.ts";
 export { redisVersion, startRedis } from "./redis.ts";
 export { freePort, listening, Servers } from "./servers.ts";
 export { median } from "./statistics.ts";

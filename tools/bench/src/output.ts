@@ -19,8 +19,10 @@ export interface Output {
 export function jsonOutput(): Output {
   return {
     note: (text) => console.error(text),
-    row({ suite, case: name, unit, better, ours, peers, ratio }) {
-      console.log(JSON.stringify({ suite, case: name, unit, better, ours, peers, ratio: ratio ?? null }));
+    row({ suite, case: name, unit, better, ours, peers, ratio, rounds }) {
+      console.log(
+        JSON.stringify({ suite, case: name, unit, better, ours, peers, ratio: ratio ?? null, rounds }),
+      );
     },
     progress: progressBar,
     end() {},

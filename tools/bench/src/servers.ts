@@ -15,11 +15,8 @@ export async function freePort(): Promise<number> {
   return port;
 }
 
-/** Erlang takes its time on a busy machine. */
-const patienceMs = 300_000;
-
-/** Resolves once the port accepts connections. */
-export async function listening(port: number): Promise<void> {
+/** Resolves once the port accepts connections. By default it waits long, because Erlang starts slowly on a busy machine. */
+export async function listening(port: number, patienceMs: number = 300_000): Promise<void> {
   for (const began = performance.now(); ; await sleep(100)) {
     const socket = connect(port, "127.0.0.1");
     try {
@@ -46,9 +43,14 @@ export class Servers implements AsyncDisposable {
     return new Servers(await mkdtemp(join(tmpdir(), "coterie-bench-")));
   }
 
-  start(program: string, args: readonly string[], environment: Readonly<Record<string, string>> = {}): void {
+  start(
+    program: string,
+    args: readonly string[],
+    environment: Readonly<Record<string, string>> = {},
+    user: { readonly uid?: number; readonly gid?: number } = {},
+  ): void {
     const env = { ...process.env, HOME: this.directory, ...environment };
-    this.#processes.push(spawn(program, args, { stdio: "ignore", cwd: this.directory, env }));
+    this.#processes.push(spawn(program, args, { stdio: "ignore", cwd: this.directory, env, ...user }));
   }
 
   /** The last one first: others may need the first to end well. */

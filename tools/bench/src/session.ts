@@ -39,7 +39,7 @@ export class Session implements Bench {
   async compare(comparison: Comparison): Promise<Row> {
     const rounds = comparison.rounds ?? 5;
     const contenders = new Map<string | null, Contender>([[null, comparison.ours]]);
-    for (const [name, contender] of Object.entries(comparison.peers))
+    for (const [name, contender] of Object.entries({ ...comparison.others, ...comparison.peers }))
       if (contender) contenders.set(name, contender);
     const figures = new Map<string | null, number[]>();
     const progress = this.#output.progress(comparison.case, rounds * contenders.size);
@@ -51,15 +51,26 @@ export class Session implements Bench {
       }
     }
     progress.stop();
-    const peers = Object.keys(comparison.peers).map((name) => {
-      const measured = contenders.has(name) ? figures.get(name) : undefined;
-      return [name, measured && median(measured)] as const;
+    const medians = (of: object = {}): Row["peers"] =>
+      Object.fromEntries(
+        Object.keys(of).map((name) => [name, contenders.has(name) ? median(figures.get(name)!) : undefined]),
+      );
+    const row = this.#row({
+      ...comparison,
+      ours: median(figures.get(null)!),
+      peers: medians(comparison.peers),
     });
-    return this.#row({ ...comparison, ours: median(figures.get(null)!), peers: Object.fromEntries(peers) });
+    const whole: Row = {
+      ...row,
+      peers: { ...medians(comparison.others), ...row.peers },
+      rounds: Object.fromEntries([...figures].map(([name, all]) => [name ?? "ours", all])),
+    };
+    this.#output.row(whole);
+    return whole;
   }
 
   report(figure: Figure): void {
-    this.#row(figure);
+    this.#output.row(this.#row(figure));
   }
 
   note(text: string): void {
@@ -85,8 +96,6 @@ export class Session implements Bench {
   #row(figure: Figure): Row {
     const { case: name, unit, better, ours, peers = {}, target } = figure;
     const ratio = ratioToBest(ours, peers, better);
-    const row: Row = { suite: this.#suite, case: name, unit, better, ours, peers, ratio, target };
-    this.#output.row(row);
-    return row;
+    return { suite: this.#suite, case: name, unit, better, ours, peers, ratio, target };
   }
 }

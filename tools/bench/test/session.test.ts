@@ -40,6 +40,22 @@ test("every contender runs once per round, and its median is reported", async (t
   t.deepEqual(output.rows, [row]);
 });
 
+test("other contenders get a column and their rounds, but do not count for the ratio", async (t) => {
+  const figures = [100, 300, 200];
+  const row = await new Session("s", [], noPeers, recording()).compare({
+    case: "c",
+    unit: "ops/s",
+    better: "higher",
+    ours: () => 20,
+    others: { baseline: () => figures.shift()! },
+    peers: { p: () => 10 },
+    rounds: 3,
+  });
+  t.deepEqual(row.peers, { baseline: 200, p: 10 });
+  t.is(row.ratio, 2);
+  t.deepEqual(row.rounds, { ours: [20, 20, 20], baseline: [100, 300, 200], p: [10, 10, 10] });
+});
+
 test("a peer that fails is left out with a note, and the others continue", async (t) => {
   const output = recording();
   const row = await new Session("s", [], noPeers, output).compare({

@@ -1,4 +1,5 @@
 // Compares three servers with three of etcd, through npm etcd3: on loopback, each in its own process, with durable writes.
+// The links are not encrypted. The suite `deployed` measures writes, with encrypted links.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import type { Bench } from "@coterie/bench";
@@ -37,20 +38,19 @@ export async function run(bench: Bench): Promise<void> {
   // Both kinds of servers are slow right after their start.
   for (const one of [ours, theirs]) await one?.load("write", clientsMax, 2 * durationMs);
 
-  for (const kind of ["write", "read"] as const)
-    for (const count of [1, clientsMax]) {
-      const measure = (servers: Servers) => async (): Promise<number> =>
-        (await servers.load(kind, count, durationMs)).perSecond;
-      await bench.compare({
-        case: `${kind}s, ${count} client${count > 1 ? "s" : ""}`,
-        unit: "calls/s",
-        better: "higher",
-        rounds,
-        ours: measure(ours),
-        peers: { etcd: theirs && measure(theirs) },
-        ...(count === clientsMax && { target: 2 }),
-      });
-    }
+  for (const count of [1, clientsMax]) {
+    const measure = (servers: Servers) => async (): Promise<number> =>
+      (await servers.load("read", count, durationMs)).perSecond;
+    await bench.compare({
+      case: `reads, ${count} client${count > 1 ? "s" : ""}`,
+      unit: "calls/s",
+      better: "higher",
+      rounds,
+      ours: measure(ours),
+      peers: { etcd: theirs && measure(theirs) },
+      ...(count === clientsMax && { target: 2 }),
+    });
+  }
   bench.report({
     case: "memory of the three servers after that",
     unit: "MB",

@@ -1,5 +1,5 @@
-// A client's put against three nodes beside etcd's through npm etcd3, and what idle clients cost the nodes.
-// npm run bench -- clients [--only put|idle] [--rounds N] [--round-seconds S] [--clients N] [--seconds S] [--watches] [--source]
+// What idle clients cost the nodes.
+// npm run bench -- clients [--rounds N] [--round-seconds S] [--clients N] [--seconds S] [--watches] [--source]
 import { type ChildProcess, execFileSync, fork } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -8,13 +8,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type Bench, EtcdGroup, etcdVersion, freePorts, load } from "@coterie/bench";
+import { type Bench, freePorts } from "@coterie/bench";
 
-export const peers: Readonly<Record<string, string>> = { etcd3: "1.1.2" };
+export const peers: Readonly<Record<string, string>> = {};
 
 const ids = ["a", "b", "c"];
-/** How many times as fast as etcd, by the number of callers; and how fast beside idle clients. */
-const goals = { 1: 1.3, 64: 4, besideIdle: 0.84 };
+/** The target for the rate of puts with idle clients, relative to the rate without them. */
+const besideIdle = 0.84;
 
 interface Settings {
   readonly rounds: number;
@@ -36,7 +36,7 @@ export async function run(bench: Bench): Promise<void> {
   };
   const { values } = parseArgs({
     args: [...bench.args],
-    options: { ...numbers, only: text(""), watches: flag, source: flag },
+    options: { ...numbers, watches: flag, source: flag },
   });
   const settings: Settings = {
     rounds: Number(values.rounds),
@@ -50,8 +50,7 @@ export async function run(bench: Bench): Promise<void> {
     execFileSync(process.execPath, [join(import.meta.dirname, "../../../../tools/bundle/main.ts"), "--all"]);
   await using processes = new Processes(await mkdtemp(join(tmpdir(), "coterie-clients-")), values.source);
   const cluster = await startCluster(processes, "first", settings);
-  if (values.only !== "idle") await comparePuts(bench, cluster, settings);
-  if (values.only !== "put") await measureIdle(bench, processes, cluster, settings);
+  await measureIdle(bench, processes, cluster, settings);
 }
 
 interface Cluster {
@@ -98,30 +97,6 @@ async function startCluster(processes: Processes, name: string, { roundMs }: Set
   return { nodes, urls, put };
 }
 
-async function comparePuts(bench: Bench, cluster: Cluster, { rounds, roundMs }: Settings): Promise<void> {
-  const version = etcdVersion();
-  const etcd3 = version === undefined ? undefined : await bench.peer("etcd3");
-  bench.note(etcd3 === undefined ? "etcd is not measured: install it" : `etcd ${version}`);
-  await using etcd: EtcdGroup | undefined = etcd3 && (await EtcdGroup.start(etcd3));
-  const value = "x".repeat(100);
-  const theirs = (callers: number): Promise<number> =>
-    meanOfServers(roundMs, async (server, ms) => {
-      const client = etcd!.client(server);
-      return (await load(callers, ms, (n) => client.put(`key/${n % 10_000}`).value(value))).perSecond;
-    });
-  if (etcd) for (const callers of [64, 64, 1]) await theirs(callers);
-  for (const callers of [1, 64] as const)
-    await bench.compare({
-      case: `put, ${callers} ${callers === 1 ? "caller" : "callers"}`,
-      unit: "calls/s",
-      better: "higher",
-      rounds,
-      ours: () => cluster.put(callers),
-      peers: { etcd: etcd && (() => theirs(callers)) },
-      target: goals[callers],
-    });
-}
-
 /** A second cluster gets the idle clients, so that both clusters are measured at the same time. */
 async function measureIdle(
   bench: Bench,
@@ -151,7 +126,7 @@ async function measureIdle(
     rounds,
     ours: () => crowded.put(1),
     peers: { "without them": () => bare.put(1) },
-    target: goals.besideIdle,
+    target: besideIdle,
   });
 }
 

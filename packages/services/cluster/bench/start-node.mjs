@@ -1,4 +1,5 @@
-// One process of the suite `start`. It imports a built package, and prints what that took. With `serve`, it also writes a key.
+// One process of the suites `start` and `deployed`. It imports a built package, and reports what that took. With `serve`, it also
+// writes a key. It is JavaScript, because stripping types takes time.
 const [name, serve] = process.argv.slice(2);
 const processorMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1_000;
 

@@ -18,7 +18,6 @@ export type Order =
   | { readonly do: "load"; readonly work: Work; readonly callers: number; readonly durationMs: number }
   /** Changes `count` new objects once, or as many as the time allows. */
   | { readonly do: "fill"; readonly count: number; readonly durationMs: number }
-  | { readonly do: "longest call"; readonly durationMs: number }
   | { readonly do: "status" | "memory" };
 
 export interface Status {
@@ -69,17 +68,6 @@ async function fill(count: number, durationMs: number): Promise<number> {
   return filled;
 }
 
-/** Unlike `load`, includes the calls that end after the time. Sixteen objects include some of every process. */
-async function longestCall(durationMs: number): Promise<number> {
-  let longestMs = 0;
-  await load(16, durationMs, async () => {
-    const began = performance.now();
-    await works["many objects"]();
-    longestMs = Math.max(longestMs, performance.now() - began);
-  });
-  return longestMs;
-}
-
 function status(): Status {
   const { user, system } = process.cpuUsage();
   const isLeader = store.status().leader === id;
@@ -89,7 +77,6 @@ function status(): Status {
 serve<Order>(async (order) => {
   if (order.do === "load") return load(order.callers, order.durationMs, works[order.work]);
   if (order.do === "fill") return fill(order.count, order.durationMs);
-  if (order.do === "longest call") return longestCall(order.durationMs);
   if (order.do === "status") return status();
   globalThis.gc!();
   return process.memoryUsage();

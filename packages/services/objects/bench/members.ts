@@ -82,20 +82,6 @@ export class Members implements AsyncDisposable {
     return (await Promise.all(loads)).reduce((sum, { perSecond }) => sum + perSecond, 0);
   }
 
-  /** Kills a process while another one calls, and restarts it. Resolves with the duration of the longest call. */
-  async pauseAfterKill(role: "leader" | "follower"): Promise<number> {
-    const [leader, follower, witness] = await this.#roles();
-    const victim = role === "leader" ? leader : follower;
-    const longest = this.#ask<number>(witness, { do: "longest call", durationMs: 1_000 });
-    await sleep(400);
-    await this.#kill(victim);
-    const longestMs = await longest;
-    await this.#start(victim);
-    // The restarted process catches up, and takes its objects back.
-    await this.rate("many objects", ids.length, 700);
-    return longestMs;
-  }
-
   async #kill(id: string): Promise<void> {
     const { child, exit } = this.#processes.get(id)!;
     child.kill("SIGKILL");

@@ -1,7 +1,7 @@
-// Durable objects and workflows on three processes: changing calls, workflows, the pause after a crash, and sleeping objects.
+// Durable objects and workflows on three processes: many callers, workflows next to Temporal, and sleeping objects.
+// The links are not encrypted. The suite `deployed` has a lone call, workflows next to BullMQ, and the pause after a crash.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Bench, type Figures, load } from "@coterie/bench";
-import { startBullMq } from "./bullmq.ts";
+import { type Bench, load, startBullMq } from "@coterie/bench";
 import type { Status, Work } from "./member.ts";
 import { Members } from "./members.ts";
 import { startTemporal } from "./temporal.ts";
@@ -17,12 +17,11 @@ export const peers: Readonly<Record<string, string>> = {
 const parts = {
   calls: compareCalls,
   workflows: compareWorkflows,
-  kill: measurePause,
   sleeping: measureSleeping,
 };
 
 /**
- * `--quick`: one short round, and few objects. `--calls`, `--workflows`, `--kill`, `--sleeping`: only these parts,
+ * `--quick`: one short round, and few objects. `--calls`, `--workflows`, `--sleeping`: only these parts,
  * with more rounds or more time.
  */
 export async function run(bench: Bench): Promise<void> {
@@ -83,39 +82,26 @@ async function compareRate(bench: Bench, title: string, unit: string, of: Case):
   });
 }
 
-/** Both percentiles come from the same rounds. */
 async function compareLatency(bench: Bench, title: string, of: Case): Promise<void> {
   const { members, work, others, rounds, durationMs } = of;
-  const both = (measure: () => Promise<Figures>) => {
-    const tails: number[] = [];
-    const median = async (): Promise<number> => {
-      const { p50Ms, p99Ms } = await measure();
-      tails.push(p99Ms);
-      return p50Ms;
-    };
-    return { median, p99: () => tails.pop() ?? Number.NaN };
-  };
-  const ours = both(() => members.alone(work, durationMs));
-  const theirs = Object.entries(mapPeers(others, (other) => both(() => load(1, durationMs, other))));
-  for (const figure of work === "workflow" ? (["median"] as const) : (["median", "p99"] as const))
-    await bench.compare({
-      case: `${title}, ${figure}`,
-      unit: "ms",
-      better: "lower",
-      rounds,
-      ours: ours[figure],
-      peers: Object.fromEntries(theirs.map(([name, peer]) => [name, peer?.[figure]])),
-    });
+  await bench.compare({
+    case: `${title}, median`,
+    unit: "ms",
+    better: "lower",
+    rounds,
+    ours: async () => (await members.alone(work, durationMs)).p50Ms,
+    peers: mapPeers(others, (other) => async () => (await load(1, durationMs, other)).p50Ms),
+  });
 }
 
 async function compareCalls(bench: Bench, isQuick: boolean): Promise<void> {
   await using members = await Members.start();
-  await using bullmq = await startBullMq(bench);
-  const caseOf = (work: Work): Case => {
+  await using bullmq = await startBullMq(bench, "always");
+  const caseOf = (work: Exclude<Work, "workflow">): Case => {
     return {
       members,
       work,
-      others: { BullMQ: bullmq?.works[work] },
+      others: { BullMQ: bullmq && (() => bullmq.increment(work === "one object" ? 1 : 999)) },
       rounds: isQuick ? 1 : 3,
       durationMs: 1_000,
     };
@@ -123,15 +109,12 @@ async function compareCalls(bench: Bench, isQuick: boolean): Promise<void> {
   await warmUp(caseOf("many objects"));
   await compareRate(bench, "64 callers change 999 objects", "calls/s", caseOf("many objects"));
   await compareRate(bench, "64 callers change one object", "calls/s", caseOf("one object"));
-  await compareLatency(bench, "one caller in a follower", caseOf("many objects"));
 }
 
 async function compareWorkflows(bench: Bench, isQuick: boolean): Promise<void> {
   await using members = await Members.start();
-  await using bullmq = await startBullMq(bench);
   await using temporal = await startTemporal(bench);
   const others = {
-    BullMQ: bullmq?.works.workflow,
     Temporal: temporal?.works.activities,
     "Temporal, local activities": temporal?.works.localActivities,
   };
@@ -145,20 +128,6 @@ async function compareWorkflows(bench: Bench, isQuick: boolean): Promise<void> {
     rounds,
     durationMs: 2_000,
   });
-}
-
-async function measurePause(bench: Bench, isQuick: boolean): Promise<void> {
-  await using members = await Members.start();
-  await members.rate("many objects", 3, 500);
-  for (const role of ["follower", "leader"] as const)
-    await bench.compare({
-      case: `longest call after kill -9 of the store's ${role}`,
-      unit: "ms",
-      better: "lower",
-      rounds: isQuick || !bench.args.includes("--kill") ? 1 : 3,
-      ours: () => members.pauseAfterKill(role),
-      peers: {},
-    });
 }
 
 async function measureSleeping(bench: Bench, isQuick: boolean): Promise<void> {

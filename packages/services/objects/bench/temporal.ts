@@ -2,7 +2,11 @@ import { spawnSync } from "node:child_process";
 import { symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bench, freePort, listening, Servers } from "@coterie/bench";
-import type { Peer } from "./bullmq.ts";
+
+interface Temporal extends AsyncDisposable {
+  /** Each call runs one workflow. */
+  readonly works: Readonly<Record<"activities" | "localActivities", () => Promise<void>>>;
+}
 
 /** Temporal bundles workflows from a file, which must be able to import its packages. */
 const workflows = `
@@ -14,9 +18,7 @@ export const localActivities = threeSteps(proxyLocalActivities(options));
 `;
 
 /** Temporal's development server with a database file. Local activities skip the task queue, like the steps of a workflow here. */
-export async function startTemporal(
-  bench: Bench,
-): Promise<Peer<"activities" | "localActivities"> | undefined> {
+export async function startTemporal(bench: Bench): Promise<Temporal | undefined> {
   const { stdout } = spawnSync("temporal", ["--version"], { encoding: "utf8" });
   const version = /Server ([\d.]+)/.exec(stdout ?? "")?.[1];
   if (version === undefined)

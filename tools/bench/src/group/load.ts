@@ -36,3 +36,21 @@ export async function load(
     maxMs: at(1),
   };
 }
+
+/**
+ * Resolves with the calls per second until the last call has ended. Unlike `load`, it counts every call, so it also suits rounds
+ * that last only as long as a few calls.
+ */
+export async function rate(
+  clients: number,
+  durationMs: number,
+  call: () => Promise<unknown>,
+): Promise<number> {
+  const began = performance.now();
+  let done = 0;
+  const client = async (): Promise<void> => {
+    for (; performance.now() - began < durationMs; done++) await call();
+  };
+  await Promise.all(Array.from({ length: clients }, client));
+  return (done * 1_000) / (performance.now() - began);
+}
