@@ -61,6 +61,12 @@ export interface Transport extends AsyncDisposable {
    * signal's reason.
    */
   discover(address: string, wait?: Wait): Promise<NodeId>;
+  /**
+   * Calls `listener` each time a peer's address refuses a connection, as it does when the peer's process has ended. This is
+   * only a hint: it may be wrong or late, and a failed machine or a partition causes none. Returns a function that removes the
+   * listener.
+   */
+  onUnreachable?(listener: (peer: NodeId) => void): () => void;
   /** Removes a peer: closes its connections and drops the messages in its outbox. */
   disconnect(peer: NodeId): void;
   /** Opens a channel. Throws `ChannelInUseError` if the name is in use on this transport. */

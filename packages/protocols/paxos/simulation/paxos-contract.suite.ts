@@ -5,6 +5,7 @@ import { createPaxos } from "../src/index.ts";
 export const suite = logSuite({
   name: "paxos-contract",
   nodes: [3, 5],
+  hints: true,
   node: (host, voters, options) => createPaxos(host, { ...options, voters, electionTimeoutMs: 500 }),
   isChief: (member) => member.status().role === "leader",
 });

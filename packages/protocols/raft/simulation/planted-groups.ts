@@ -16,8 +16,8 @@ export const groups: readonly PlantedBug[] = [
     "does not wake a quiet group when its leader's process has failed",
     "core/quiescence.ts",
     {
-      find: "} else if (!isAlive && s.leader === id) leaderLost(s);",
-      replace: "} else if (isAlive && s.leader === id) leaderLost(s);",
+      find: "} else if (!isAlive && (s.leader === id ||",
+      replace: "} else if (isAlive && (s.leader === id ||",
     },
     200,
     "raft-groups",

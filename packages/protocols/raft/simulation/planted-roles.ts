@@ -103,4 +103,12 @@ export const rolesNotFoundYet: readonly PlantedBug[] = [
     2_000,
     "raft-lease",
   ),
+  bug(
+    "hint-ends-promise",
+    "lets a follower act on a hint at once, in spite of the leader's lease",
+    "core/suspicion.ts",
+    { find: "if (round > freeRound && s.options.leaseReads)", replace: "if (false)" },
+    2_000,
+    "raft-lease",
+  ),
 ];

@@ -5,6 +5,7 @@ import { createRaft } from "../src/index.ts";
 export const suite = logSuite({
   name: "raft-contract",
   nodes: [3, 5],
+  hints: true,
   node: (host, voters, options) => createRaft(host, { ...options, voters, electionTimeoutMs: 500 }),
   isChief: (member) => member.status().role === "leader",
 });

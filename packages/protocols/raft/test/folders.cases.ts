@@ -9,12 +9,12 @@ const restoring = (cores) => [...cores.members.keys()].filter((id) => cores.get(
 const logs = (cores) => [...cores.members.values()].map((member) => commands(member).join());
 const unsureReports = (cores) => cores.sent.filter(({ message }) => message.body.value.unsure).length;
 
-test("members greet each other once, also across a restart", (t) => {
+test("members whose greetings cross repeat them once, and do not greet after a restart", (t) => {
   const cores = group().put("b", "1").run(2_000);
-  t.is(cores.count("greeting"), 6);
+  t.is(cores.count("greeting"), 12);
   cores.restart("b");
   cores.run(2_000);
-  t.is(cores.count("greeting"), 6);
+  t.is(cores.count("greeting"), 12);
   t.deepEqual(logs(cores), ["1", "1", "1"]);
 });
 

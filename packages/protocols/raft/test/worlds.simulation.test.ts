@@ -7,6 +7,7 @@ import "./groups/copies.simulation.cases.ts";
 import "./groups/groups.simulation.cases.ts";
 import "./groups/recover-groups.simulation.cases.ts";
 import "./groups/replace-when-quiet.simulation.cases.ts";
+import "./hints.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./leaders.simulation.cases.ts";
 import "./member.simulation.cases.ts";

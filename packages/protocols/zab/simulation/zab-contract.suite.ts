@@ -5,6 +5,7 @@ import { createZab } from "../src/index.ts";
 export const suite = logSuite({
   name: "zab-contract",
   nodes: [3, 5],
+  hints: true,
   node: (host, voters, options) => createZab(host, { ...options, voters, electionTimeoutMs: 500 }),
   isChief: (member) => member.status().role === "leader",
 });

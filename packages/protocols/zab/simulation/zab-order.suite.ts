@@ -91,6 +91,7 @@ async function open(host: Host, voters: readonly NodeId[], settings: object): Pr
 export const suite: Suite<Author, Burst> = {
   name: "zab-order",
   nodes: [3, 5],
+  hints: true,
   settings: { messageBytesMax: [65_536, 1], snapshotEntries: [10_000, 16], trailingEntries: [2, 0] },
   node: open,
   isChief: ({ zab }) => zab.status().role === "leader",

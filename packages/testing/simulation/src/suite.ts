@@ -66,6 +66,8 @@ export interface Suite<Node, Call = unknown> {
    * them.
    */
   readonly faults?: "everything" | "nothing" | readonly FaultKind[];
+  /** Whether half of the runs have hints about crashed processes (`onUnreachable`), also false and late ones. Default: false. */
+  readonly hints?: boolean;
   /** Whether a node may stop itself with this error. Default: only if its disk has failed. */
   readonly mayStop?: (error: unknown, id: NodeId) => boolean;
   /** Whether the healthy nodes agree. Called until it returns true. */

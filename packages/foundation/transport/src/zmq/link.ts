@@ -1,4 +1,5 @@
 import { channel } from "node:diagnostics_channel";
+import { guarded } from "@coterie/node-kit";
 import type { Cancel, Clock, NodeId } from "@coterie/ports";
 import type { FlushQueue } from "../flush-queue.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
@@ -47,6 +48,8 @@ export interface LinkParts {
   readonly proofs: Proofs | undefined;
   readonly challenges: Challenges | undefined;
   nextConnection(): number;
+  /** The listeners of `onUnreachable`. */
+  readonly unreachable: Set<(peer: NodeId) => void>;
   /** Closed connections whose sockets have not been released yet. */
   readonly ending: Set<Connection>;
 }
@@ -68,6 +71,8 @@ export class ZmqLink implements ConnectionUser {
   #isTurnOver = false;
   #closed = false;
   #ups = 0;
+  /** When the current or most recent connection was started. */
+  #begunAt = 0;
   /** When the link last had something to send. */
   usedAt: number;
   #flushed: (() => void)[] = [];
@@ -158,7 +163,7 @@ export class ZmqLink implements ConnectionUser {
     const { id: peer } = this.#parts.self;
     const { kind, reason, address } = message;
     if (kind === LinkKind.ANSWER) this.#answered(message);
-    else if (kind === LinkKind.REFUSAL) this.broken(reason);
+    else if (kind === LinkKind.REFUSAL) this.#break(reason);
     else if (kind === LinkKind.RIVAL)
       this.#parts.refused.refuse({
         peer,
@@ -177,14 +182,14 @@ export class ZmqLink implements ConnectionUser {
       return;
     }
     const { peer } = this.#target;
-    if (message.node !== peer) return this.broken(`this is "${message.node}", not "${peer}"`);
+    if (message.node !== peer) return this.#break(`this is "${message.node}", not "${peer}"`);
     const { settings, refused, counters } = this.#parts;
     const reason = judge(settings.greeting, peer, message.greeting, "admits");
     if (reason !== undefined) {
       counters.refusedHere++;
       refused.refuse({ peer, address: this.#address, reason, by: "here" });
       if (message.wire > 0) this.#connection?.sendFirst(linkFrame({ kind: LinkKind.REFUSAL, reason }));
-      return this.broken("", settings.lingerMs);
+      return this.#break("", settings.lingerMs);
     }
     // A secured peer with version 1 then sends a challenge over its own link.
     if (message.wire === 0 && this.#parts.challenges !== undefined)
@@ -206,7 +211,25 @@ export class ZmqLink implements ConnectionUser {
   // --- Connections -----------------------------------------------------------------------------------------------
 
   /** The connection has ended. `reason` is the peer's reason for refusing this node, if any. */
-  broken(reason?: string, lingerMs = 0): void {
+  broken(reason?: string): void {
+    if (this.#connection === undefined) return;
+    const { clock, settings, unreachable } = this.#parts;
+    const { peer, lane } = this.#target;
+    const wasUp = this.#state.phase === "up";
+    const ageMs = clock.now() - this.#begunAt;
+    this.#break(reason);
+    if (reason || lane !== "control" || unreachable.size === 0) return;
+    // A live peer may close a connection, too. The next attempt tells the difference, so it is made at once.
+    if (wasUp && ageMs >= settings.link.pauseMs) {
+      this.#state.retryNow();
+      this.#advance();
+    }
+    // An attempt that has timed out says nothing, because the peer may only be busy.
+    if (wasUp || ageMs >= settings.connectTimeoutMs / 2) return;
+    for (const listener of unreachable) guarded("A listener of onUnreachable", () => listener(peer));
+  }
+
+  #break(reason?: string, lingerMs = 0): void {
     const connection = this.#connection;
     if (connection === undefined) return;
     const { clock, counters, refused } = this.#parts;
@@ -233,7 +256,7 @@ export class ZmqLink implements ConnectionUser {
   /** The peer's address may have changed. Closes a connection to the old address, and connects without a pause. */
   moved(): void {
     if (this.#connection !== undefined && this.#address === this.#target.location.address) return;
-    this.broken();
+    this.#break();
     this.#state.retryNow();
     this.#advance();
   }
@@ -259,7 +282,7 @@ export class ZmqLink implements ConnectionUser {
     else if (task === "ask") {
       this.outbox.shrink();
       this.#ask();
-    } else if (task === "break") return this.broken();
+    } else if (task === "break") return this.#break();
     this.#cancel = clock.wake(this.#state.deadline, () => this.#advance());
   }
 
@@ -267,6 +290,7 @@ export class ZmqLink implements ConnectionUser {
     const { location } = this.#target;
     const { self, sockets, settings, proofs, challenges, ending, clock } = this.#parts;
     this.#address = location.address;
+    this.#begunAt = clock.now();
     try {
       if (ending.size >= endingMax) throw new Error("too many connections are being closed");
       const outgoing = createHello(self, this.#target, this.#parts.nextConnection(), settings, proofs);

@@ -129,6 +129,7 @@ export class ZmqTransport implements Transport, MessageSender {
       proofs,
       challenges,
       nextConnection: () => ++this.#connections,
+      unreachable: new Set(),
       ending: new Set(),
     };
     sockets.read((route, frame, rest) => listener.receive(route, frame, rest));
@@ -148,6 +149,12 @@ export class ZmqTransport implements Transport, MessageSender {
     const either = wait.signal ? AbortSignal.any([wait.signal, signal]) : signal;
     const { sockets, refused } = this.#links;
     return discover(sockets, address, this.#settings, { ...wait, signal: either }, refused);
+  }
+
+  onUnreachable(listener: (peer: NodeId) => void): () => void {
+    const { unreachable } = this.#links;
+    unreachable.add(listener);
+    return () => void unreachable.delete(listener);
   }
 
   disconnect(peer: NodeId): void {

@@ -54,6 +54,7 @@ export function everythingSuite(tried: Tried): Suite<RegistersMember, Call> {
   return {
     name: tried.name,
     nodes: [3, 5],
+    hints: true,
     node: registersNode(tried),
     isChief: (member) => member.status().role === "leader",
     invariants: leaderInvariants,

@@ -143,6 +143,7 @@ export function groupsSuite(name: string, create: CreateGroups): Suite<GroupsNod
   return {
     name: `${name}-groups`,
     nodes: [3, 5],
+    hints: true,
     node: (host, voters) => GroupsNode.start(create, host, voters),
     // A group's leader may have slow links. A follower that lacks many entries then receives only four entries per round trip,
     // and a round trip may take seven seconds.

@@ -34,9 +34,10 @@ function randomRange({ options, quiescence }: ReplicationState): number {
 /**
  * Whether this node still follows a live leader (thesis §4.2.3): it has heard from the leader within the shortest election
  * timeout. In that case, a candidate has probably only lost its own connection to the leader, and this node ignores it even if
- * it has a higher term. The leader's lease relies on this.
+ * it has a higher term. The leader's lease relies on this. After a hint, the node waits only as long as a lease may last.
  */
 export function leaderIsAlive(s: ReplicationState): boolean {
   if (s.role === "leader" || s.now < s.loyalUntil) return true;
+  if (s.suspicion !== undefined && s.now >= (s.promisedUntil ?? s.now)) return false;
   return s.now - s.leaderContact < s.options.electionTimeoutMs;
 }

@@ -107,6 +107,10 @@ function onGreeting(s: ReplicationState, from: NodeId, greeting: Greeting): void
   const stranger = known !== undefined && known !== mark;
   const report = stranger ? {} : reportFor(s, from, greeting);
   s.send(from, { $case: "greetingAnswer", value: { mark, stranger, ...own, ...report } });
+  // A voter that has just opened the group has dropped the earlier greetings, so the next one is due at once.
+  const asked = identity.asked.get(from);
+  if (known === undefined && asked !== undefined && asked.answer === undefined)
+    asked.at = Number.NEGATIVE_INFINITY;
 }
 
 function onGreetingAnswer(

@@ -13,6 +13,8 @@ import type { ReplicationState } from "./replication-state.ts";
 export function sendHeartbeats(s: ReplicationState): void {
   s.reads.round++;
   s.reads.lease.sent(s.reads.round, s.now);
+  if (s.options.leasesOnDemand && s.now >= s.reads.lease.wantedUntil!)
+    s.reads.lease.waivedRound = s.reads.round;
   for (const [peer, progress] of s.progress) sendHeartbeat(s, peer, progress);
   s.heartbeatDeadline = nextHeartbeat(s);
 }
@@ -29,6 +31,7 @@ export function sendHeartbeat(s: ReplicationState, peer: NodeId, progress: Progr
     round: s.reads.round,
     firstMembers: firstMembersFor(s, progress),
     ...(rests ? { rest: true } : {}),
+    ...(s.reads.lease.waivedRound === s.reads.round ? { noLease: true } : {}),
     ...s.freshness.for(peer),
   };
   s.send(peer, { $case: "heartbeat", value });

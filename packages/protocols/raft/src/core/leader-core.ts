@@ -9,7 +9,7 @@ import type {
   SnapshotMeta,
   StoredEffect,
 } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer } from "../gen/leader.ts";
+import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
 import { applyCommitted } from "./applying.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
 import { restartElectionTimer } from "./election-timeout.ts";
@@ -43,6 +43,7 @@ import {
 import type { LeaderBody, LeaderEffect, LeaderMessage } from "./replication-state.ts";
 import { isFromBeforeRestore } from "./restored-folder.ts";
 import { compactLog, dropEntries, installSnapshot, snapshotSent } from "./snapshots.ts";
+import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./suspicion.ts";
 
 /**
  * The pure core of a log with one leader at a time. Raft, Multi-Paxos and Zab add the leader election. Each input changes the
@@ -153,7 +154,7 @@ export abstract class LeaderCore<
       s.identity?.deadline ?? Number.POSITIVE_INFINITY,
     );
     if (s.role === "leader") return Math.min(own, s.commitNotices.deadline);
-    const reads = Math.min(own, s.reads.deadline);
+    const reads = Math.min(own, s.reads.deadline, earlyCampaignAt(s));
     return s.leader === null ? reads : Math.min(reads, s.proposals.deadline(s.term));
   }
 
@@ -163,6 +164,7 @@ export abstract class LeaderCore<
     greetAgain(s);
     tryToConfirm(s);
     if (now >= s.heartbeatDeadline) sendDueHeartbeats(s);
+    if (now >= earlyCampaignAt(s)) campaignEarly(s, () => this.elect());
     if (now < s.electionDeadline) return;
     if (s.role === "leader") checkQuorum(s);
     else this.elect();
@@ -228,13 +230,16 @@ export abstract class LeaderCore<
     switch (body.$case) {
       case "appendRequest":
         followLeader(s, from);
+        notePromise(s, body.value.round);
         return onAppendRequest(s, from, body.value);
       case "appendResponse":
         return onAppendResponse(s, from, body.value);
       case "heartbeat":
         followLeader(s, from);
+        notePromise(s, body.value.round, (body.value as Heartbeat).noLease);
         return onHeartbeat(s, from, body.value);
       case "heartbeatResponse":
+        if (body.value.suspects) onSuspected(s, from);
         return onHeartbeatResponse(s, from, body.value);
       case "proposeRequest":
         return onProposeRequest(s, from, body.value, message.newborn === true);
@@ -303,12 +308,20 @@ export abstract class LeaderCore<
    */
   campaign(now: number): void {
     this.#wake(now);
-    if (this.s.role !== "leader") this.elect();
+    const { role, options, promisedUntil = now } = this.s;
+    // A candidate votes for itself, which would break its promise to a leader that has asked for a lease.
+    if (role !== "leader" && !(options.leasesOnDemand && now < promisedUntil)) this.elect();
   }
 
   forgetLeader(now: number): boolean {
     this.#wake(now);
     return forgetLeader(this.s);
+  }
+
+  /** Handles a hint that a peer's process has ended. The hint may be wrong. Returns whether it had an effect. */
+  suspect(peer: NodeId, now: number): boolean {
+    this.s.now = now;
+    return suspect(this.s, peer);
   }
 
   reach(wanted: Pick<WantedMembers, "voters" | "commitQuorum">, now: number): Reach {

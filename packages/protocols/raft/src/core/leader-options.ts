@@ -50,6 +50,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly needsAllFounders?: boolean | undefined;
   /** Whether the size of the state replaces a smaller `catchUpBytesMax`. */
   readonly scalesCatchUp?: boolean;
+  /** Whether a leader takes a lease only while it gets lease reads. Without a lease, followers can act on hints at once. */
+  readonly leasesOnDemand?: boolean;
   /** This node votes and acknowledges, but holds no commands. */
   readonly isWitness: boolean;
   /**

@@ -37,6 +37,7 @@ export function followLeader(s: ReplicationState, leader: NodeId): void {
   if (s.role === "leader") s.log.demand(false, `${leader} leads term ${s.term} as well`);
   if (s.role !== "follower" || s.leader !== leader) becomeFollower(s, s.term, leader);
   s.leaderContact = s.now;
+  s.suspicion = undefined;
   s.quiescence.attempts = 0;
   restartElectionTimer(s);
 }
@@ -66,6 +67,7 @@ export function mayCampaign(s: ReplicationState): boolean {
 export function becomeLeader(s: ReplicationState): void {
   s.role = "leader";
   s.leader = s.id;
+  s.suspicion = undefined;
   endCandidacy(s);
   s.progress.clear();
   s.identity?.copies?.returning.clear();

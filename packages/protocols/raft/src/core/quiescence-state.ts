@@ -63,7 +63,7 @@ export class Quiescence {
 }
 
 /** A 32-bit FNV hash with a final mixing step, so that similar names do not produce similar orders. */
-function hash(text: string): number {
+export function hash(text: string): number {
   let sum = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), 0x01000193);
   sum = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);

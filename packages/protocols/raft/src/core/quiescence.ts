@@ -63,8 +63,13 @@ export function peerChanged(s: ReplicationState, id: NodeId, isAlive: boolean): 
     if (!isAlive) resting.delete(id);
     // If the resting members are still a majority, the failure of a host does not have to wake all of its groups.
     if (isAlive || !quorumRests(s)) wake(s, id);
-  } else if (!isAlive && s.leader === id) leaderLost(s);
+  } else if (!isAlive && (s.leader === id || isSuspected(s, id))) leaderLost(s);
   else if (isAlive && !quiet) electSoonerAgain(s);
+}
+
+/** A follower that has campaigned because of a hint has forgotten its leader. */
+function isSuspected({ suspicion, term }: ReplicationState, id: NodeId): boolean {
+  return suspicion?.leader === id && suspicion.term === term;
 }
 
 /** Called when the leader's process has failed. Followers may vote at once, because the host has waited for a timeout. */

@@ -14,12 +14,20 @@ export class Lease {
   #sent: { readonly round: number; readonly at: number }[] = [];
   #from: number = Number.NEGATIVE_INFINITY;
   #revoked = false;
+  /** The latest round that a quorum has responded to. */
+  #confirmed = 0;
+  /** The latest round for which followers were told that there is no lease. It ends the leases of earlier rounds, too. */
+  waivedRound?: number = -1;
+  /** With `leasesOnDemand`: rounds that begin before this time take a lease. */
+  wantedUntil?: number = Number.NEGATIVE_INFINITY;
 
   /** A new term begins without a lease. */
   reset(): void {
     this.#sent = [];
     this.#from = Number.NEGATIVE_INFINITY;
     this.#revoked = false;
+    this.#confirmed = 0;
+    this.waivedRound = -1;
   }
 
   sent(round: number, at: number): void {
@@ -34,6 +42,7 @@ export class Lease {
     while (count < this.#sent.length && this.#sent[count]!.round <= round) count++;
     if (count === 0) return;
     this.#from = this.#sent[count - 1]!.at;
+    this.#confirmed = this.#sent[count - 1]!.round;
     this.#sent.splice(0, count);
   }
 
@@ -52,6 +61,7 @@ export class Lease {
 
   /** When the lease ends if followers ignore candidates for `loyaltyMs` on this node's clock. */
   until(loyaltyMs: number): number {
+    if (this.#confirmed <= this.waivedRound!) return Number.NEGATIVE_INFINITY;
     return this.#revoked ? Number.NEGATIVE_INFINITY : this.#from + loyaltyMs;
   }
 }

@@ -39,7 +39,7 @@ import { Quiescence } from "./quiescence-state.ts";
 export type LeaderBody =
   | { $case: "appendRequest"; value: AppendRequest }
   | { $case: "appendResponse"; value: AppendResponse }
-  | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm"> }
+  | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm" | "noLease"> }
   | { $case: "heartbeatResponse"; value: HeartbeatResponse }
   | { $case: "proposeRequest"; value: Omit<ProposeRequest, "process"> }
   | { $case: "proposeResponse"; value: Omit<ProposeResponse, "process"> }
@@ -108,6 +108,17 @@ interface Handover {
    * lost.
    */
   askAt: number;
+}
+
+/** A follower's state after a hint that its leader has failed. See suspicion.ts. */
+interface Suspicion {
+  readonly leader: NodeId;
+  readonly term: number;
+  /** The order in which the other voters campaign. */
+  readonly order: readonly NodeId[];
+  campaignAt: number;
+  /** The pause after the next attempt. */
+  pauseMs: number;
 }
 
 /** How much of the log is durable, as far as these functions need it. */
@@ -186,6 +197,12 @@ export abstract class ReplicationState {
   readonly loyalUntil: number;
   /** The time of the leader's last message; -Infinity without a leader. */
   leaderContact: number = Number.NEGATIVE_INFINITY;
+  /** Until this time, a leader's lease may rely on this node to support no candidate, whatever hints it gets. */
+  promisedUntil?: number = Number.NEGATIVE_INFINITY;
+  /** The leader of this term takes no lease up to this heartbeat round. */
+  leaseFree?: { readonly term: number; readonly round: number } | undefined = undefined;
+  /** Set from a hint that the leader has failed until there is a leader again. */
+  suspicion?: Suspicion | undefined = undefined;
   /** The highest heartbeat round that this node has responded to, and the leader's term. */
   answered: { readonly term: number; readonly round: number } = { term: 0, round: 0 };
   /** On an unconfirmed member: how far append requests have shown its log to agree with the leader of this term. */

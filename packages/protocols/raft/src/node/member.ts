@@ -115,6 +115,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       ...defaultLeaderOptions,
       ...given(options),
       scalesCatchUp: options.catchUpBytesMax === undefined,
+      leasesOnDemand: host.transport.onUnreachable !== undefined,
       ...ownOptions,
     };
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
@@ -168,6 +169,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         () => this.#removal.text,
       );
     const channel = this.#removal.overhear(this.#noLeaderWarning?.overhear(opened.channel) ?? opened.channel);
+    const stopHints = host.transport.onUnreachable?.((peer) => {
+      if (this.#core.suspect(peer, clock.now())) this.#log.touch();
+    });
     this.#log = new LogNode(
       { ...opened, channel },
       {
@@ -179,6 +183,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
           this.#health.stop();
+          stopHints?.();
           this.#transfers.refuseAll(() => error(false));
           this.#membership.refuseAll(() => error(true));
         },

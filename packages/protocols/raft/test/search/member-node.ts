@@ -180,7 +180,7 @@ export class MemberNode extends SearchedNode {
   actions() {
     const { role, members, log } = this.core.inspection;
     const own = ["propose", "read", ...this.transfers.map((to) => `endTransfer ${to}`)];
-    if (role !== "leader") own.push("campaign");
+    if (role !== "leader") own.push("campaign", "hint");
     else {
       own.push("pause", ...(this.setup.changes ?? []).map((voters) => `change ${voters}`));
       own.push(...members.voters.filter((id) => id !== this.id).map((id) => `handOver ${id}`));
@@ -201,6 +201,15 @@ export class MemberNode extends SearchedNode {
   campaign() {
     this.now = Math.max(this.now, this.core.s.electionDeadline);
     this.core.advance(this.now);
+  }
+
+  /** A hint, true or false, that the leader has failed. The member's turn to campaign comes at once. */
+  hint() {
+    const { core } = this;
+    if (!core.suspect(core.inspection.leader, this.now)) return;
+    this.now = core.s.suspicion.campaignAt;
+    core.advance(this.now);
+    this.reach("hint begins a pre-vote", core.inspection.role === "pre-candidate");
   }
 
   /** A leader's process pauses for so long that it steps down. */

@@ -20,6 +20,12 @@ const scopes = {
     lost: /heartbeat|append|a>b|b>a/,
     situations: ["two candidates at once", "crash loses a write"],
   },
+  hints: {
+    prepare: first.stableLeader,
+    budgets: { "hint b": 1, "hint c": 1 },
+    lost: /heartbeat|append|a>|>a/,
+    situations: ["hint begins a pre-vote", "leader changes"],
+  },
   replication: {
     prepare: first.stableLeader,
     budgets: { "propose ab": 1, crash: 1, stall: 1 },

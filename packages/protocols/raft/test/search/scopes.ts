@@ -16,4 +16,5 @@ export const large = [
   "member-change-and-crash",
   "new-member",
   "commit-quorum",
+  "hints",
 ].map((name) => scope(name));

@@ -234,6 +234,12 @@ export class Network {
     this.#trace?.lost(id, from.id, to.id, "lost");
   }
 
+  /** Draws the time for a packet and its answer. Infinity if the link is cut in either direction. */
+  roundTripMs(from: Machine, to: Machine, random: Random): number {
+    const links = [this.#between(from, to), this.#between(to, from)];
+    return links.reduce((sum, { model, factor }) => sum + drawDelay(random, model.delay) * factor, 0);
+  }
+
   /** Number of bytes that are waiting in the outbox. */
   waitingBytes(from: Machine, to: Machine, lane: Lane): number {
     const link = this.#between(from, to);

@@ -23,6 +23,8 @@ export interface TransportParts {
   readonly network: Network;
   /** Undefined if the world has no machine of this name. */
   machine(id: NodeId): Machine | undefined;
+  /** Whether the world gives hints. */
+  readonly hasHints?: boolean;
   /** Describes a message for the trace. Undefined without a trace. */
   readonly describe: ((channel: string, message: unknown) => string) | undefined;
 }
@@ -56,6 +58,9 @@ export class SimulatedTransport implements Transport {
   /** Functions that cancel the questions without an answer. */
   readonly #giveUp = new Set<() => void>();
   readonly counts: Counts = { ...noCounts };
+  readonly #unreachable = new Set<(peer: NodeId) => void>();
+  /** Only in a world with hints. */
+  declare readonly onUnreachable?: (listener: (peer: NodeId) => void) => () => void;
 
   constructor(parts: TransportParts, machine: Machine) {
     this.#parts = parts;
@@ -63,6 +68,17 @@ export class SimulatedTransport implements Transport {
     this.#incarnation = machine.incarnation;
     this.id = machine.id;
     this.address = addressOf(machine.id);
+    if (parts.hasHints)
+      this.onUnreachable = (listener) => {
+        this.#unreachable.add(listener);
+        return () => void this.#unreachable.delete(listener);
+      };
+  }
+
+  /** Tells this process that a peer seems to refuse connections. */
+  hint(peer: NodeId): void {
+    if (this.isClosed || this.#forgotten.has(peer)) return;
+    for (const listener of this.#unreachable) listener(peer);
   }
 
   get #alive(): boolean {

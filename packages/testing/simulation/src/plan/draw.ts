@@ -36,6 +36,7 @@ export function drawPlan<Node, Call>(suite: Suite<Node, Call>, seed: number): Pl
     network: drawNetwork(mix, random.fork("network")),
     ...(mix.has("delay") ? { spread: pick(random.fork("spread"), [1, 1, 4, 20]) } : {}),
     disk: drawDisk(mix, random.fork("disk")),
+    ...(suite.hints ? drawHints(random.fork("hints")) : {}),
     durationMs,
     livenessMs: suite.livenessMs ?? 30_000,
     steps,
@@ -84,6 +85,14 @@ function drawNetwork(mix: ReadonlySet<FaultKind>, random: Random): NetworkModel 
     linkBytesMax: mix.has("bandwidth")
       ? pick(random, [4 << 10, 64 << 10, 1 << 20])
       : calmNetwork.linkBytesMax,
+  };
+}
+
+/** Half of the plans have no hints, like a transport without them. */
+function drawHints(random: Random): Pick<Plan, "hints"> {
+  if (happens(random, 0.5)) return {};
+  return {
+    hints: { lateMs: pick(random, [0, 0, 30, 2_000]), falseEveryMs: pick(random, [0, 30, 300, 2_000]) },
   };
 }
 

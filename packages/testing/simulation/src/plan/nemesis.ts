@@ -228,6 +228,7 @@ export class Nemesis {
     this.#over = true;
     const world = this.#world;
     world.points.disarm();
+    world.mendHints();
     const sound = world.ids.filter((id) => !this.#spoiled.has(id));
     const size = all ? world.ids.length : (world.ids.length >> 1) + 1;
     if (sound.length < size) return undefined;

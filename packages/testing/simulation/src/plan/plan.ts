@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { DiskModel } from "../disk/platter.ts";
 import { PlanError } from "../errors.ts";
+import type { HintModel } from "../network/hints.ts";
 import type { NetworkModel, Pair } from "../network/network.ts";
 import type { CrashKind } from "../world/world.ts";
 
@@ -108,6 +109,8 @@ export interface Plan<Call = unknown> {
   /** Multiplies the latency of each link by a random factor of its own, from 1 to this number. Default: 1. */
   readonly spread?: number;
   readonly disk: DiskModel;
+  /** How reliable the hints about crashed processes are. Default: there are no hints. */
+  readonly hints?: HintModel;
   /** The first phase, in which any fault may occur. */
   readonly durationMs: number;
   /** The second phase, in which a healthy part of the cluster must make progress. */

@@ -99,6 +99,7 @@ class Run<Node, Call> {
       start: (host, nodes) => suite.node(host, nodes, plan.settings ?? {}),
       network: linkModels(plan),
       disk: plan.disk,
+      hints: plan.hints,
       observe: (node, id) => {
         this.#check(node, id);
         this.#nemesis.observe(node, id);

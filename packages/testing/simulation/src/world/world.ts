@@ -1,6 +1,7 @@
 import { type Host, type NodeId, type Random, seededRandom } from "@coterie/host";
 import { calmDisk, type DiskCopy, type DiskModel, Platter } from "../disk/platter.ts";
 import { UnknownNodeError, WorldOptionsError } from "../errors.ts";
+import { type HintModel, Hints } from "../network/hints.ts";
 import { calmNetwork, type Disturbance, Network, type NetworkModel, type Pair } from "../network/network.ts";
 import { describeMessage, Trace } from "../report/trace.ts";
 import type { Globals } from "../time/ambient.ts";
@@ -22,6 +23,8 @@ export interface WorldOptions<Node> {
   /** One model for all links, or one for each direction between two nodes. */
   readonly network?: Partial<NetworkModel> | ((from: NodeId, to: NodeId) => Partial<NetworkModel>);
   readonly disk?: Partial<DiskModel>;
+  /** If set, transports have `onUnreachable`, and report processes that have crashed. `{}`: all hints are true and prompt. */
+  readonly hints?: HintModel | undefined;
   /** Whether simultaneous events run in random order. Default: true. */
   readonly shuffle?: boolean;
   /** Records a trace, for diagrams. It costs time and memory. Default: false. */
@@ -62,6 +65,7 @@ export class World<Node> {
   readonly #byId = new Map<NodeId, Machine>();
   readonly #parts: HostParts;
   readonly #loop: Loop;
+  readonly #hints: Hints | undefined;
 
   constructor(options: WorldOptions<Node>) {
     this.#options = options;
@@ -79,7 +83,11 @@ export class World<Node> {
     );
     for (const machine of this.#machines) this.#byId.set(machine.id, machine);
     this.network.join(this.#machines);
+    this.#hints =
+      options.hints &&
+      new Hints(this.#timeline, this.network, this.random.fork("hints"), this.#machines, options.hints);
     this.#parts = {
+      hasHints: this.#hints !== undefined,
       timeline: this.#timeline,
       network: this.network,
       random: this.random,
@@ -256,6 +264,7 @@ export class World<Node> {
     machine.running = undefined;
     machine.host = undefined;
     if (kind === "power") machine.platter.powerFailure();
+    else this.#hints?.processEnded(machine);
     this.trace?.add({ what: "crashed", node: id, text: kind });
   }
 
@@ -368,6 +377,17 @@ export class World<Node> {
       for (const other of groups)
         if (one !== other) for (const a of one) for (const b of other) pairs.push([a, b]);
     return this.cut(pairs);
+  }
+
+  /** Gives a node a hint that a peer is unreachable, whether that is true or not. Needs the option `hints`. */
+  hint(id: NodeId, about: NodeId): void {
+    if (!this.#hints) throw new WorldOptionsError("This world gives no hints. Set the option hints to {}.");
+    this.on(id, () => this.#machine(id).host.transport.hint(about), "world");
+  }
+
+  /** Ends false and late hints. */
+  mendHints(): void {
+    this.#hints?.mend();
   }
 
   disturb(disturbance: Disturbance): () => void {
