@@ -8,6 +8,7 @@ import { durationMs, type Member, startMember } from "./member.ts";
 export const suite: Suite<Member, Call> = {
   name: "objects",
   nodes: [3, 3, 4],
+  hints: true,
   settings: { upgrades: [0, 1], idleMs: [60_000, 300], lostAttemptsMax: [5, 1, 3] },
   node: startMember,
   workload: {

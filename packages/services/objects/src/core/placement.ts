@@ -20,6 +20,10 @@ export interface Member {
   readonly reachesClients?: true;
   /** Earlier releases do not write the index of runs. */
   readonly indexesRuns?: boolean | undefined;
+  /** Whether the node writes its entry again when it is doubted. Earlier releases and clients do not. */
+  readonly answersDoubts?: true;
+  /** Set by another node that cannot connect to this one. */
+  readonly isDoubted?: true;
 }
 
 export const holdOf = (type: string, name: string): string => fingerprint(`${type}/${name}`);
@@ -40,6 +44,8 @@ export function encodeMember(member: Member): string {
     seen,
     reachesClients,
     indexesRuns,
+    answersDoubts: member.answersDoubts,
+    isDoubted: member.isDoubted,
   });
 }
 
@@ -59,6 +65,8 @@ export function decodeMember(id: string, text: string): Member | undefined {
       seen,
       ...(reachesClients && { reachesClients: true }),
       ...(indexesRuns && { indexesRuns: true }),
+      ...(rest.answersDoubts && { answersDoubts: true }),
+      ...(rest.isDoubted && { isDoubted: true }),
     };
   } catch {
     return undefined;

@@ -362,13 +362,16 @@ export class Caller {
   /** Called when the list of nodes has changed. A node that is still listed finishes or redirects its attempts itself. */
   onPlacement(): void {
     const { host, options, session } = this.#parts;
-    const { members } = this.#registry.placement;
+    const { crashed, placement } = this.#registry;
+    const { members } = placement;
     const isListed = ({ id, session }: Target): boolean =>
       id === standInAddress || members.get(id)?.session === session;
     // An overloaded cluster loses many leases at once, and its nodes come back. That says nothing about the call.
     const hasFailed = ({ sentAt }: Call, target: Target): boolean =>
       target.session !== session &&
-      (members.has(target.id) || host.clock.now() - sentAt >= options.leaseMs / 2);
+      (members.has(target.id) ||
+        crashed.includes(target.session) ||
+        host.clock.now() - sentAt >= options.leaseMs / 2);
     for (const call of this.#calls.values()) {
       const { target } = call;
       if (target && isListed(target)) continue;

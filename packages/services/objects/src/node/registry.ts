@@ -4,6 +4,7 @@ import { type Lease, StoreLimitError } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import { restMs } from "../options.ts";
+import { checkCrashes } from "./crash-checks.ts";
 import type { Parts } from "./parts.ts";
 import { fillReserve } from "./reserve.ts";
 import type { Listing } from "./wiring.ts";
@@ -31,6 +32,8 @@ export class Registry {
   isStale = false;
   /** The wall clock when this node started, or when another node last went without leaving. Work may have been lost then. */
   disturbedAt: number;
+  /** The sessions that the latest change of the list has removed while they were doubted. */
+  crashed: readonly string[] = [];
   readonly #parts: Parts;
   readonly #onChange: () => void;
   readonly #changes: ChangeWaiter;
@@ -40,6 +43,8 @@ export class Registry {
   #own: Member;
   /** The revision of this node's latest registration. */
   #registered = 0;
+  /** The revision at which another node last doubted this one. */
+  #doubted = 0;
   /** In a process that runs no objects: ends the following of the list. */
   #following: AbortController | undefined;
   #users = 0;
@@ -65,6 +70,7 @@ export class Registry {
       workflows: new Set([...types].flatMap(([type, { workflow }]) => (workflow ? [type] : []))),
       ...(wiring.reachesClients && { reachesClients: true }),
       indexesRuns: true,
+      ...(!isClient(wiring.address) && { answersDoubts: true }),
       isLeaving: false,
       held: new Set(),
       seen: 0,
@@ -84,6 +90,8 @@ export class Registry {
     await this.#read(wait);
     void this.#follow(this.#parts.stopped, true);
     void this.#stayRegistered();
+    if (this.#own.answersDoubts)
+      checkCrashes(this.#parts, (id) => this.placement.members.get(id), this.#left.signal);
   }
 
   /** A revision that the store has reached. */
@@ -189,7 +197,8 @@ export class Registry {
     while (!signal.aborted) {
       const { lost } = this.#lease!;
       const isListed = this.#seen < this.#registered || this.isListed;
-      if (isListed && !lost.aborted && this.#published === this.#own) {
+      const isCurrent = this.#published === this.#own && this.#doubted <= this.#registered;
+      if (isListed && !lost.aborted && isCurrent) {
         await this.#changes.next([signal, lost]);
         continue;
       }
@@ -226,8 +235,9 @@ export class Registry {
 
   #apply({ isWhole, revision, entries }: Listing): void {
     const members = new Map(isWhole ? [] : this.placement.members);
-    for (const { id, value } of entries) {
+    for (const { id, value, revision: written } of entries) {
       const member = decodeMember(id, value);
+      if (member?.isDoubted && this.#isOwn(member)) this.#doubted = written;
       if (member) members.set(id, member);
       else members.delete(id);
       for (const type of member?.versions.keys() ?? []) this.#knownTypes.add(type);
@@ -246,8 +256,9 @@ export class Registry {
       members.size <= confirmingMax || !(isClient(member.id) || isClient(this.#own.id));
     if (joined.some((member) => !this.#isOwn(member) && isConfirmed(member)))
       this.#own = { ...this.#own, seen: revision };
-    if ([...before.values()].some((member) => !member.isLeaving && !isIn(members, member)))
-      this.disturbedAt = this.#parts.host.clock.wall();
+    const gone = [...before.values()].filter((member) => !isIn(members, member));
+    if (gone.some(({ isLeaving }) => !isLeaving)) this.disturbedAt = this.#parts.host.clock.wall();
+    this.crashed = gone.filter(({ isDoubted }) => isDoubted).map(({ session }) => session);
     const joinedAt = this.#admission?.revision ?? 0;
     if ([...members.values()].every((member) => this.#isOwn(member) || member.seen >= joinedAt))
       this.#admit();
