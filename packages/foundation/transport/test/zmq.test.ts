@@ -9,6 +9,7 @@ import "./tls.cases.ts";
 import "./wire-v1.cases.ts";
 import "./worker-thread.cases.ts";
 import "./zmq.contract.cases.ts";
+import "./unreachable.cases.ts";
 import "./zmq.faults.cases.ts";
 import "./zmq.security.cases.ts";
 import "./zmtp.cases.ts";

@@ -44,6 +44,7 @@ class Run {
       seed,
       nodes: ids,
       network: { loss: seed % 3 === 0 ? 0.01 : 0, duplicate: 0.005, reorder: 0.005 },
+      hints: seed % 2 === 0 ? { lateMs: 20, falseEveryMs: 5_000 } : undefined,
       start: (host) => {
         const membership = createMembership(host, { seeds: ids.map((id) => `sim://${id}`) });
         // The operator of a single founder removes this setting when adding nodes.

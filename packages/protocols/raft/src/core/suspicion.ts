@@ -77,7 +77,7 @@ export function postponeEarlyCampaign({ suspicion, now, options }: ReplicationSt
   const { campaignAt, pauseMs } = suspicion;
   const isOver = pauseMs > options.electionTimeoutMs;
   suspicion.campaignAt = isOver ? Number.POSITIVE_INFINITY : Math.max(campaignAt, now + pauseMs);
-  suspicion.pauseMs *= 2;
+  if (!isOver) suspicion.pauseMs *= 2;
 }
 
 /** Whether this member's turn comes before that of another candidate. */

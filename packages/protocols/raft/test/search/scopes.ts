@@ -6,7 +6,7 @@ const scope = scopesOf({ createCore: (...parts) => new RaftCore(...parts), codec
 
 export const small = [
   ...["two-candidates", "late-votes", "voter-crashes", "replication", "takeover", "stale-log", "stale-read"],
-  ...["figure-8", "member-change", "member-restarts", "snapshot", "late-snapshot"],
+  ...["figure-8", "member-change", "member-restarts", "snapshot", "late-snapshot", "hints"],
 ].map((name) => scope(name));
 
 export const large = [
@@ -16,5 +16,4 @@ export const large = [
   "member-change-and-crash",
   "new-member",
   "commit-quorum",
-  "hints",
 ].map((name) => scope(name));
