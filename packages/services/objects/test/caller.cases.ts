@@ -18,7 +18,11 @@ const member = (id, session = id, version = 1, isLeaving = false) => ({
 
 function scene(options = {}) {
   const [clock, sent, stop, store] = [manualClock(), [], new AbortController(), { revision: 5 }];
-  const registry = { revision: 3, knows: () => true };
+  const registry = {
+    crashed: [],
+    revision: 3,
+    knows: () => true,
+  };
   const parts = {
     ...{ host: { clock }, store, stopped: stop.signal, session: "own", counters: new Counters(), warn() {} },
     wiring: { demand() {} },
