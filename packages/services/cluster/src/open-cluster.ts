@@ -33,6 +33,8 @@ const nodeVariables = [
   "SHARDS",
   "REPLICAS",
   "SECRET",
+  "PREVIOUS_SECRET",
+  "PEER_CERT",
   "RESTORE",
   "BACKUP_URL",
 ];
