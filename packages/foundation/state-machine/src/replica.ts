@@ -357,7 +357,7 @@ const positionKey = "position";
 
 /** Index, term, time: float64 each, little endian. */
 function encodePosition({ index, term, time }: AppliedPosition): Uint8Array {
-  return encodeNumbers(index, term, time);
+  return encodeNumbers([index, term, time]);
 }
 
 function decodePosition(bytes: Uint8Array): AppliedPosition {

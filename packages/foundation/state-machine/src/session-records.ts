@@ -1,6 +1,6 @@
 import { RecordFormatError } from "./errors.ts";
+import type { ReplicaChanges } from "./on-disk.ts";
 import { encodeNumbers, type Session } from "./session-table.ts";
-import { joined } from "./values.ts";
 
 /*
  * Sessions as records that are stored with a state on disk: `session/<id>` contains order, lastActive and forgotten;
@@ -20,18 +20,28 @@ export function answerKey(id: number, sequence: number): string {
 }
 
 function encodeSession(order: number, { lastActive, forgotten }: Session): Uint8Array {
-  return encodeNumbers(order, lastActive, forgotten);
+  return encodeNumbers([order, lastActive, forgotten]);
 }
 
 function encodeAnswer(order: number, answer: Uint8Array): Uint8Array {
-  return joined([encodeNumbers(order), answer]);
+  return encodeNumbers([order], answer);
+}
+
+/**
+ * Adds the changes of one call of `store` to earlier changes that are not written yet. A result is stored only once, so a result
+ * that is removed before it was written leaves no change at all.
+ */
+export function mergeChanges(unwritten: Map<string, Uint8Array | null>, changes: ReplicaChanges): void {
+  for (const [key, value] of changes)
+    if (value === null && key.startsWith("answer/") && unwritten.get(key)) unwritten.delete(key);
+    else unwritten.set(key, value);
 }
 
 /** Collects the changes to the session table since the table was last stored. */
 export class SessionChanges {
   /** The sessions that were used, each with the index of the last entry that used it. */
   readonly #touched: Map<number, number> = new Map();
-  readonly #records: Map<string, Uint8Array | null> = new Map();
+  #records: Map<string, Uint8Array | null> = new Map();
 
   touched(id: number, index: number): void {
     this.#touched.set(id, index);
@@ -53,7 +63,7 @@ export class SessionChanges {
 
   /** Returns the changes and clears them. */
   take(sessions: Pick<ReadonlyMap<number, Session>, "get">): Map<string, Uint8Array | null> {
-    const changes = new Map(this.#records);
+    const changes = this.#records;
     for (const [id, index] of this.#touched)
       changes.set(sessionKey(id), encodeSession(index, sessions.get(id)!));
     this.clear();
@@ -61,8 +71,8 @@ export class SessionChanges {
   }
 
   clear(): void {
-    this.#touched.clear();
-    this.#records.clear();
+    if (this.#touched.size > 0) this.#touched.clear();
+    this.#records = new Map();
   }
 }
 

@@ -7,11 +7,18 @@ export interface Session {
   readonly answers: Map<number, Uint8Array>;
 }
 
-/** Encodes numbers as float64, little endian. */
-export function encodeNumbers(...values: number[]): Uint8Array {
-  const bytes = new Uint8Array(8 * values.length);
-  const view = new DataView(bytes.buffer);
-  for (const [i, value] of values.entries()) view.setFloat64(8 * i, value, true);
+// V8 keeps a short array on its heap, which is many times cheaper, but only until the array's `buffer` is used.
+const numberBytes = new Uint8Array(8);
+const numberView = new DataView(numberBytes.buffer);
+
+/** Encodes numbers as float64, little endian, followed by `rest`. */
+export function encodeNumbers(values: readonly number[], rest?: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(8 * values.length + (rest?.length ?? 0));
+  for (let i = 0; i < values.length; i++) {
+    numberView.setFloat64(0, values[i]!, true);
+    bytes.set(numberBytes, 8 * i);
+  }
+  if (rest) bytes.set(rest, 8 * values.length);
   return bytes;
 }
 

@@ -6,6 +6,7 @@ import {
   type AppliedPosition,
   encodeCommand,
   json,
+  mergeChanges,
   type OnDiskStateMachine,
   RecordFormatError,
   Replica,
@@ -97,6 +98,31 @@ async function* through(replica: Replica<number, number, null, number>): AsyncIt
 }
 
 const at = (index: number): AppliedPosition => ({ index, term: 1, time: index * 10 });
+
+test("merged changes have the effect of the single ones, and omit results that came and went", async (t) => {
+  const [single, merged] = [nothing(), nothing()];
+  const [direct, lazy] = [new StoredSum(single), new StoredSum(merged)];
+  const unwritten = new Map();
+  const machine = new StoredSum(nothing());
+  machine.store = (changes) => {
+    direct.store(changes);
+    mergeChanges(unwritten, changes);
+  };
+  const replica = new Replica(machine);
+  await replica.open();
+  replica.apply(encodeCommand({ kind: "open" }), at(1));
+  for (let sequence = 1; sequence <= 100; sequence++) {
+    const once = { session: 1, sequence, answered: Math.max(0, sequence - 2), command: codec.encode(1) };
+    replica.apply(encodeCommand({ kind: "once", ...once }), at(sequence + 1));
+    if (sequence === 100) replica.apply(encodeCommand({ kind: "close", session: 1 }), at(102));
+    await replica.store(at(sequence + 1));
+    if (sequence % 25 !== 0) continue;
+    t.true(unwritten.size <= 6, `${unwritten.size} changes`);
+    lazy.store(unwritten);
+    unwritten.clear();
+    t.deepEqual(merged.records, single.records);
+  }
+});
 
 /** What clients are promised of sessions. */
 class SessionsModel {

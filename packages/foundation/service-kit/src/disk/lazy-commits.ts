@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
-import type { ReplicaChanges } from "@coterie/state-machine";
+import { mergeChanges, type ReplicaChanges } from "@coterie/state-machine";
 import { checkpoint } from "./checkpoint-thread.ts";
 import type { SqliteFile } from "./sqlite-file.ts";
 
@@ -51,7 +51,7 @@ export class LazyCommits {
   /** Ends a batch of commands. If this returns a promise, the state must not be changed or closed until it has settled. */
   store(changes: ReplicaChanges): void | Promise<void> {
     this.#state.file.demandUsable();
-    for (const [name, value] of changes) this.#changes.set(name, value);
+    mergeChanges(this.#changes, changes);
     this.#batches++;
     this.isApplying = false;
     const hasMore = this.#sweep();
