@@ -22,3 +22,16 @@ test("a row cache keeps all of a small set, and later few of the rows that are u
   for (const id of [0, 199_999]) cache.delete(id);
   t.is(cached([0, 199_999]), 0);
 });
+
+test("rows that are changed again and again stay in a row cache, and their former rows leave it", (t) => {
+  const cache = new RowCache<number>(8 * 2 ** 20, () => 1_024);
+  const count = 3_000;
+  let misses = 0;
+  for (const id of ids(0, 20 * count)) {
+    if (id >= count && cache.peek(id - count) === undefined) misses++;
+    cache.supersede(id - count, id, id);
+  }
+  t.is(misses, 0);
+  t.is(cache.peek(19 * count - 1), 19 * count - 1, "a watch still finds the latest former row");
+  t.true(ids(0, 20 * count).filter((id) => cache.peek(id) === id).length <= count + 1_024);
+});

@@ -154,3 +154,23 @@ test.serial(
     t.is((await store.get(`${count - 1}`))?.value.length, 500_000);
   },
 );
+
+test.serial("many small puts share their statements, and rows that still wait can be read", async (t) => {
+  const machine = await opened(t);
+  const { run } = SqliteFile.prototype;
+  let statements = 0;
+  SqliteFile.prototype.run = function (...given) {
+    statements++;
+    return run.apply(this, given);
+  };
+  t.teardown(() => Object.assign(SqliteFile.prototype, { run }));
+  for (let i = 0; i < 330; i++) machine.apply(change(put(`${i % 3}`, 10)), at);
+  t.is(statements, 20);
+  t.notThrows(() => [...machine.verify()]);
+  for (let i = 0; i < 5; i++) machine.apply(change(put("last", i)), at);
+  await machine.store(records(1));
+  const copy = new Machine();
+  await copy.restore(machine.snapshot());
+  t.deepEqual(copy.state.keyspace.counts, machine.state.keyspace.counts);
+  await machine.close();
+});

@@ -56,6 +56,8 @@ export class KeyIndex {
   readonly #cache: RowCache<Node>;
   /** The highest `-tag` below each node that has only negative tags, as far as known. Undefined until `pageIn` is used. */
   #ceilings: Map<number, number> | undefined;
+  /** The path that `get` has found, until any other node is read or changed. A change of the same key often follows. */
+  #found: { readonly key: Bytes; readonly path: Path } | undefined;
 
   /** `cacheBytes` counts the stored size of the cached nodes. They take two to three times as much of the heap. */
   constructor(file: SqliteFile, root: KeyIndexRoot | undefined, cacheBytes: number = cachedBytesMax) {
@@ -73,6 +75,7 @@ export class KeyIndex {
   }
 
   #node(id: number, checksum: number, fromDisk: boolean): Node {
+    this.#found = undefined;
     const dirty = this.#dirty.get(id);
     if (dirty || fromDisk) return dirty ?? this.#read(id, checksum);
     const node = this.#cache.peek(id) ?? this.#read(id, checksum);
@@ -99,7 +102,8 @@ export class KeyIndex {
 
   /** The number of a key. */
   get(key: Bytes): number | undefined {
-    const { node, at } = this.#pathTo(key).at(-1)!;
+    if (this.#found?.key !== key) this.#found = { key, path: this.#pathTo(key) };
+    const { node, at } = this.#found.path.at(-1)!;
     return node.keys[at] === key ? node.numbers[at] : undefined;
   }
 
@@ -165,7 +169,8 @@ export class KeyIndex {
 
   #changePathTo(key: Bytes): Path {
     if (this.#dirty.size > dirtyMax) this.flush();
-    const path = this.#pathTo(key);
+    const path = this.#found?.key === key ? this.#found.path : this.#pathTo(key);
+    this.#found = undefined;
     for (const { node } of path) {
       this.#dirty.set(node.id, node);
       this.#ceilings?.delete(node.id);

@@ -17,6 +17,11 @@ class Generations<Value> {
     }
     this.young.set(id, value);
   }
+
+  remove(id: number, bytes: number): void {
+    if (this.young.delete(id)) this.#bytes -= bytes;
+    this.old.delete(id);
+  }
 }
 
 /** Once the cache has been full, it keeps only every so many new values for long. */
@@ -52,6 +57,20 @@ export class RowCache<Value> {
     if (lasting.old.size === 0 || lasting.old.has(id)) return lasting.add(id, value, this.#sizeOf(value));
     if (recent.young.has(id)) return;
     (++this.#offered % admitsEvery === 0 ? lasting : recent).add(id, value, this.#sizeOf(value));
+  }
+
+  /**
+   * Adds a new row that callers will use instead of a former one. If the former row has a lasting place, the new row takes it
+   * over, and the former row stays briefly. Otherwise each change of a row that is used often would push it out of the cache.
+   */
+  supersede(formerId: number, id: number, value: Value): void {
+    const lasting = this.#lasting;
+    const former = lasting.young.get(formerId) ?? lasting.old.get(formerId);
+    if (former === undefined) return this.use(id, value);
+    const bytes = this.#sizeOf(former);
+    lasting.remove(formerId, bytes);
+    this.#recent.add(formerId, former, bytes);
+    lasting.add(id, value, this.#sizeOf(value));
   }
 
   delete(id: number): void {

@@ -5,7 +5,7 @@ import { StoreOptionError } from "../errors.ts";
 import type { ChangeFeed } from "../node/change-feed.ts";
 import type { Group } from "../node/group.ts";
 import type { Backend } from "./backend.ts";
-import { bounded, charge, costOf } from "./costs.ts";
+import { bounded, charge, costOf, costOfFewKeys } from "./costs.ts";
 
 /** An answer to a poll takes about as long as this many changes. */
 const answerWork = 10;
@@ -18,7 +18,7 @@ export function groupBackend(group: Group, feed: ChangeFeed): Backend {
     log: servedLogOf(group),
     afford(transaction, { caller, timeoutMs }) {
       const pay = ({ keyspace }: State): Command => {
-        charge(caller, costOf(keyspace, transaction));
+        charge(caller, costOfFewKeys(transaction) ?? costOf(keyspace, transaction));
         return transaction;
       };
       return ifAvailable(() => pay(group.state)) ?? group.inspect(pay, { timeoutMs });

@@ -79,7 +79,7 @@ export class DiskVersionStore implements VersionStore {
     this.#file = file;
     this.#salt = salt;
     this.#rows = new VersionRows(file, salt);
-    this.#oldestRows = new VersionRows(file, salt);
+    this.#oldestRows = new VersionRows(file, salt, this.#rows);
     this.#index = new KeyIndex(file, index);
     this.length = length;
     this.#oldest = length > 0 ? this.#rows.revision(oldest) : undefined;
@@ -94,6 +94,7 @@ export class DiskVersionStore implements VersionStore {
   /** Writes the changes that are only in memory. The caller stores the result in the same transaction. */
   flush(compacted: number): VersionsRoot {
     const { length, oldest = 0 } = this;
+    this.#rows.flush();
     this.#removeDiscarded();
     const unswept = this.#unswept[this.#swept]?.number;
     this.#flushed = {
@@ -177,7 +178,7 @@ export class DiskVersionStore implements VersionStore {
 
   push(change: KeyValue, previous: PlacedVersion | null): void {
     const row = this.#insert(change, previous?.place ?? 0);
-    this.#cache.use(row.number, new StoredVersion(row, this.#previousOf));
+    this.#cache.supersede(row.previous, row.number, new StoredVersion(row, this.#previousOf));
   }
 
   #insert(change: KeyValue, previous: number): VersionRow {
@@ -349,13 +350,15 @@ export class DiskVersionStore implements VersionStore {
   /** Each version that is not the latest one of its key is the previous version of a change in the history. */
   *#verifyHistory(): Iterable<number> {
     const end = this.#newest;
+    // The other instances may have fetched their rows long ago.
+    const rows = new VersionRows(this.#file, this.#salt, this.#rows);
     let bytes = 0;
-    for (let row = this.#rowAfter(0); row && row.revision <= end; row = this.#rowAfter(row.revision)) {
-      const { first, last } = this.#rows.revision(row.revision);
-      for (let number = first; number <= last && row.revision >= (this.oldest ?? end + 1); number++) {
-        const version = this.#rows.version(number);
-        bytes +=
-          rowBytes + sizeOf(version) + (version.previous === 0 ? 0 : this.#rows.check(version.previous));
+    for (let after = 0; after < end && this.#oldest !== undefined; ) {
+      const { revision, first, last } = rows.revisionInOrderAfter(Math.max(after, this.#oldest.before));
+      after = revision;
+      for (let number = first; number <= last && revision >= (this.oldest ?? Infinity); number++) {
+        const version = rows.versionInOrder(number);
+        bytes += rowBytes + sizeOf(version) + (version.previous === 0 ? 0 : rows.check(version.previous));
         if (bytes < stepBytes) continue;
         yield bytes;
         bytes = 0;

@@ -2,6 +2,7 @@ import { crc32 } from "node:zlib";
 import { bufferOf, type KeyIndexRoot, type Row, type SqliteFile } from "@coterie/service-kit/disk";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
 import { type KeyValue, sizeOf } from "../../core/versions.ts";
+import { RowBuffer } from "./row-buffer.ts";
 
 export const versionRowsSchema: string = `
   CREATE TABLE changes (number INTEGER PRIMARY KEY, record BLOB);
@@ -67,10 +68,30 @@ export class VersionRows {
   #versionsAhead: readonly VersionRow[] = [];
   #revisionsAhead: readonly RevisionRow[] = [];
   #revisionsRead = 0;
+  /** The latest rows, which SQLite does not have yet. A statement that misses its row is repeated after they are inserted. */
+  readonly #newVersions: RowBuffer;
+  readonly #newRevisions: RowBuffer;
 
-  constructor(file: SqliteFile, salt: number) {
+  /** `writer` is the instance that adds rows on this connection, if that is another one. */
+  constructor(file: SqliteFile, salt: number, writer?: VersionRows) {
     this.#file = file;
     this.#salt = salt;
+    this.#newVersions = writer ? writer.#newVersions : new RowBuffer(file, "changes");
+    this.#newRevisions = writer ? writer.#newRevisions : new RowBuffer(file, "revisions");
+  }
+
+  /** Passes all added rows to SQLite. Must be called before a commit. */
+  flush(): void {
+    this.#newVersions.flush();
+    this.#newRevisions.flush();
+  }
+
+  #get(added: RowBuffer, sql: string, number: number): Row | undefined {
+    return this.#file.get(sql, number) ?? (added.flush() ? this.#file.get(sql, number) : undefined);
+  }
+
+  #versionRow(number: number): Row | undefined {
+    return this.#get(this.#newVersions, "SELECT record FROM changes WHERE number = ?", number);
   }
 
   #checksumOf(number: number, record: Buffer): number {
@@ -85,13 +106,12 @@ export class VersionRows {
   }
 
   version(number: number): VersionRow {
-    return this.#versionOf(number, this.#file.get("SELECT record FROM changes WHERE number = ?", number));
+    return this.#versionOf(number, this.#versionRow(number));
   }
 
   /** Verifies a version. Returns about how many bytes SQLite has read, which includes a whole page even for a small row. */
   check(number: number): number {
-    const row = this.#file.get("SELECT record FROM changes WHERE number = ?", number);
-    return filePageBytes + this.#verified("version", number, row).length;
+    return filePageBytes + this.#verified("version", number, this.#versionRow(number)).length;
   }
 
   #versionOf(number: number, row: Row | undefined): VersionRow {
@@ -124,6 +144,7 @@ export class VersionRows {
 
   /** The stored versions from one number up to another. The caller must check that none is missing. */
   *versionsIn(from: number, end: number): Iterable<VersionRow> {
+    this.#newVersions.flush();
     for (
       let page = this.#page(from, end, []);
       page.length > 0;
@@ -167,24 +188,26 @@ export class VersionRows {
     record[40] = digits.length;
     record.write(value, versionHeadBytes + record.write(digits + key, versionHeadBytes, "latin1"), "latin1");
     record.writeUInt32LE(this.#checksumOf(number, record));
-    this.#file.run("INSERT INTO changes VALUES (?, ?)", number, record);
+    this.#newVersions.add(number, record);
   }
 
   removeVersion(number: number): void {
-    if (this.#file.run("DELETE FROM changes WHERE number = ?", number) !== 1)
-      throw this.#file.damaged(`version ${number} is missing`);
+    if (this.#file.run("DELETE FROM changes WHERE number = ?", number) === 1) return;
+    if (!this.#newVersions.flush()) throw this.#file.damaged(`version ${number} is missing`);
+    this.removeVersion(number);
   }
 
   revision(revision: number): RevisionRow {
     return this.#revisionOf(
       revision,
-      this.#file.get("SELECT record FROM revisions WHERE number = ?", revision),
+      this.#get(this.#newRevisions, "SELECT record FROM revisions WHERE number = ?", revision),
     );
   }
 
   /** The first revision after the given one. Such a revision must exist. */
   revisionAfter(after: number): RevisionRow {
-    const row = this.#file.get("SELECT * FROM revisions WHERE number > ? ORDER BY number LIMIT 1", after);
+    const sql = "SELECT * FROM revisions WHERE number > ? ORDER BY number LIMIT 1";
+    const row = this.#get(this.#newRevisions, sql, after);
     const found = row && this.#revisionOf(Number(row.number), row);
     if (found && found.before <= after && after < found.revision) return found;
     throw this.#file.damaged(`the revision after ${after} is missing`);
@@ -217,10 +240,11 @@ export class VersionRows {
     record.writeDoubleLE(last, 20);
     record[28] = isQuiet ? 1 : 0;
     record.writeUInt32LE(this.#checksumOf(revision, record));
-    this.#file.run("INSERT INTO revisions VALUES (?, ?)", revision, record);
+    this.#newRevisions.add(revision, record);
   }
 
   removeRevisionsUpTo(revision: number): void {
+    this.#newRevisions.flush();
     this.#file.run("DELETE FROM revisions WHERE number <= ?", revision);
   }
 }
