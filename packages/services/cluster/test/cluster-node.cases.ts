@@ -285,6 +285,8 @@ test("in step: hosts that started at different times count from the same minute,
     shifted.wake(at, () => late.push("cancelled"))();
     await clock.pass(200);
     t.true(late.length === 1 && late[0] >= 0 && late[0] < 1, `${late}`);
+    clock.wake = (due) => t.true(due <= clock.now(), "a wake-up that is due needs no timer");
+    shifted.wake(shifted.now(), () => {});
   }
 });
 

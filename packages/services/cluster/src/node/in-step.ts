@@ -15,8 +15,11 @@ export function inStep(host: Host): Host {
     clock: {
       now: () => clock.now() + shiftMs,
       wall: () => clock.wall(),
-      // The extra microsecond keeps rounding from calling `fn` before `at`.
-      wake: (at, fn) => clock.wake(at - shiftMs + 0.001, fn),
+      wake(at, fn) {
+        const now = clock.now();
+        // The extra microsecond keeps rounding from calling `fn` before `at`. It must not turn a due wake-up into a timer of 1 ms.
+        return clock.wake(at <= now + shiftMs ? Math.min(at - shiftMs, now) : at - shiftMs + 0.001, fn);
+      },
     },
   });
 }
