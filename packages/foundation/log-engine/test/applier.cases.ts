@@ -39,7 +39,10 @@ class Slow implements StateMachine<Uint8Array, Uint8Array, null, number> {
   }
 }
 
-function scene<Machine extends Slow | SlowlyStored = Slow>(machine = new Slow() as Machine) {
+function scene<Machine extends Slow | SlowlyStored = Slow>(
+  machine = new Slow() as Machine,
+  isAwaited = true,
+) {
   const wakes: (() => void)[] = [];
   const clock: Clock = {
     now: () => machine.now,
@@ -55,6 +58,7 @@ function scene<Machine extends Slow | SlowlyStored = Slow>(machine = new Slow() 
       errors,
       clock,
       replica: new Replica<Uint8Array, Uint8Array, null, number>(machine) as never,
+      isAwaited: () => isAwaited,
       applied: () => seen.applied++,
       done: (index) => seen.done.push(index),
       failed: ({ message }) => seen.failed.push(message),
@@ -89,6 +93,29 @@ test("a backlog is applied in turns of a few milliseconds and reported once", (t
   t.true(turns >= 5);
   t.is(seen.applied, 100);
   t.deepEqual(seen.done, [100]);
+});
+
+test("a long slice begins after this turn's messages and syncs, unless a caller waits for it", (t) => {
+  const begun = (count: number, isAwaited: boolean, isRead = false): boolean => {
+    const { seen, applier } = scene(undefined, isAwaited);
+    if (isRead) applier.whenApplied(1, () => {});
+    applier.apply(commands(1, count));
+    return seen.applied > 0;
+  };
+  t.deepEqual(
+    [begun(8, true), begun(8, false, true), begun(7, false), begun(8, false)],
+    [true, true, true, false],
+  );
+
+  const { wakes, seen, applier } = scene(undefined, false);
+  applier.apply(commands(1, 8));
+  wakes.shift()!();
+  t.is(seen.applied, 0, "the first wake-up comes before the end of the turn");
+  while (wakes.length > 0) wakes.shift()!();
+  t.deepEqual([seen.applied, seen.done], [8, [8]]);
+  applier.apply(commands(9, 20));
+  applier.suspend();
+  t.deepEqual([seen.applied, wakes], [8, []]);
 });
 
 test("reads wait for their index, whatever the slices are", (t) => {

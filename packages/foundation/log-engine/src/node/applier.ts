@@ -10,11 +10,15 @@ type AnyReplica = Replica<never, unknown, never, unknown>;
 
 /** Yield to the event loop after applying for this long, so that a node with a backlog does not appear to have failed. */
 const turnMs = 5;
+/** A slice with this many entries takes longer than the turn of the event loop that it costs to postpone it. */
+const postponedMin = 8;
 
 export interface ApplierParts {
   readonly errors: LogErrors;
   readonly clock: Clock;
   readonly replica: AnyReplica;
+  /** Whether a caller on this member waits for the result of a command. Default: true. */
+  readonly isAwaited?: () => boolean;
   /** Called when an entry is applied. Commands have an outcome. */
   readonly applied: (entry: Entry, outcome?: ReturnType<AnyReplica["apply"]>) => void;
   /** Called when everything up to this index is applied, and stored if the state machine is on disk. */
@@ -72,7 +76,11 @@ export class Applier {
     this.#demand(!this.#storing, "entries are applied while earlier changes are being stored");
     this.#slice = entries;
     this.#count = 0;
-    this.#goOn();
+    const { clock, isAwaited } = this.#parts;
+    if (entries.length < postponedMin || this.#reads.length > 0 || isAwaited?.() !== false)
+      return this.#goOn();
+    // Other members wait for the messages and the sync that start at the end of this turn. So the slice begins in the next turn.
+    this.#cancel = clock.wake(clock.now(), () => this.#yield());
   }
 
   #goOn(): void {

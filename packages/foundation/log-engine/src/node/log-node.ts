@@ -85,6 +85,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         errors,
         clock,
         replica,
+        isAwaited: () => this.#proposer.metrics.waiting > 0,
         applied: this.#onApplied,
         done: this.#onDone,
         failed: (error, entry) => {
