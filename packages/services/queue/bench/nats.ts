@@ -85,7 +85,7 @@ async function startCluster(servers: Servers): Promise<number[]> {
     await writeFile(`${directory}.conf`, JSON.stringify(settings, undefined, 2));
     servers.start("nats-server", ["--config", `${directory}.conf`]);
   }
-  await Promise.all(ports.map(listening));
+  await Promise.all(ports.map((port) => listening(port)));
   return ports;
 }
 

@@ -79,7 +79,7 @@ export class AmqpBroker implements AsyncDisposable {
         ...["--port", `${port}`, "--management", "off", "--data", join(servers.directory, `data${i}`)],
         ...(count > 1 ? ["--id", `n${i}`, "--peers", peers.join(), "--insecure"] : []),
       ]);
-    await Promise.all(ports.map(listening));
+    await Promise.all(ports.map((port) => listening(port)));
     return AmqpBroker.#connect(servers, ports[0]!, amqplib);
   }
 
@@ -126,7 +126,7 @@ export class AmqpBroker implements AsyncDisposable {
 
 /** Throws unless all nodes know a queue that the first node has declared. Nodes that found no peers would not replicate. */
 async function demandCluster(amqplib: Foreign, ports: readonly number[]): Promise<void> {
-  await Promise.all(ports.map(listening));
+  await Promise.all(ports.map((port) => listening(port)));
   for (const port of ports) {
     const connection = await (amqplib.default ?? amqplib).connect(`amqp://127.0.0.1:${port}`);
     const channel = await connection.createChannel();
