@@ -1,8 +1,10 @@
 import type { Host } from "@coterie/host";
 import type { Consensus } from "./consensus.ts";
 
-const everyMs = 40;
-const triesMax = 75;
+/** The pause between two attempts grows by this step, up to `pauseMsMax`. */
+const stepMs = 5;
+const pauseMsMax = 40;
+const triesMax = 78;
 
 /**
  * Shortens the first start of a group. A new group has no leader that could still be alive, so the voter with the lowest id does
@@ -20,7 +22,7 @@ export function hastenFirstElection(
     const { term, voters } = member.status();
     if (term > 0 || voters.toSorted()[0] !== id || tries === triesMax) return;
     member.campaign();
-    cancel = clock.wake(clock.now() + everyMs, () => attempt(tries + 1));
+    cancel = clock.wake(clock.now() + Math.min(stepMs * (tries + 1), pauseMsMax), () => attempt(tries + 1));
   };
   attempt(0);
   return () => cancel();

@@ -207,9 +207,9 @@ test("a lone survivor adds the missing voters as learners, once its state is com
 
 test("only the lowest voter of a new group campaigns early, until there is a term, for three seconds at most", async (t) => {
   for (const [id, term, interrupt, expected] of [
-    ["a", 0, () => {}, 75],
-    ["a", 0, (status) => status.term++, 3],
-    ["a", 0, (_, stop) => stop(), 3],
+    ["a", 0, () => {}, 78],
+    ["a", 0, (status) => status.term++, 6],
+    ["a", 0, (_, stop) => stop(), 6],
     ["a", 1, () => {}, 0],
     ["b", 0, () => {}, 0],
   ]) {

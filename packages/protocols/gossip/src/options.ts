@@ -21,6 +21,11 @@ export interface MembershipOptions {
    * address. Default: none.
    */
   readonly seeds?: readonly string[];
+  /**
+   * How many seeds this node contacts when it starts. With more, nodes that start together find each other sooner, and the seeds
+   * have more work. Default: 1.
+   */
+  readonly seedsAtOnce?: number;
   /** The name of the cluster. Nodes with a different cluster name are ignored. Default: `coterie`. */
   readonly cluster?: string;
   /**
@@ -41,6 +46,7 @@ export interface MembershipOptions {
 
 export const membershipTable: OptionTable<MembershipOptions> = {
   seeds: { default: [], is: [Array.isArray, "be a list of addresses"] },
+  seedsAtOnce: { default: 1, min: 1, whole: true },
   cluster: { default: "coterie" },
   preset: { default: "lan", oneOf: ["local", "lan", "wan"] },
   settings: { default: {} },

@@ -2,6 +2,19 @@ import { openAtomicFile } from "@coterie/storage";
 import test from "ava";
 import { addressOf, began, founders, greeting, Nodes, together } from "./nodes.ts";
 
+test("founders have written soon after the last of them has started, in any order", async (t) => {
+  for (const order of ["abc", "bca", "cba"]) {
+    const nodes = new Nodes(`quick ${order}`, founders);
+    for (const id of order) {
+      await nodes.world.runFor(70);
+      await nodes.start(id, { ...together, seedsAtOnce: 4 });
+    }
+    const startedAt = nodes.world.now;
+    await nodes.world.call("a", async (cluster) => (await cluster.store()).put("greeting", "hello"));
+    t.true(nodes.world.now - startedAt < 150, `${order}: ${nodes.world.now - startedAt} ms`);
+  }
+});
+
 test("two founders with empty disks do not begin a second cluster while the third is down", async (t) => {
   const nodes = await began("two empty");
   for (const id of founders) nodes.world.crash(id);

@@ -87,6 +87,7 @@ test("founding: a founder does not begin next to a node that has a charter, or a
 function meeting(founders, up, more = {}) {
   const scene = surroundings(up);
   scene.membership.ready = async () => {};
+  scene.membership.on = () => () => {};
   for (const id of "bc") scene.answers[id] = () => fresh(id, founders);
   const [intent, stop] = [
     { founders: [...founders], restores: false, inMemory: false },

@@ -32,7 +32,10 @@ export class Nodes {
         };
         const settings = this.settings.get(host.id);
         settings.prepare?.(host);
-        const membership = createMembership(host, { seeds: settings.seeds ?? [] });
+        const membership = createMembership(host, {
+          seeds: settings.seeds ?? [],
+          seedsAtOnce: settings.seedsAtOnce ?? 1,
+        });
         const cluster = await startCluster(host, membership, settings);
         cluster.on("decision", ({ group, change, error }) =>
           this.decisions.push(error ? `${group} could not: ${error}` : `${group}: ${change.reason}`),

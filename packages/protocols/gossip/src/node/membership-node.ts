@@ -41,7 +41,7 @@ const changesMax = 65_536;
  * Throws `OptionError`, or `ChannelInUseError` if this host already has a membership.
  */
 export function createMembership(host: Host, options: MembershipOptions = {}): Membership {
-  const { seeds, cluster, preset, settings, metadata, detector } = chooseOptions(
+  const { seeds, seedsAtOnce, cluster, preset, settings, metadata, detector } = chooseOptions(
     "createMembership",
     options,
     membershipTable,
@@ -56,6 +56,7 @@ export function createMembership(host: Host, options: MembershipOptions = {}): M
       cluster: hashText(cluster),
       metadata: encodeMetadata(metadata),
       seeds,
+      seedsAtOnce,
       settings: chosen,
       random: nextOpening(host, "membership").random.fork("membership"),
       detector: (context, health, random, at) =>

@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, type NodeId, sleepUntil, TimeoutError } from "@coterie/host";
+import { endsWithin, type Host, type NodeId, sleepUntil, TimeoutError } from "@coterie/host";
 import { nodeCall } from "@coterie/service-kit/node";
 import type { Method, Rpc } from "@coterie/transport";
 import { type Charter, type FirstStep, firstStep, type Introduction } from "../core/founding.ts";
@@ -13,7 +13,11 @@ const warnEveryMs = 60_000;
 /** How long a single founder looks for an existing cluster at its seeds, or waits to be called by one. */
 const searchMs = 5_000;
 const answerMs = 1_000;
+/** A node drops questions until it has opened its folder, which it does soon after it has joined. */
+const repeatMs = 50;
 const askEveryMs = 200;
+/** Founders that start together become ready within moments of each other, so the first pauses are short. */
+const firstPauseMs = 5;
 
 /** A node with an empty disk asks whether a cluster exists. */
 export const introduce: Method<null, Introduction> = nodeCall("introduce");
@@ -79,6 +83,7 @@ export async function meetOthers(parts: FirstStartParts): Promise<Beginning> {
     while (clock.now() < searchUntil && membership.alive().length < 2)
       await sleepUntil(clock, clock.now() + askEveryMs, signal);
   let proposed: Charter | undefined;
+  let pauseMs = firstPauseMs;
   for (;;) {
     const answers = await askAll(parts);
     signal.throwIfAborted();
@@ -97,7 +102,19 @@ export async function meetOthers(parts: FirstStartParts): Promise<Beginning> {
       warnOfWait(host, membership, step.reason);
       warnAt = clock.now() + warnEveryMs;
     }
-    await sleepUntil(clock, clock.now() + askEveryMs, signal);
+    const hasJoined = await joinsWithin(parts, pauseMs);
+    pauseMs = hasJoined ? firstPauseMs : Math.min(2 * pauseMs, askEveryMs);
+  }
+}
+
+/** Waits until gossip finds another node, or for this long. Returns whether it has found one. */
+async function joinsWithin({ host, membership, signal }: FirstStartParts, ms: number): Promise<boolean> {
+  const joined = Promise.withResolvers<void>();
+  const stop = membership.on("joined", () => joined.resolve());
+  try {
+    return await endsWithin(host.clock, joined.promise, { signal, timeoutMs: ms });
+  } finally {
+    stop();
   }
 }
 
@@ -127,7 +144,7 @@ async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction 
     // The first release of this package does not answer, and publishes only these two values.
     if (metadata.epoch !== undefined && metadata.version === undefined)
       return [id, { disk: "", founders: [], isMember: true }];
-    const wait = { signal, timeoutMs: answerMs, retryMs: askEveryMs };
+    const wait = { signal, timeoutMs: answerMs, retryMs: repeatMs };
     return [id, await rpc.call(id, introduce, null, wait).catch(() => undefined)];
   });
   return new Map([[host.id, introduction(origin, intent)], ...(await Promise.all(answers))]);

@@ -104,7 +104,12 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     const host = inStep(real);
     const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
     // Raft notices a failed leader by itself, so gossip may take its time.
-    const membership = createMembership(seeded, { cluster, seeds, settings: { probeIntervalMs: 2_000 } });
+    const membership = createMembership(seeded, {
+      cluster,
+      seeds,
+      seedsAtOnce: 4,
+      settings: { probeIntervalMs: 2_000 },
+    });
     closing.push(() => membership[Symbol.asyncDispose]());
     const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
     const backups = { continuousBackup, restore: undefined, ...restoreOf(backup, options, mode) };

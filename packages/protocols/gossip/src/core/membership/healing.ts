@@ -5,6 +5,8 @@ import type { MemberStates } from "./member-states.ts";
 export interface HealingParts {
   readonly states: MemberStates;
   readonly intervalMs: number;
+  /** How many seeds are contacted at the start. */
+  readonly seedsAtOnce?: number;
   readonly random: Random;
   readonly syncWith: (id: NodeId) => void;
   /** Finds out which node listens at this address, then syncs with it. */
@@ -65,11 +67,12 @@ export class Healing {
 
   /** Contacts a random seed unless it is in service. If a node is still alone after that, some seeds are down, so it contacts several. */
   #tryASeed(lonely: boolean): void {
-    const { states, random, contact } = this.#parts;
+    const { states, random, contact, seedsAtOnce = 1 } = this.#parts;
     if (this.#seeds.length === 0 || (!lonely && random.float() * states.size >= 2)) return;
     const first = random.between(0, this.#seeds.length - 1);
     const members = [...states.members.values()];
-    const count = lonely && this.#hasTried ? Math.min(lonelySeedsMax, this.#seeds.length) : 1;
+    const wanted = this.#hasTried ? lonelySeedsMax : seedsAtOnce;
+    const count = lonely ? Math.min(wanted, this.#seeds.length) : 1;
     this.#hasTried = true;
     for (let i = 0; i < count; i++) {
       const address = this.#seeds[(first + i) % this.#seeds.length]!;

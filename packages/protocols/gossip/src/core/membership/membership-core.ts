@@ -20,6 +20,8 @@ export interface MembershipParts {
   readonly cluster: number;
   readonly metadata: Uint8Array;
   readonly seeds: readonly string[];
+  /** How many seeds are contacted at the start. Default: 1. */
+  readonly seedsAtOnce?: number;
   readonly settings: MembershipSettings;
   readonly random: Random;
   readonly detector: (
@@ -81,6 +83,7 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
     const healing = {
       states: this.states,
       intervalMs: settings.healIntervalMs,
+      seedsAtOnce: parts.seedsAtOnce ?? 1,
       random: random.fork("heal"),
       syncWith: (to: NodeId) => this.#recordSync.start(to),
       contact: (seed: string) => emit({ type: "contact", address: seed }),
