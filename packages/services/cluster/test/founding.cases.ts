@@ -120,7 +120,7 @@ test("founding: founders wait for a common identity, unless one of them has begu
     const { host, answers: others, clock, meet, warnings, stop } = meeting("abc", "abc");
     host.foundCluster = () => false;
     const outcome = meet();
-    await clock.pass(10_000);
+    await clock.pass(10_200);
     t.is(outcome.is, "pending");
     t.regex(warnings.join(), /^[^N]*Node a is still waiting[^N]*may have met another cluster\.$/);
     if (end === "identity") host.foundCluster = () => true;
