@@ -8,9 +8,9 @@ async function started(work = {}) {
   const run = (input, options) => scene.ask(({ tasks }) => tasks.run("job", input, options), "n2");
   const countsOf = (name) =>
     scene.ask(({ queues }) => queues.existing(name).counts({ consistency: "stale" }));
-  await scene.ask(({ tasks }) => tasks.work("job", ({ input }) => input, { concurrency: 20, ...work }));
+  const worker = await scene.ask(({ tasks }) => tasks.work("job", ({ input }) => input, { concurrency: 20, ...work }));
   await run("first");
-  return { ...scene, run, countsOf, stored: async () => (await countsOf("replies.n2")).put };
+  return { ...scene, worker, run, countsOf, stored: async () => (await countsOf("replies.n2")).put };
 }
 
 test("a small output reaches another node without a stored reply, and stays in the history", async (t) => {
@@ -72,4 +72,14 @@ test("the acknowledgement after a direct output waits only if that holds back no
   t.deepEqual(await heldAfter({}, { key: "key" }), [0, 0]);
   t.deepEqual(await heldAfter({}, {}, { concurrencyMax: 1 }), [0, 0]);
   t.deepEqual(await heldAfter({ concurrency: 1, prefetch: 1 }), [0, 0]);
+});
+
+test("a worker that is closed sends the acknowledgements that wait", async (t) => {
+  const { world, ask, worker, run, countsOf } = await started();
+  await world.runFor(100);
+  for (const input of [1, 2]) await run(input);
+  await world.runFor(5);
+  t.is((await countsOf("job")).held, 1);
+  await ask(() => worker.close());
+  t.is((await countsOf("job")).held, 0);
 });

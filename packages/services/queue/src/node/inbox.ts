@@ -282,7 +282,8 @@ export class Inbox {
   }
 
   /** Whether the receiver would get further messages, even if the group learned of an ending only later. */
-  #hasRoom(receiver: Receiver | undefined): boolean {
+  #hasRoom(number: number): boolean {
+    const receiver = this.#receivers.get(number);
     if (receiver === undefined || 2 * (this.#held.size + this.acks.size + 1) > receiver.prefetch)
       return false;
     return !this.isLimited(receiver.queue);
@@ -301,7 +302,7 @@ export class Inbox {
       message,
       this.acks,
       (ended) => this.#release(ended),
-      () => this.#hasRoom(receiver),
+      () => this.#hasRoom(message.consumer),
     );
     if (receiver === undefined) {
       // The receiver gave up before the message arrived. The group does not know this yet, or the `cancel` command was lost.
@@ -323,6 +324,8 @@ export class Inbox {
   async #cancel(consumer: number): Promise<void> {
     const { session } = this.#sessions;
     if (session === undefined) return;
+    // The process may exit once its consumer is closed.
+    this.acks.flush();
     // If this command is lost, the next message for the consumer triggers another `cancel` command.
     const timeoutMs = Math.min(closingMs, this.#timeoutMs);
     await waitForGroup(this.#host, this.#log, timeoutMs, () =>
