@@ -537,3 +537,26 @@ test("runs: the limiter grants many slots although its reads together outlast a 
       t.true(results.every((result) => result === 1) && slowReads >= 40);
     },
   ));
+
+test("runs: an alarm that is set during a reading of the index causes another reading only if it is due soon", (t) =>
+  withRuns({ flow: (run, _, ms) => run.sleep("rest", ms) }, async ({ objects, once, pause }) => {
+    /** Starts a run during a slow reading. Returns its status, and whether the next reading has come, 200 ms later. */
+    const startDuringReading = async (ms) => {
+      const { promise, resolve } = Promise.withResolvers();
+      let isReadAgain = false;
+      once("range", /due.*stale/, async (real) => {
+        const page = await real();
+        await objects.call("flow", String(ms), "start", [ms]);
+        once("range", /due.*stale/, (real) => real().finally(() => (isReadAgain = true)));
+        resolve();
+        return page;
+      });
+      await promise;
+      await pause(200);
+      return [(await objects.call("flow", String(ms), "inspect")).status, isReadAgain];
+    };
+    await pause(1_500);
+    t.deepEqual(await startDuringReading(60_000), ["running", false]);
+    await pause(1_000);
+    t.deepEqual(await startDuringReading(100), ["completed", true]);
+  }));

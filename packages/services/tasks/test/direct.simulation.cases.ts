@@ -8,7 +8,9 @@ async function started(work = {}) {
   const run = (input, options) => scene.ask(({ tasks }) => tasks.run("job", input, options), "n2");
   const countsOf = (name) =>
     scene.ask(({ queues }) => queues.existing(name).counts({ consistency: "stale" }));
-  const worker = await scene.ask(({ tasks }) => tasks.work("job", ({ input }) => input, { concurrency: 20, ...work }));
+  const worker = await scene.ask(({ tasks }) =>
+    tasks.work("job", ({ input }) => input, { concurrency: 20, ...work }),
+  );
   await run("first");
   return { ...scene, worker, run, countsOf, stored: async () => (await countsOf("replies.n2")).put };
 }

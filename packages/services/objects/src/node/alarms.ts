@@ -35,8 +35,9 @@ export class Alarms {
   readonly #running: Map<string, Promise<void>> = new Map();
   /** Those of them that may be due again, with that time. */
   readonly #skipped: Map<string, number> = new Map();
-  /** The wall clock of the next reading; infinite during a reading. */
+  /** The wall clock of the next reading. */
   #next = Number.POSITIVE_INFINITY;
+  #isReading = false;
   /**
    * The next reading begins at this time of the index. The store has to step over recently deleted entries, and nearly all
    * earlier entries are deleted.
@@ -55,21 +56,24 @@ export class Alarms {
   /** Makes sure that the index is read by this time of the wall clock. */
   wakeBy(at: number): void {
     this.#from = Math.min(this.#from, at);
-    if (at < this.#next) this.#changes.onChange();
+    // A client's reading takes a round trip. If each commit in that time caused another reading, it would never rest.
+    if (this.#isReading) this.#next = Math.min(this.#next, at);
+    else if (at < this.#next) this.#changes.onChange();
   }
 
   async run(): Promise<void> {
     const { host, stopped } = this.#parts;
     while (!stopped.aborted) {
-      const seen = this.#changes.count;
+      this.#isReading = true;
       this.#next = Number.POSITIVE_INFINITY;
       const next = await this.#startDue().catch(() => {
         this.#from = 0;
         return Number.POSITIVE_INFINITY;
       });
       const wall = host.clock.wall();
-      this.#next = Math.min(next, wall + pollMs);
-      await this.#changes.next([stopped], host.clock.now() + Math.max(1, this.#next - wall), seen);
+      this.#isReading = false;
+      this.#next = Math.min(this.#next, next, wall + pollMs);
+      await this.#changes.next([stopped], host.clock.now() + Math.max(1, this.#next - wall));
     }
   }
 
