@@ -2,8 +2,8 @@ import { Worker } from "node:worker_threads";
 import { locationsOf, type Row, type SqliteFile } from "./sqlite-file.ts";
 
 const sql = "PRAGMA wal_checkpoint(PASSIVE)";
-/** The thread takes about 10 MB, so it ends when it has had no work for this long. */
-const idleMs = 10_000;
+/** The thread takes about 10 MB, so it ends when it has had no work for this long. Writes wait while it starts again. */
+const idleMs = 60_000;
 
 // The program is text, so that bundlers need no entry file for it. It keeps no file open between two requests.
 const program = `
