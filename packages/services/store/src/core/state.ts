@@ -21,7 +21,7 @@ import { finish, StepCounter, type Steps, workOf } from "./steps.ts";
 import { changesMoreThan, deleteRange, execute, type OnChange, operationsOf, planOf } from "./transaction.ts";
 import { Tree } from "./tree.ts";
 import { MemoryVersionStore } from "./version-store.ts";
-import { type KeyValue, sizeOf, type VersionStore } from "./versions.ts";
+import { type KeyValue, plain, sizeOf, type VersionStore } from "./versions.ts";
 
 export { type StateLimits, stateLimits } from "./state-limits.ts";
 
@@ -161,8 +161,15 @@ export class State implements ShardSummary {
     const isVersion2 = isOfVersion2(command);
     this.needsVersion2 ||= isVersion2;
     switch (command.type) {
-      case "transaction":
-        return yield* this.#transact(command, isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax);
+      case "transaction": {
+        if (!this.#has(command)) return { refused: "elsewhere" };
+        if (command.after !== undefined && command.after > 0) this.#advance(command.after);
+        const changesMax = isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax;
+        const answers = this.#putAlone(command);
+        if (answers === undefined) return yield* this.#transact(command, changesMax);
+        yield* this.keyspace.commitInSteps();
+        return this.#done({ answers });
+      }
       case "grant":
         return this.#grant(
           command.exactLease ?? command.lease ?? this.#freeLease(index),
@@ -208,10 +215,21 @@ export class State implements ShardSummary {
   readonly #moveLease: OnChange = (key, before, lease) =>
     this.leases.move(key, before ? leaseOf(before) : 0, lease);
 
-  *#transact(transaction: Transaction & { readonly after?: number }, changesMax: number): Steps<Result> {
-    const { after = 0 } = transaction;
-    if (!this.#has(transaction)) return { refused: "elsewhere" };
-    if (after > 0) this.#advance(after);
+  /**
+   * Executes the most common transaction, one put that cannot be refused, without the generators of `#transact`. Returns undefined
+   * for any other transaction.
+   */
+  #putAlone({ if: comparisons, do: steps }: Transaction): Done["answers"] | undefined {
+    const put = steps[0];
+    if (comparisons.length > 0 || steps.length > 1 || put?.type !== "put" || leaseOf(put) !== 0)
+      return undefined;
+    if (this.keyspace.bytes + sizeOf(put) > this.bytesMax) return undefined;
+    const before = this.keyspace.put(put.key, put.value, put.lease, put.exactLease);
+    this.#moveLease(put.key, before, 0);
+    return [{ previous: before ? plain(before) : null }];
+  }
+
+  *#transact(transaction: Transaction, changesMax: number): Steps<Result> {
     const { keyspace } = this;
     const plan = yield* planOf(keyspace, transaction);
     const operations = operationsOf(plan);
