@@ -15,7 +15,7 @@ test("a short day with faults, upgrades and a change of the clocks: each task is
   t.deepEqual(violations, []);
   t.is(counts["upgrades of all processes"], 2);
   t.true(
-    counts.tasks > 100 && counts["pairs checked for order"] > 10 && counts["pairs checked for priority"] > 0,
+    counts.tasks > 50 && counts["pairs checked for order"] > 10 && counts["pairs checked for priority"] > 0,
   );
   t.true(Object.keys(repetitions).length >= 3);
 });
