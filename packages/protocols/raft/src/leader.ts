@@ -20,6 +20,7 @@ export {
   storedVoteIn,
 } from "./core/replication-state.ts";
 export { mayVoteFor } from "./core/restored-folder.ts";
+export { giveWay } from "./core/suspicion.ts";
 export {
   AppendRequest,
   AppendResponse,

@@ -5,7 +5,7 @@ import { restartElectionTimer } from "./election-timeout.ts";
 import { becomeFollower, becomeLeader, mayCampaign } from "./leadership.ts";
 import type { MemberState } from "./member-state.ts";
 import { mayVoteFor } from "./restored-folder.ts";
-import { goesBefore, postponeEarlyCampaign } from "./suspicion.ts";
+import { giveWay } from "./suspicion.ts";
 
 // Leader election (§5.2). The election timeout is drawn in election-timeout.ts.
 
@@ -65,7 +65,8 @@ export function onVoteRequest(s: State, from: NodeId, term: number, request: Vot
   const { preVote } = request;
   const mayVote = s.vote === from || (s.vote === null && s.leader === null) || (preVote && term > s.term);
   const granted = mayVote && term >= s.term && s.log.isUpToDate(request.lastLogIndex, request.lastLogTerm);
-  if (granted && preVote && s.suspicion?.term === s.term && !giveWay(s, from, request)) return;
+  const isAhead = request.lastLogIndex !== s.log.last.index || request.lastLogTerm !== s.log.last.term;
+  if (granted && preVote && !giveWay(s, from, isAhead)) return;
   if (granted && !preVote) {
     if (s.vote === null) s.setTerm(s.term, from);
     restartElectionTimer(s);
@@ -73,21 +74,6 @@ export function onVoteRequest(s: State, from: NodeId, term: number, request: Vot
   // A granted vote carries the requested term. A refusal carries this member's term, so that the candidate learns about a later
   // term.
   s.send(from, { $case: "voteResponse", value: { preVote, granted } }, granted ? term : s.term);
-}
-
-/**
- * After a hint, all followers campaign within a short time. So that they do not split the votes, a member gives up its own
- * attempt for a candidate with a longer log or an earlier turn. Returns false if this member continues instead.
- */
-function giveWay(s: State, to: NodeId, { lastLogIndex, lastLogTerm }: VoteRequest): boolean {
-  const { index, term } = s.log.last;
-  if (s.role === "pre-candidate") {
-    if (index === lastLogIndex && term === lastLogTerm && goesBefore(s, to)) return false;
-    s.role = "follower";
-    s.votes.clear();
-  }
-  postponeEarlyCampaign(s);
-  return true;
 }
 
 export function onVoteResponse(s: State, from: NodeId, response: VoteResponse): void {

@@ -72,7 +72,7 @@ export function campaignEarly(s: ReplicationState, elect: () => void): void {
 }
 
 /** Doubles the pause between attempts, and ends them once it exceeds the election timeout. */
-export function postponeEarlyCampaign({ suspicion, now, options }: ReplicationState): void {
+function postponeEarlyCampaign({ suspicion, now, options }: ReplicationState): void {
   if (suspicion === undefined) return;
   const { campaignAt, pauseMs } = suspicion;
   const isOver = pauseMs > options.electionTimeoutMs;
@@ -80,8 +80,19 @@ export function postponeEarlyCampaign({ suspicion, now, options }: ReplicationSt
   if (!isOver) suspicion.pauseMs *= 2;
 }
 
-/** Whether this member's turn comes before that of another candidate. */
-export function goesBefore({ suspicion, id, term }: ReplicationState, other: NodeId): boolean {
-  if (suspicion?.term !== term || suspicion.campaignAt === Number.POSITIVE_INFINITY) return false;
-  return suspicion.order.indexOf(id) < suspicion.order.indexOf(other);
+/**
+ * Called before this member supports a pre-vote. After a hint, all followers campaign within a short time. So that they do not
+ * split the votes, a member gives up its own attempt for a candidate that is ahead of it or has an earlier turn. Returns false if
+ * this member continues instead, and must not respond.
+ */
+export function giveWay(s: ReplicationState, to: NodeId, isAhead: boolean): boolean {
+  const { suspicion } = s;
+  if (suspicion?.term !== s.term || suspicion.campaignAt === Number.POSITIVE_INFINITY) return true;
+  if (s.role === "pre-candidate") {
+    if (!isAhead && suspicion.order.indexOf(s.id) < suspicion.order.indexOf(to)) return false;
+    s.role = "follower";
+    s.votes.clear();
+  }
+  postponeEarlyCampaign(s);
+  return true;
 }

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { tally, votersExcept } from "@coterie/log-engine";
-import { becomeFollower, isUnconfirmed, leaderIsAlive, mayCampaign } from "@coterie/raft/leader";
+import { becomeFollower, giveWay, isUnconfirmed, leaderIsAlive, mayCampaign } from "@coterie/raft/leader";
 import type { Notification } from "../gen/zab.ts";
 import { discover } from "./discovery.ts";
 import { historyOf, isAhead } from "./history.ts";
@@ -36,7 +36,8 @@ export function electSoon(s: State): void {
 }
 
 export function onLook(s: State, from: NodeId): void {
-  if (isUnconfirmed(s)) return;
+  // A member that goes on nominates the other one, if that has a later history.
+  if (isUnconfirmed(s) || !giveWay(s, from, false)) return;
   const value = { free: !leaderIsAlive(s), history: historyOf(s.log), eligible: mayCampaign(s) };
   s.send(from, { $case: "notification", value });
 }

@@ -35,6 +35,7 @@ const kinds: readonly Kind[] = [
     },
   },
   { name: "changes of the members", options: { messageBytesMax: 300, logCacheBytes: 300 }, changes: true },
+  { name: "false hints", options: { leasesOnDemand: true, marksFolder: true } },
 ];
 
 const seeds = 6;
@@ -114,6 +115,9 @@ class Schedule<Body extends MessageBody> {
     const table = this.#table;
     const id = this.#pick([...table.members.keys()]);
     const { core } = table.get(id);
+    const { leader } = core.inspection;
+    if (this.#kind.options.leasesOnDemand && leader !== null && this.#random.between(1, 4) === 1)
+      core.suspect(leader, table.now);
     const choice = this.#random.between(1, 100);
     if (choice <= 45) this.#deliver(this.#random.between(1, 3) === 1);
     else if (choice <= 65) table.write(id);
