@@ -9,7 +9,7 @@ export interface ObjectsOptions {
   readonly timeoutMs?: number | undefined;
   /** The time limit for a method or alarm handler. If the limit is exceeded, the method's changes are discarded. */
   readonly methodTimeoutMs?: number | undefined;
-  /** How long it takes before a failed node's objects move to other nodes. In a client, the default is 10,000. */
+  /** How long it takes before a silent node's objects move to other nodes. In a client, the default is 10,000. */
   readonly leaseMs?: number | undefined;
   /** How long running methods, steps and background work may continue when the node closes. */
   readonly graceMs?: number | undefined;
