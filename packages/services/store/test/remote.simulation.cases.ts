@@ -7,6 +7,7 @@ import { allKeys } from "../src/core/key-range.ts";
 import { historyOf } from "../src/core/shard-summary.ts";
 import { createStore } from "../src/index.ts";
 import { RangeHistory } from "../src/node/range-history.ts";
+import { openLinks, RemoteShard } from "../src/node/remote-shard.ts";
 import { ShardMap } from "../src/node/shard-map.ts";
 import { SharedHistory } from "../src/node/shared-history.ts";
 
@@ -177,4 +178,17 @@ test("remote: watches share their questions, and one that is compacted or far be
     [",1,2", "a,4,", ",4,", "c,4,", ",6,", ",10002,"],
   );
   t.deepEqual(asked.map(String), ["a,e!,1", "f,f!,10000", "a,e!,2", "e,e!,4"]);
+});
+
+test("remote: a read waits for its whole time limit while the asked node has no replica", async (t) => {
+  const start = (host) => ({ host, links: openLinks(host, "store") });
+  const world = new World({ seed: "no replica", nodes: 2, start });
+  const read = async ({ host, links }) => {
+    const parts = { timeoutMs: 9_000, links, onChange() {}, learnsMembers: false };
+    const began = host.clock.now();
+    const shard = new RemoteShard(host, "store", ["n1"], parts);
+    const error = await shard.read({ revision: 0, if: [], do: [], else: [] }).catch((thrown) => thrown);
+    return [error.reason, Math.round((host.clock.now() - began) / 1_000)];
+  };
+  t.deepEqual(await world.call("n2", read, 20_000), ["ERR_UNKNOWN_METHOD", 9]);
 });

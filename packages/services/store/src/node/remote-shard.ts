@@ -324,9 +324,11 @@ export class RemoteShard implements AsyncDisposable {
       try {
         return await this.#log.propose(question, { signal, timeoutMs: Math.min(left, patienceMs) });
       } catch (error) {
-        if (!(error instanceof TimeoutError)) throw error;
+        // While a shard moves, the last node that was asked may have given up its replica.
+        const hasLeft = error instanceof MemberRefusedError && error.reason === "ERR_UNKNOWN_METHOD";
+        if (!(error instanceof TimeoutError) && !hasLeft) throw error;
         if (deadline - clock.now() <= 0)
-          throw new LogTimeoutError("A read", timeoutMs, this.status().leader, false);
+          throw hasLeft ? error : new LogTimeoutError("A read", timeoutMs, this.status().leader, false);
       }
     }
   }
