@@ -103,6 +103,8 @@ async function begin(member: Member): Promise<void> {
   while (member.worker === undefined)
     try {
       await queues.open("job", { attemptsMax: 100, lostAttemptsMax: 100, backoffMs: 100, backoffMsMax: 400 });
+      // The hook is not the cause of these crashes either.
+      await queues.open("job.failures", { lostAttemptsMax: 100 });
       member.worker = await tasks.work<Job, string>("job", (task) => perform(member, task), {
         concurrency,
         async onFailure({ input }) {

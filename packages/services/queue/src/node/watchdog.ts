@@ -24,6 +24,7 @@ interface Failures {
   latest: { readonly id: number; readonly reason: string };
   /** Whether a failure is known to be new. A node that starts applies old commands again. */
   isNew: boolean;
+  wasReported?: true;
   cancel: Cancel;
 }
 
@@ -78,7 +79,7 @@ export class Watchdog {
   #warn(queue: string): void {
     const failures = this.#failures.get(queue)!;
     const { count, latest, isNew } = failures;
-    const dead = ifAvailable(() => this.#machine.state.messages.get(latest.id));
+    const dead = this.#isClosed ? undefined : ifAvailable(() => this.#machine.state.messages.get(latest.id));
     if (count === 0 || !(isNew || dead?.death)) return void this.#failures.delete(queue);
     const others = count > 1 ? ` So have ${count - 1} earlier messages.` : "";
     const where = dead?.death ? ` It is now in ${dead.queue}, from where you can retry it.` : "";
@@ -86,7 +87,11 @@ export class Watchdog {
       `Message ${latest.id} of ${queue} has failed permanently.${where}${others} The reason: ${shownReason(latest.reason)}`,
       { queue, id: latest.id },
     );
-    Object.assign(failures, { count: 0, cancel: this.#after(warnEveryMs, () => this.#warn(queue)) });
+    Object.assign(failures, {
+      count: 0,
+      wasReported: true,
+      cancel: this.#after(warnEveryMs, () => this.#warn(queue)),
+    });
   }
 
   #check(): void {
@@ -156,7 +161,12 @@ export class Watchdog {
   close(): void {
     this.#isClosed = true;
     this.#cancel();
-    for (const { cancel } of this.#failures.values()) cancel();
+    for (const [queue, failures] of this.#failures) {
+      failures.cancel();
+      // A program that ends right after its first failure must still report it.
+      if (failures.isNew && !failures.wasReported) this.#warn(queue);
+      failures.cancel();
+    }
   }
 }
 
