@@ -2538,6 +2538,9 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1
