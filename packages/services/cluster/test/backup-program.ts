@@ -1,5 +1,6 @@
 // A node for backup.trial.ts. Under load, it prints the number of writes that were acknowledged without a hole, and the time.
 import { writeSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { openCluster } from "../src/index.ts";
 
 const [role, options] = process.argv.slice(2);
@@ -31,3 +32,5 @@ async function write() {
 
 if (role === "load") await Promise.all(Array.from({ length: 64 }, write));
 for (let i = 0; i < 200; i++) await store.put(`large/${i}`, "x".repeat(400_000));
+// The writes may end before the first base is uploaded.
+while (typeof cluster.status().backup?.ageMs !== "number") await sleep(50);
