@@ -33,4 +33,5 @@ async function write() {
 if (role === "load") await Promise.all(Array.from({ length: 64 }, write));
 for (let i = 0; i < 200; i++) await store.put(`large/${i}`, "x".repeat(400_000));
 // The writes may end before the first base is uploaded.
-while (typeof cluster.status().backup?.ageMs !== "number") await sleep(50);
+const written = Date.now();
+while (Date.now() - cluster.status().backup.ageMs <= written) await sleep(50);
