@@ -223,12 +223,14 @@ test.serial("silent connections are bounded in number and time, and keep no memb
   await until(t, () => slow.closed, "the time is over");
 });
 
-test.serial("a node with a secret listens on an interface's name with TLS", async (t) => {
-  const [name] = Object.entries(networkInterfaces()).find(([, all]) =>
-    all.some(({ address }) => address === "127.0.0.1"),
-  );
-  if (!/^\w+$/.test(name)) return t.pass();
-  const a = await node(t, "a", { security: old, listen: `tcp://${name}:*`, curve: false });
+const [loopback] = Object.entries(networkInterfaces()).find(([, all]) =>
+  all.some(({ address }) => address === "127.0.0.1"),
+);
+// An address cannot contain a name with spaces, as Windows has them.
+const withPlainName = /^\w+$/.test(loopback) ? test.serial : test.serial.skip;
+
+withPlainName("a node with a secret listens on an interface's name with TLS", async (t) => {
+  const a = await node(t, "a", { security: old, listen: `tcp://${loopback}:*`, curve: false });
   await talk(t, a, await node(t, "b", { security: old }));
 });
 

@@ -155,8 +155,8 @@ test("the overview reports a backup that cannot be written", async (t) => {
   );
   await store.put("k", "v");
   await shows(user, /The backup is failing.*A restore would lose the last \d+ s\. Check that/);
+  t.notRegex(user.text, /All is well/);
   await rm(backup.url);
-  t.pass();
 });
 
 test("the overview reports a growing backlog and a queue without workers, but no batch that is worked off", async (t) => {

@@ -1,3 +1,6 @@
+import type { Queues } from "../base-queues.ts";
+import type { QueuesNode } from "../queues.ts";
+
 /** Learns of the attempts of all processes, apart from those on dead letters. The methods must not throw. */
 export interface JobListener {
   /** `waitMs`: the time since the message became ready. */
@@ -25,4 +28,9 @@ export interface JobTiming {
   readonly isCounting: boolean;
   /** The present load of all queues, except those for dead letters. */
   loads(): QueueLoad[];
+}
+
+/** Measures waiting and run times. `queues` must be a result of `createQueues`, on a member. Replaces an earlier listener. */
+export function timeJobs(queues: Queues, listener: JobListener): JobTiming {
+  return (queues as QueuesNode).timeJobs(listener);
 }
