@@ -9,7 +9,7 @@ import type {
   SnapshotMeta,
   StoredEffect,
 } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
+import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
 import { applyCommitted } from "./applying.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
 import { restartElectionTimer } from "./election-timeout.ts";
@@ -239,7 +239,7 @@ export abstract class LeaderCore<
         notePromise(s, body.value.round, (body.value as Heartbeat).noLease);
         return onHeartbeat(s, from, body.value);
       case "heartbeatResponse":
-        if (body.value.suspects) onSuspected(s, from);
+        if ((body.value as HeartbeatResponse).suspects) onSuspected(s, from);
         return onHeartbeatResponse(s, from, body.value);
       case "proposeRequest":
         return onProposeRequest(s, from, body.value, message.newborn === true);

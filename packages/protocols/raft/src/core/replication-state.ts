@@ -40,7 +40,7 @@ export type LeaderBody =
   | { $case: "appendRequest"; value: AppendRequest }
   | { $case: "appendResponse"; value: AppendResponse }
   | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm" | "noLease"> }
-  | { $case: "heartbeatResponse"; value: HeartbeatResponse }
+  | { $case: "heartbeatResponse"; value: Omit<HeartbeatResponse, "suspects"> }
   | { $case: "proposeRequest"; value: Omit<ProposeRequest, "process"> }
   | { $case: "proposeResponse"; value: Omit<ProposeResponse, "process"> }
   | { $case: "readRequest"; value: ReadRequest }

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import type { HeartbeatResponse } from "../gen/leader.ts";
 import { sendHeartbeat } from "./heartbeats.ts";
 import { mayCampaign } from "./leadership.ts";
 import { noteActivity } from "./quiescence.ts";
@@ -30,7 +31,8 @@ export function notePromise(s: ReplicationState, round: number, noLease = false)
 export function suspect(s: ReplicationState, peer: NodeId): boolean {
   if (s.role !== "follower" || s.leader !== peer || s.suspicion !== undefined) return false;
   noteActivity(s);
-  s.send(peer, { $case: "heartbeatResponse", value: { round: 0, suspects: true } });
+  const value: HeartbeatResponse = { round: 0, suspects: true };
+  s.send(peer, { $case: "heartbeatResponse", value });
   const turnMs = s.options.electionTimeoutMs * turnShare;
   const order = candidates(s, peer);
   const freeAt = Math.max(s.now, s.loyalUntil, s.promisedUntil ?? s.now);
