@@ -1,5 +1,4 @@
 import type { Queues } from "../base-queues.ts";
-import type { QueuesNode } from "../queues.ts";
 
 /** Learns of the attempts of all processes, apart from those on dead letters. The methods must not throw. */
 export interface JobListener {
@@ -32,5 +31,5 @@ export interface JobTiming {
 
 /** Measures waiting and run times. `queues` must be a result of `createQueues`, on a member. Replaces an earlier listener. */
 export function timeJobs(queues: Queues, listener: JobListener): JobTiming {
-  return (queues as QueuesNode).timeJobs(listener);
+  return (queues as Queues & { timeJobs(listener: JobListener): JobTiming }).timeJobs(listener);
 }
