@@ -34,7 +34,7 @@ export function openLog(logger: Logger | undefined, common: LogFields = {}): Log
     const onFailure = (error: unknown): void =>
       warn(`The option logger has failed with "${errorText(error)}" for this message: ${text}`);
     try {
-      withoutContext(() => Promise.resolve(logger[level](fields, text)).catch(onFailure));
+      void withoutContext(() => Promise.resolve(logger[level](fields, text)).catch(onFailure));
     } catch (error) {
       onFailure(error);
     }

@@ -52,6 +52,8 @@ export async function checkLibrary(t, library): Promise<void> {
   t.like(first, { body, key: "it's ? $1", priority: 2 ** 40 });
   await first.acknowledge();
   t.like(await queue.counts(), { delayed: 2 });
-  t.deepEqual([done, errors, (await outbox.counts()).waiting], [[body], [], 0]);
+  // The relay deletes the rows after it has counted them as delivered.
+  await until(async () => (await outbox.counts()).waiting === 0);
+  t.deepEqual([done, errors], [[body], []]);
   await running.close();
 }
