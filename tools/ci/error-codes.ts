@@ -39,13 +39,13 @@ interface ErrorClass {
   readonly body: string;
 }
 
-/** The values that a comment may give for "May have happened", and the sentence that the page shows for each. */
+/** The values that a comment may give for "May have happened", and the term that the page shows for each. */
 export const outcomes: Readonly<Record<string, string>> = {
-  no: "The operation did not take effect.",
-  yes: "The operation may have taken effect.",
-  "check `mayCommit`": "The operation may have taken effect if `mayCommit` is true.",
-  "check `mayHaveHappened`": "The operation may have taken effect if `mayHaveHappened` is true.",
-  "not applicable": "Not applicable, because the error is not about a write.",
+  no: "No effect",
+  yes: "Uncertain",
+  "check `mayCommit`": "Check `mayCommit`",
+  "check `mayHaveHappened`": "Check `mayHaveHappened`",
+  "not applicable": "",
 };
 const answers = Object.keys(outcomes);
 const comment = String.raw`(?:/\*\*((?:(?!\*/)[\s\S])*)\*/\s*)?`;

@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join, relative, sep } from "node:path";
 import { packageFolders, projectFolders, root } from "../launch/projects.mjs";
-import { Catalog, type Description, type ErrorCode, outcomes, type Source } from "./error-codes.ts";
+import { Catalog, type ErrorCode, outcomes, type Source } from "./error-codes.ts";
 import { documentPaths, sourceFiles } from "./source-files.ts";
 
 const page = "docs/reference/errors.md";
@@ -26,36 +26,35 @@ const first = [
   ...["node-kit", "options", "raft", "log-engine", "state-machine", "host", "storage", "transport"],
 ];
 
-/** Codes in lower case are only unique within their class. */
-function titleOf({ code, carrier }: ErrorCode): string {
-  if (code === undefined) return `\`${carrier}\``;
-  return code === code.toUpperCase() ? `\`${code}\`` : `\`${code}\` (${carrier.split(".")[0]})`;
+/** The page's introduction gives this advice once, so the entries leave it out. */
+const usualAdvice = /^Correct the (?:value|argument) named in the message\.$/;
+
+/** The section of one description. Further codes with that description only get an anchor in it. */
+function sectionOf({ code, carrier, description }: ErrorCode, aliases: readonly ErrorCode[]): string {
+  // Codes in lower case are only unique within their class, so their title names it.
+  const isUnique = code !== undefined && code === code.toUpperCase();
+  const owner = code === undefined || isUnique ? "" : ` (${carrier.split(".")[0]})`;
+  const outcome = outcomes[description.happened];
+  const others = aliases.map((one) => `<a id="${one.code!.toLowerCase()}"></a>\`${one.code}\``);
+  const sentences = [
+    isUnique && `\`${carrier}\`:`,
+    description.meaning,
+    outcome && `**${outcome}.**`,
+    !usualAdvice.test(description.advice) && description.advice,
+    others.length > 0 && `Also ${others.join(", ")}.`,
+  ];
+  return `### \`${code ?? carrier}\`${owner}\n\n${sentences.filter(Boolean).join(" ")}`;
 }
 
 export function render(codes: readonly ErrorCode[]): string {
   const present = new Set(codes.map((one) => one.package));
   const packages = [...new Set([...first.filter((name) => present.has(name)), ...[...present].sort()])];
-  const described = new Map<Description, string>();
-  const blocks = [packages.map((name) => `[${name}](#coterie${name})`).join(" · ")];
-  for (const name of packages) {
-    blocks.push(`## @coterie/${name}`);
-    for (const one of codes.filter((one) => one.package === name)) {
-      const { code = "", carrier, description } = one;
-      const same = described.get(description);
-      blocks.push(`### ${titleOf(one)}`);
-      if (same !== undefined) {
-        blocks.push(`\`${carrier}\`: see [\`${same}\`](#${same.toLowerCase()}).`);
-        continue;
-      }
-      described.set(description, code);
-      const facts = [
-        `- **${/^[A-Z]\w+$/.test(carrier) ? "Class" : "Found in"}:** \`${carrier}\``,
-        `- **Outcome:** ${outcomes[description.happened]}`,
-        `- **What to do:** ${description.advice}`,
-      ];
-      blocks.push(description.meaning, facts.join("\n"));
-    }
-  }
+  const ordered = packages.flatMap((name) => codes.filter((one) => one.package === name));
+  const alike = Map.groupBy(ordered, (one) => one.description).values();
+  const blocks = [...Map.groupBy(alike, ([main]) => main!.package)].flatMap(([name, groups]) => [
+    `## @coterie/${name}`,
+    ...groups.map(([main, ...aliases]) => sectionOf(main!, aliases)),
+  ]);
   return `\n${blocks.join("\n\n")}\n`;
 }
 

@@ -1,6 +1,7 @@
 import test from "ava";
 import { Catalog } from "../error-codes.ts";
 import { render, unknownCodes } from "../error-page.ts";
+import { anchorsOf } from "../links.ts";
 
 const comment = (happened: string): string =>
   `/**\n * It failed.\n * - May have happened: ${happened}\n * - What to do: Try\n *   again.\n */\n`;
@@ -12,10 +13,15 @@ const problemsOf = (text: string): string => catalogOf(text).problems.join();
 test("a described class becomes an entry with its code as the heading", (t) => {
   const { codes, problems } = catalogOf(comment("no") + errorClass("readonly mayCommit = false;"));
   t.deepEqual(problems, []);
-  t.regex(
-    render(codes),
-    /### `SHOP_FULL`\n\nIt failed\.\n\n.*`FullError`\n.* did not take effect\.\n.* Try again\.\n/,
-  );
+  t.regex(render(codes), /### `SHOP_FULL`\n\n`FullError`: It failed\. \*\*No effect\.\*\* Try again\.\n/);
+});
+
+test("codes with the same description share a section, and each can be linked to", (t) => {
+  const [main] = catalogOf(comment("no") + errorClass("")).codes;
+  const page = render([main!, { ...main!, package: "stall", code: "STALL_FULL" }]);
+  t.deepEqual([...anchorsOf(page)], ["coterieshop", "shop_full", "stall_full"]);
+  t.is(page.match(/^### /gm)?.length, 1);
+  t.true(page.includes("`STALL_FULL`"));
 });
 
 test("a code without a complete description is reported", (t) => {
