@@ -173,3 +173,23 @@ test("a link that is disturbed twice recovers only when both disturbances have e
   heals[1]!();
   t.true(await arrives());
 });
+
+test("onArrival drops one message, and delays another one behind the later ones", async (t) => {
+  const world = await talkers();
+  const fates = new Map<number, "fails" | number>([
+    [1, 50],
+    [2, "fails"],
+  ]);
+  world.network.onArrival((message) => {
+    const fate = fates.get(message) ?? 0;
+    fates.delete(message);
+    return fate;
+  });
+  await world.call("n1", (node) => [1, 2, 3].map((number) => node.say("n2", number)));
+  await world.runFor(100);
+  t.deepEqual(
+    world.node("n2")!.heard.map(({ number }) => number),
+    [3, 1],
+  );
+  t.like(world.network.counts, { sent: 3, delivered: 2, lost: 1 });
+});

@@ -103,6 +103,7 @@ export class Network {
   /** By the indices of both machines. Created on first use, because most pairs of a large world exchange no messages. */
   readonly #links: (Link | undefined)[][] = [];
   #messages = 0;
+  #onArrival: ((message: number) => Fate) | undefined;
 
   constructor(timeline: Timeline, random: Random, models: LinkModels, trace?: Trace) {
     this.#timeline = timeline;
@@ -168,6 +169,14 @@ export class Network {
       }
   }
 
+  /**
+   * Calls `decide` when a message is about to arrive, in place of the previous function. It gets the message's number in the
+   * trace. Other messages overtake a delayed message, and `decide` is called again when the delay has ended.
+   */
+  onArrival(decide: ((message: number) => Fate) | undefined): void {
+    this.#onArrival = decide;
+  }
+
   /** Sends a message. Returns `false` if the outbox is full. */
   carry(
     from: Machine,
@@ -177,11 +186,12 @@ export class Network {
     text: (() => string) | undefined,
     deliver: () => void,
     fate: Fate = 0,
+    channel?: string,
   ): boolean {
     const { now } = this.#timeline;
     this.counts.sent++;
     const id = ++this.#messages;
-    this.#trace?.sent(id, from.id, to.id, text);
+    this.#trace?.sent(id, from.id, to.id, text, channel);
     if (from === to) {
       this.#arrange(now, id, from, to, undefined, bytes, deliver);
       return true;
@@ -223,6 +233,9 @@ export class Network {
     const salt = (hashBytes(bytes) ^ (from.index << 16)) | 1;
     this.#timeline.schedule(at, "message", to, anyIncarnation, salt, () => {
       if (link?.factor === Number.POSITIVE_INFINITY) return this.#lose(id, from, to);
+      const fate = this.#onArrival?.(id) ?? 0;
+      if (fate === "fails") return this.#lose(id, from, to);
+      if (fate > 0) return this.#arrange(this.#timeline.now + fate, id, from, to, link, bytes, deliver);
       this.counts.delivered++;
       this.#trace?.delivered(id, from.id, to.id);
       deliver();

@@ -169,7 +169,7 @@ export class SimulatedTransport implements Transport {
         : this.#machine.step(this.#incarnation, "message", () => `send ${name} ${typeOf(message)}`);
     if (!this.#alive) return false;
     const deliver = (): void => target.host?.transport.arrive(from, name, bytes);
-    const taken = network.carry(this.#machine, target, channel.lane, bytes, text, deliver, fate);
+    const taken = network.carry(this.#machine, target, channel.lane, bytes, text, deliver, fate, name);
     if (taken) this.counts.recordsSent++;
     else this.counts.droppedOutboxFull++;
     return taken;

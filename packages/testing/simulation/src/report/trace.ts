@@ -23,6 +23,8 @@ export interface TraceEntry {
   readonly peer?: NodeId | undefined;
   /** The number of the message. Its events (sent, delivered, lost) have the same number. */
   readonly message?: number | undefined;
+  /** The channel of a message that is sent. */
+  readonly channel?: string | undefined;
   readonly text?: string | undefined;
   /** The end of a fault, so that diagrams can shade it. */
   readonly untilMs?: number | undefined;
@@ -53,8 +55,14 @@ export class Trace {
     this.#entries.push({ atMs: this.#now(), ...entry });
   }
 
-  sent(message: number, node: NodeId, peer: NodeId, text: (() => string) | undefined): void {
-    this.add({ what: "sent", node, peer, message, text: text?.() });
+  sent(
+    message: number,
+    node: NodeId,
+    peer: NodeId,
+    text: (() => string) | undefined,
+    channel?: string,
+  ): void {
+    this.add({ what: "sent", node, peer, message, channel, text: text?.() });
   }
 
   delivered(message: number, peer: NodeId, node: NodeId): void {
