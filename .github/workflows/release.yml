@@ -1,5 +1,5 @@
 # While changesets are waiting, keeps a release pull request up to date. Otherwise, publishes the versions that npm does not have.
-# CONTRIBUTING.md lists the repository settings that this requires.
+# npm trusts this file by its name, and the environment "npm". docs/releasing.md describes the setup.
 name: Release
 
 on:
@@ -46,7 +46,8 @@ jobs:
 
   checks:
     needs: plan
-    if: needs.plan.outputs.mode == 'publish'
+    # The owner sets this variable after the first publication, which a workflow cannot do.
+    if: needs.plan.outputs.mode == 'publish' && vars.PUBLISH_TO_NPM == 'true'
     uses: ./.github/workflows/ci.yml
 
   publish:
@@ -56,18 +57,15 @@ jobs:
     environment: npm
     permissions:
       contents: write # tags and GitHub releases
-      id-token: write # provenance
+      id-token: write # trusted publishing and provenance
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: ./.github/actions/install
-        with:
-          registry-url: https://registry.npmjs.org
       - uses: changesets/action/publish@8488615a623b1b9c987934bb89eae8af6a946ac1 # v2.1.1
         with:
           script: npm run release:publish
         env:
           COTERIE_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
           PNPM_CONFIG_PROVENANCE: "true"

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import spawn from "cross-spawn";
 
 export interface CommandOptions {
@@ -51,4 +52,15 @@ export function run(command: string, args: readonly string[], options: CommandOp
       else reject(new CommandFailedError(command, args, `ended with ${signal ?? code}`, output));
     });
   });
+}
+
+/** Runs a command in the user's terminal, where a registry can ask for a second factor. Resolves with whether it succeeded. */
+export async function runInTerminal(
+  command: string,
+  args: readonly string[],
+  { cwd, env }: Pick<CommandOptions, "cwd" | "env">,
+): Promise<boolean> {
+  const child = spawn(command, args, { cwd, env: { ...plainEnvironment(), ...env }, stdio: "inherit" });
+  const [code] = await once(child, "close");
+  return code === 0;
 }

@@ -2,14 +2,13 @@
 // a failure. Never run `changeset publish` directly: its tarballs lack the repository's address, and their links do not work.
 //
 //   COTERIE_REPOSITORY=https://github.com/OWNER/NAME node tools/release/publish.ts
-import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { plainEnvironment, run } from "./command.ts";
+import { run, runInTerminal } from "./command.ts";
 import { contentProblems } from "./contents.ts";
 import { finishTarball } from "./finish.ts";
 import { type Package, publishedPackages, waitingChangesets, workspace } from "./packages.ts";
@@ -66,7 +65,8 @@ async function packUnpublished(
   await writeFile(file, JSON.stringify(content));
 }
 
-async function main(): Promise<void> {
+/** The repository that the release links to. Throws if the command line or the environment asks for anything else. */
+export async function repositoryOfRelease(): Promise<Repository> {
   // Rejects all arguments. An ignored `--dry-run` or `--registry` would publish for real.
   parseArgs({});
   if (process.env.npm_config_dry_run) throw new Error("there is no dry run: use `npm run release:rehearse`");
@@ -75,29 +75,33 @@ async function main(): Promise<void> {
     throw new Error(
       "set COTERIE_REPOSITORY to the repository's web address (https://github.com/OWNER/NAME): the published packages link to it",
     );
-  const packages = await publishedPackages(workspace);
+  return repository;
+}
+
+export async function publish(packages: readonly Package[], repository: Repository): Promise<void> {
   await checkWorkspace(packages);
   console.log(`publish: to ${await targetRegistry()}`);
   await build(packages);
   const scratch = await mkdtemp(join(tmpdir(), "coterie-publish-"));
   try {
     await packUnpublished(packages, repository, scratch);
-    // Runs in the terminal, where the registry can ask for a one-time password.
     const changeset = fileURLToPath(import.meta.resolve("@changesets/cli/bin.js"));
-    const { status } = spawnSync(process.execPath, [changeset, "publish", "--from-pack-dir", scratch], {
-      cwd: workspace,
-      env: plainEnvironment(),
-      stdio: "inherit",
-    });
-    if (status !== 0) throw new Error("some packages were not published: fix the cause, and run this again");
+    if (
+      !(await runInTerminal(process.execPath, [changeset, "publish", "--from-pack-dir", scratch], {
+        cwd: workspace,
+      }))
+    )
+      throw new Error("some packages were not published: fix the cause, and run this again");
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
 }
 
-try {
-  await main();
-} catch (error) {
-  console.error(`publish: ${(error as Error).message}`);
-  process.exitCode = 1;
-}
+if (import.meta.main)
+  try {
+    const repository = await repositoryOfRelease();
+    await publish(await publishedPackages(workspace), repository);
+  } catch (error) {
+    console.error(`publish: ${(error as Error).message}`);
+    process.exitCode = 1;
+  }

@@ -47,7 +47,7 @@ const contents: readonly Item[] = [
   group("Teaching and experiments", "teaching", "#teaching"),
   group(
     "Contributing",
-    ["contributing", "architecture", "internals", "security", "mutants", "readme"],
+    ["contributing", "releasing", "architecture", "internals", "security", "mutants", "readme"],
     group("Tools", "apps/docs", "tools/*"),
   ),
   "changelogs",
