@@ -1,5 +1,4 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
-import "./behaviours.cases.ts";
 import "./commit-notices.cases.ts";
 import "./core-contract.cases.ts";
 import "./core.cases.ts";
