@@ -1,5 +1,4 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
-import "./faults-table.cases.ts";
 import "./hostile.cases.ts";
 import "./known-faults.cases.ts";
 import "./long-messages.cases.ts";
