@@ -155,7 +155,7 @@ export class StateMachineError extends GroupError {
   ) {
     const why = isError(cause) ? `${cause.name}: ${cause.message}` : String(cause);
     super(
-      `The state machine of group ${group} threw while it ${doing} entry ${index} of term ${term}: ${why}. This member of the group has stopped. Fix the state machine in the same way on every member, and restart. The log continues from there. See "When it throws" in docs/state-machines.md of @coterie/raft.`,
+      `The state machine of group ${group} threw while it ${doing} entry ${index} of term ${term}: ${why}. This member of the group has stopped. Fix the state machine in the same way on every member, and restart. The log continues from there. See "When apply throws" in docs/state-machines.md of @coterie/raft.`,
       { cause },
     );
     this.group = group;
