@@ -1,11 +1,24 @@
-// The part of this package that also runs in browsers.
-export * from "@coterie/node-kit";
-export { FolderInUseError, FolderLockError } from "@coterie/storage/errors";
-export { FastWriter, jsonCodec } from "@coterie/transport/codecs";
-export {
-  ForeignFolderError,
-  HostOptionError,
-  NewerDataError,
-  OutdatedFolderError,
-  WornFolderError,
-} from "./errors.ts";
+// In a bundle for browsers, each import of `#node/...` leads to this file.
+import { NodeOnlyError } from "@coterie/options";
+
+const advice = "In a browser, run the nodes on the hosts of @coterie/simulation.";
+
+export async function createHost(): Promise<never> {
+  throw new NodeOnlyError("createHost", advice);
+}
+
+export function dataFolderOf(): never {
+  throw new NodeOnlyError("dataFolderOf", advice);
+}
+
+export async function adoptFolder(): Promise<never> {
+  throw new NodeOnlyError("adoptFolder", advice);
+}
+
+export async function folderOwner(): Promise<never> {
+  throw new NodeOnlyError("folderOwner", advice);
+}
+
+export async function keysFromSecretFile(): Promise<never> {
+  throw new NodeOnlyError("keysFromSecretFile", advice);
+}

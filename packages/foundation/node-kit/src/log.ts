@@ -25,7 +25,12 @@ const levels: readonly LogLevel[] = ["info", "warn", "error"];
  * the whole process. Throws `OptionError`.
  */
 export function openLog(logger: Logger | undefined, common: LogFields = {}): Log {
-  const warn = (text: string): void => withoutContext(() => process.emitWarning(text, "CoterieWarning"));
+  const warn = (text: string): void =>
+    withoutContext(() =>
+      globalThis.process?.emitWarning
+        ? globalThis.process.emitWarning(text, "CoterieWarning")
+        : console.warn(text),
+    );
   if (logger === undefined)
     return { write: (level, text) => void (level !== "info" && warn(text)), close() {} };
   if (!levels.every((level) => typeof logger?.[level] === "function"))

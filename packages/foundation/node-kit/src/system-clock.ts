@@ -13,7 +13,7 @@ export interface SystemClockOptions {
 }
 
 /**
- * The clock of this machine, for Node.js.
+ * The clock of this machine.
  *
  * Between the timer of a wake-up and its callback, the event loop polls its sockets once, so messages that have already arrived
  * are delivered first. Otherwise a stalled loop would run a probe's timeout before it reads the response in the socket, and
@@ -33,17 +33,20 @@ export function systemClock(options: SystemClockOptions = {}): Clock {
         if (left > 0) {
           // Node rounds delays down, so a timer may fire early. It is then set again.
           timer = setTimeout(arm, Math.min(Math.ceil(left), timerMsMax));
-          if (!keepAlive) timer.unref();
+          if (!keepAlive) timer.unref?.();
+        } else if (globalThis.setImmediate === undefined) {
+          // This is a browser.
+          timer = setTimeout(fn);
         } else {
           // The event loop would sleep until its next event before it runs an immediate that is not referenced.
-          immediate = setImmediate(fn);
+          immediate = globalThis.setImmediate(fn);
         }
       };
       // One wake-up often serves many callers.
       if (at < Infinity) withoutContext(arm);
       return () => {
         clearTimeout(timer);
-        clearImmediate(immediate);
+        if (immediate) globalThis.clearImmediate(immediate);
       };
     },
   };

@@ -8,3 +8,17 @@ export class OptionError extends Error {
   override readonly name: string = "OptionError";
   readonly mayCommit = false;
 }
+
+/**
+ * A bundle for browsers called a function that needs Node.js, for example to open a file or a socket.
+ * - May have happened: no
+ * - What to do: Use the replacement that the message names. If the bundle is meant for Node.js, set the bundler's platform to `node`.
+ */
+export class NodeOnlyError extends Error {
+  readonly code = "NODE_ONLY";
+  override readonly name = "NodeOnlyError";
+  readonly mayCommit = false;
+  constructor(what: string, advice: string) {
+    super(`${what} needs Node.js, but this code was bundled for browsers. ${advice}`);
+  }
+}

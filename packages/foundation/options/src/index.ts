@@ -1,4 +1,4 @@
-export { OptionError } from "./errors.ts";
+export { NodeOnlyError, OptionError } from "./errors.ts";
 export { type Chosen, chooseOptions, type OptionRule, type OptionTable } from "./table.ts";
 export { decodeTextFile, plainValue, splitList, unexpandedVariable, unquote } from "./text.ts";
 export { nearest, warnOfSetting, warnOfUnknown } from "./unknown.ts";

@@ -84,7 +84,7 @@ export class ValueReader {
         // The input may be a `Buffer`, whose `slice` does not copy.
         return this.#note(new Uint8Array(this.#take()));
       case kinds.buffer:
-        return this.#note(typeof Buffer === "undefined" ? this.#take().slice() : Buffer.from(this.#take()));
+        return this.#note(globalThis.Buffer?.from(this.#take()) ?? this.#take().slice());
       case kinds.array:
         return this.#array();
       case kinds.object:

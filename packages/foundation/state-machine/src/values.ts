@@ -15,6 +15,9 @@ export function values<Value>(): ByteCodec<Value> {
   };
 }
 
+/** Browsers have no `Buffer`. */
+const NodeBuffer: typeof Buffer | undefined = globalThis.Buffer;
+
 /**
  * Like `values().encode`, but faster, for bytes that are soon dropped. Small results share Node's pool of buffers, so each one
  * that is kept holds several kilobytes.
@@ -22,7 +25,7 @@ export function values<Value>(): ByteCodec<Value> {
 export function encodePooled(value: unknown): Uint8Array {
   const writer = new ValueWriter();
   writer.write(value);
-  return joined(writer.finish((bytes) => Buffer.from(bytes)));
+  return joined(writer.finish((bytes) => NodeBuffer?.from(bytes) ?? bytes.slice()));
 }
 
 /** Encodes a value of any size in pieces of at most 256 KiB. */

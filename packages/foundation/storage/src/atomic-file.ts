@@ -1,5 +1,5 @@
-import { crc32 } from "node:zlib";
-import type { Disk } from "@coterie/ports";
+import { compareBytes, type Disk } from "@coterie/ports";
+import { crc32 } from "#node/journal/checksum";
 import {
   AtomicFileCorruptError,
   AtomicFileFailedError,
@@ -97,7 +97,7 @@ export async function openAtomicFile(
 async function findDamage(disk: Disk, path: string, value: Uint8Array): Promise<Error | undefined> {
   try {
     const found = await readAtomicFile(disk, path);
-    if (found && Buffer.compare(found, value) === 0) return undefined;
+    if (found && compareBytes(found, value) === 0) return undefined;
     return new AtomicFileCorruptError(path, found ? "it contains another value" : "it is missing");
   } catch (error) {
     if (isDamage(error)) return error as Error;

@@ -1,4 +1,7 @@
 export type { Disk, DiskFile } from "@coterie/ports";
+export { fileDisk } from "#node/file-disk";
+export { lockFolder } from "#node/folder-lock";
+export { crc32 } from "#node/journal/checksum";
 export { type AtomicFile, type AtomicFileOptions, openAtomicFile } from "./atomic-file.ts";
 export {
   AtomicFileCorruptError,
@@ -22,8 +25,7 @@ export {
   SnapshotCorruptError,
   SnapshotStateError,
 } from "./errors.ts";
-export { type FileDiskOptions, fileDisk } from "./file-disk.ts";
-export { lockFolder } from "./folder-lock.ts";
+export type { FileDiskOptions } from "./file-disk.ts";
 export {
   type CompactingJournal,
   type CompactingJournalOptions,

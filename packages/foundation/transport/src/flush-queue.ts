@@ -9,7 +9,8 @@ export class FlushQueue {
 
   /** The caller must add each link at most once per turn. */
   add(flushable: Flushable): void {
-    if (this.#waiting.push(flushable) === 1) setImmediate(() => this.#end());
+    // Browsers have no `setImmediate`.
+    if (this.#waiting.push(flushable) === 1) (globalThis.setImmediate ?? setTimeout)(() => this.#end());
   }
 
   #end(): void {

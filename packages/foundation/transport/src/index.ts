@@ -28,6 +28,8 @@ export {
   type Transport,
   type Wait,
 } from "@coterie/ports";
+export { checkLibzmq, createZmqTransport } from "#node/zmq/create";
+export { generateKeys, keysFromSecret, keysFromSecrets } from "#node/zmq/keys";
 export * from "./errors.ts";
 export type { Encounter, Greeting } from "./greeting.ts";
 export { type MemoryNetwork, type MemoryTransportOptions, memoryNetwork } from "./memory/network.ts";
@@ -39,15 +41,7 @@ export { type RefusedListener, type RefusedPeer, warnOfRefusal } from "./refused
 export { callGroup, type GroupAnswers, type GroupCallOptions } from "./rpc/group.ts";
 export { type ExportedObject, exportObject, followReference, type Reference } from "./rpc/reference.ts";
 export * from "./rpc/service.ts";
-export { checkLibzmq, createZmqTransport } from "./zmq/create.ts";
-export {
-  generateKeys,
-  type KeyPair,
-  keysFromSecret,
-  keysFromSecrets,
-  type SecurityOptions,
-  type SharedKeys,
-} from "./zmq/keys.ts";
+export type { KeyPair, SecurityOptions, SharedKeys } from "./zmq/keys.ts";
 export type { LinkChange } from "./zmq/link.ts";
 export type { CertificateOptions, ZmqTransportOptions } from "./zmq/options.ts";
 export type { Refusal } from "./zmq/refusal-events.ts";

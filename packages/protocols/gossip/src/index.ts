@@ -1,3 +1,4 @@
+export { addressesOfSeed } from "#node/node/seed-addresses";
 export { fingerprint } from "./core/membership/fingerprint.ts";
 export { type MembershipSettings, type Preset, presets } from "./core/membership/settings.ts";
 export * from "./core/membership/split-brain.ts";
@@ -9,7 +10,7 @@ export { createReplicatedMap, type MapChange, type MapVersion, type ReplicatedMa
 export type { ClusterEvent, Member, MemberChange, Membership, MembershipEvents } from "./node/membership.ts";
 export { createMembership } from "./node/membership-node.ts";
 export type { Answer, QueryOptions } from "./node/queries.ts";
-export { addressesOfSeed, isSeed } from "./node/seed-addresses.ts";
+export { isSeed } from "./node/seed-patterns.ts";
 export { withSeedLookup } from "./node/seeds.ts";
 export type {
   BroadcastOptions,

@@ -1,8 +1,9 @@
 export { jsonCodec } from "@coterie/transport";
-export { collectionSizes } from "./collection-sizes.ts";
+export { collectionSizes } from "#node/collection-sizes";
+export { interruptCall } from "#node/interrupt";
 export { calmDisk, type DiskModel, type Platter } from "./disk/platter.ts";
 export { AmbientUseError, PlanError, PlantError, UnknownNodeError, WorldOptionsError } from "./errors.ts";
-export { type InterruptedCall, type Interruption, interruptCall, type WaitOptions } from "./interrupt.ts";
+export type { InterruptedCall, Interruption, WaitOptions } from "./interrupt.ts";
 export type { HintModel } from "./network/hints.ts";
 export { calmNetwork, type Disturbance, type NetworkModel, type Pair } from "./network/network.ts";
 export { type Answers, tellAnswers } from "./plan/answers.ts";

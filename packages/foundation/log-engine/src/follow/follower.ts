@@ -1,5 +1,6 @@
 import {
   chooseOptions,
+  concatBytes,
   type Host,
   isNodeId,
   type NodeId,
@@ -153,7 +154,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     while (head.length < indexBytes) {
       const { value, done } = await pieces.next();
       if (done) throw new Error(`${member} sent no state`);
-      head = Buffer.concat([head, value]);
+      head = concatBytes([head, value]);
     }
     const index = Number(new DataView(head.buffer, head.byteOffset).getBigUint64(0, true));
     // This member may lag behind the previous one. Its snapshot must not undo changes that callers have already read here.

@@ -1,4 +1,4 @@
-import { errorText, type Host, type NodeId } from "@coterie/host";
+import { compareBytes, errorText, type Host, type NodeId } from "@coterie/host";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { CurrentMembers } from "../gen/follow.ts";
 
@@ -76,7 +76,7 @@ export class KnownMembers {
     if (this.#file === undefined && members.voters.every(({ id }) => this.#given.includes(id))) return;
     const file = await this.#open(true);
     const bytes = CurrentMembers.encode(members).finish();
-    if (file.value === undefined || Buffer.compare(file.value, bytes) !== 0) await file.replace(bytes);
+    if (file.value === undefined || compareBytes(file.value, bytes) !== 0) await file.replace(bytes);
   }
 
   /** A damaged file is reported when it is loaded, and replaced once the node has learned the voters. */

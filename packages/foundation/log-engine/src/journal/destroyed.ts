@@ -14,7 +14,7 @@ const parts = ["journal", "snapshots"];
  */
 export async function destroyLog(disk: Disk, folder: string, epoch: number): Promise<void> {
   const file = await openAtomicFile(disk, `${folder}/${fileName}`);
-  await file.replace(Buffer.from(String(epoch)));
+  await file.replace(new TextEncoder().encode(String(epoch)));
   await removeParts(disk, folder);
 }
 
@@ -28,7 +28,7 @@ export async function epochBefore(disk: Disk, folder: string): Promise<number> {
   if (!(await disk.list(folder)).includes(fileName)) return 0;
   const file = await openAtomicFile(disk, `${folder}/${fileName}`);
   await removeParts(disk, folder);
-  return Number(Buffer.from(file.value!).toString());
+  return Number(new TextDecoder().decode(file.value));
 }
 
 /** Called when the log was created again, so that its journal now has the count. */

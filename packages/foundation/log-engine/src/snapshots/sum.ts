@@ -1,4 +1,4 @@
-import { crc32 } from "node:zlib";
+import { crc32 } from "@coterie/storage";
 import type { SnapshotSum } from "../gen/log.ts";
 
 /** The length and checksum of the bytes that were added so far. */

@@ -15,6 +15,12 @@ const slabBytesMax = 512 * 1024;
 const loopBytesMax = 24;
 const asciiLengthMax = 48;
 
+/** Browsers have no `Buffer`. There, the writer uses and returns plain arrays of bytes. */
+const NodeBuffer: typeof Buffer | undefined = globalThis.Buffer;
+const allocate = (bytes: number): Buffer =>
+  NodeBuffer?.allocUnsafeSlow(bytes) ?? (new Uint8Array(bytes) as Buffer);
+const floatBits = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
+
 /**
  * A faster `BinaryWriter` with the same output, for long series of messages. It writes 64-bit integers without BigInt and
  * strings without an intermediate view, and `cut` returns the written bytes without copying them.
@@ -41,7 +47,7 @@ export class FastWriter extends BinaryWriter {
   /** `capacityBytes` is the initial size of the buffer, which grows as needed. */
   constructor(capacityBytes: number = slabBytesMin) {
     super();
-    this.#buffer = Buffer.allocUnsafeSlow(capacityBytes);
+    this.#buffer = allocate(capacityBytes);
   }
 
   /** The number of bytes written since the last `cut` or `finish`. */
@@ -226,7 +232,9 @@ export class FastWriter extends BinaryWriter {
     // The length precedes the text but is known only afterwards: guess its width, and move the text if the guess is wrong.
     const start = this.#at;
     const guess = varint32Length(length);
-    const written = buffer.write(value, start + guess, length * 3, "utf8");
+    const written = NodeBuffer
+      ? buffer.write(value, start + guess, length * 3, "utf8")
+      : new TextEncoder().encodeInto(value, buffer.subarray(start + guess)).written;
     const width = varint32Length(written);
     if (width !== guess) buffer.copyWithin(start + width, start + guess, start + guess + written);
     this.#varint32(written);
@@ -237,15 +245,13 @@ export class FastWriter extends BinaryWriter {
   override float(value: number): this {
     if (typeof value !== "number" || (!Number.isFinite(Math.fround(value)) && Number.isFinite(value)))
       throw new Error(`invalid float32: ${value}`);
-    if (this.#at + 4 > this.#buffer.length) this.#grow(4);
-    this.#at = this.#buffer.writeFloatLE(value, this.#at);
-    return this;
+    floatBits.setFloat32(0, value, true);
+    return this.#word(floatBits.getInt32(0, true));
   }
 
   override double(value: number): this {
-    if (this.#at + 8 > this.#buffer.length) this.#grow(8);
-    this.#at = this.#buffer.writeDoubleLE(value, this.#at);
-    return this;
+    floatBits.setFloat64(0, value, true);
+    return this.#word(floatBits.getInt32(0, true)).#word(floatBits.getInt32(4, true));
   }
 
   override fixed32(value: number): this {
@@ -339,7 +345,7 @@ export class FastWriter extends BinaryWriter {
     const live = this.length;
     const wanted = Math.min(Math.max(Math.max(live, this.#typical) * 8, slabBytesMin), slabBytesMax);
     const bytes = Math.max(wanted, live + (live >>> 1) + needBytes);
-    const buffer = (bytes === slabBytesMax && this.#spare.pop()) || Buffer.allocUnsafeSlow(bytes);
+    const buffer = (bytes === slabBytesMax && this.#spare.pop()) || allocate(bytes);
     buffer.set(this.#buffer.subarray(this.#start, this.#at));
     if (this.#buffer.length === slabBytesMax) this.#filled ??= this.#buffer;
     this.#buffer = buffer;

@@ -1,45 +1,17 @@
-import { crc32 } from "node:zlib";
+import { crc32 as native } from "node:zlib";
+import { checksumByTables } from "./checksum-tables.ts";
+
+/** The CRC-32 of bytes or of a text in UTF-8. `seed` is the checksum of the data before them. Also works in browsers. */
+export const crc32: (data: Uint8Array | string, seed?: number) => number = native;
 
 /** Longer inputs use native code, which is faster per byte but slower to call. */
 const tableBytesMax = 256;
-
-/** Slicing-by-8: Sarwate's table and seven derived tables process eight bytes per step. */
-const tables = makeTables();
-
-function makeTables(): Uint32Array {
-  const made = new Uint32Array(8 * 256);
-  for (let byte = 0; byte < 256; byte++) {
-    let sum = byte;
-    for (let bit = 0; bit < 8; bit++) sum = sum & 1 ? (sum >>> 1) ^ 0xedb88320 : sum >>> 1;
-    made[byte] = sum;
-  }
-  for (let at = 256; at < made.length; at++) {
-    const before = made[at - 256]!;
-    made[at] = made[before & 0xff]! ^ (before >>> 8);
-  }
-  return made;
-}
 
 /**
  * The CRC-32 of the bytes from `from` up to (not including) `to`, starting from `seed`, as `zlib.crc32` computes it. Most
  * records are short, and creating a view for native code would take longer than computing the checksum.
  */
 export function checksum(bytes: Uint8Array, from: number, to: number, seed: number): number {
-  if (to - from > tableBytesMax) return crc32(bytes.subarray(from, to), seed);
-  let sum = ~seed;
-  let at = from;
-  for (; at + 8 <= to; at += 8) {
-    sum ^= bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
-    sum =
-      tables[1792 + (sum & 0xff)]! ^
-      tables[1536 + ((sum >>> 8) & 0xff)]! ^
-      tables[1280 + ((sum >>> 16) & 0xff)]! ^
-      tables[1024 + (sum >>> 24)]! ^
-      tables[768 + bytes[at + 4]!]! ^
-      tables[512 + bytes[at + 5]!]! ^
-      tables[256 + bytes[at + 6]!]! ^
-      tables[bytes[at + 7]!]!;
-  }
-  for (; at < to; at++) sum = tables[(sum ^ bytes[at]!) & 0xff]! ^ (sum >>> 8);
-  return ~sum >>> 0;
+  if (to - from > tableBytesMax) return native(bytes.subarray(from, to), seed);
+  return checksumByTables(bytes, from, to, seed);
 }

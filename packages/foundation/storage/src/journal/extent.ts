@@ -1,5 +1,5 @@
-import { crc32 } from "node:zlib";
 import type { Disk, DiskFile } from "@coterie/ports";
+import { crc32 } from "#node/journal/checksum";
 import { isFileNotFound, JournalCorruptError } from "../errors.ts";
 import { inside } from "../path.ts";
 import { endOf, type Segment, segmentPath } from "./segment.ts";

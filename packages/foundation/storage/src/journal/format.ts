@@ -1,6 +1,5 @@
-import { crc32 } from "node:zlib";
+import { checksum, crc32 } from "#node/journal/checksum";
 import { JournalMismatchError } from "../errors.ts";
-import { checksum } from "./checksum.ts";
 
 // All numbers are little-endian. A *position* counts bytes from the first record that the journal ever had. It is the segment's
 // position plus the offset in the file. Positions are never reused.

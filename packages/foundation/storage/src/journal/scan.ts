@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from "@coterie/ports";
+import { compareBytes, type Disk, type DiskFile } from "@coterie/ports";
 import { DiskError } from "../errors.ts";
 import {
   frameBytes,
@@ -91,7 +91,7 @@ export async function endOfData(segment: Segment, file: DiskFile, from: number):
   let end = from;
   for (let at = from; at < segment.bytes; at += readBytes) {
     const bytes = await readExactly(file, at, Math.min(readBytes, segment.bytes - at), buffer);
-    if (Buffer.compare(bytes, zeros.subarray(0, bytes.length)) !== 0) end = at + bytes.length;
+    if (compareBytes(bytes, zeros.subarray(0, bytes.length)) !== 0) end = at + bytes.length;
   }
   return end;
 }

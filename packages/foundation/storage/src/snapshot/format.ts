@@ -1,4 +1,5 @@
-import { crc32 } from "node:zlib";
+import { compareBytes } from "@coterie/ports";
+import { crc32 } from "#node/journal/checksum";
 
 // A snapshot file consists of a header, frames and a footer. One checksum runs through the whole file. Each frame contains the
 // checksum so far, which verifies the frame, everything before it and the order. The checksum in the footer verifies the whole
@@ -93,5 +94,5 @@ export function encodeFooter(bodyBytes: number, sum: number): Uint8Array {
 
 /** Whether the bytes are a valid footer for a body with this length and checksum. */
 export function isFooter(bytes: Uint8Array, bodyBytes: number, sum: number): boolean {
-  return Buffer.compare(bytes, encodeFooter(bodyBytes, sum)) === 0;
+  return compareBytes(bytes, encodeFooter(bodyBytes, sum)) === 0;
 }

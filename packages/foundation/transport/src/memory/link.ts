@@ -59,7 +59,8 @@ export class MemoryLink {
       this.#retry = undefined;
       if (this.outbox.records > 0) this.flush();
     }, this.#pauseMs);
-    this.#retry.unref();
+    // In a browser, a timer is a number.
+    this.#retry.unref?.();
     this.#pauseMs = Math.min(this.#pauseMs * 2, pauseMsMax);
   }
 

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Channel, ChannelOptions, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
@@ -116,7 +115,7 @@ class MemoryTransport implements Transport, MessageSender {
         return found.id;
       }
       if (performance.now() >= until) throw new NobodyAnsweredError(address, timeoutMs);
-      await sleep(discoverEveryMs);
+      await new Promise((resolve) => setTimeout(resolve, discoverEveryMs));
     }
   }
 

@@ -1,3 +1,4 @@
+import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 import { OptionError } from "@coterie/host";
 import { identifierOf } from "../core/identifiers.ts";
 import { contextOf } from "../core/storage/siblings.ts";
@@ -7,7 +8,7 @@ import { Context, type Siblings } from "../gen/dht.ts";
 export function seenAsText(key: string, siblings: Siblings): string {
   const { seen } = contextOf(siblings);
   if (seen.length === 0) return "";
-  return Buffer.from(Context.encode({ seen, id: identifierOf(key) }).finish()).toString("base64url");
+  return base64Encode(Context.encode({ seen, id: identifierOf(key) }).finish(), "url");
 }
 
 /** Throws `OptionError` if the string is invalid or belongs to another key. */
@@ -22,7 +23,7 @@ export function seenFromText(key: string, text: string): Pick<Siblings, "seen"> 
 
 function decoded(text: string): Context {
   try {
-    return Context.decode(Buffer.from(text, "base64url"));
+    return Context.decode(base64Decode(text));
   } catch (cause) {
     throw new OptionError("seen must be a string that get has returned.", { cause });
   }

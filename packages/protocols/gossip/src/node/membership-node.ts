@@ -7,6 +7,7 @@ import {
   type Host,
   type NodeId,
   nextOpening,
+  utf8Length,
   type Wait,
   Waiting,
 } from "@coterie/host";
@@ -216,7 +217,7 @@ class MembershipNode implements Membership {
 
   #publish(name: string, payload: Uint8Array, queryTimeoutMs: number): UserEvent {
     this.#assertOpen();
-    const bytes = Buffer.byteLength(name) + payload.length;
+    const bytes = utf8Length(name) + payload.length;
     if (name === "" || bytes > eventBytesMax)
       throw new OptionError(`name and payload must have 1 to ${eventBytesMax} bytes together, not ${bytes}`);
     const event = this.#core.publish(name, Uint8Array.prototype.slice.call(payload), queryTimeoutMs);

@@ -1,3 +1,5 @@
+import { compareBytes } from "@coterie/host";
+
 /** The size of a page: larger than most records, and smaller than most writes. */
 const pageBytes = 4096;
 const zeros: Uint8Array = new Uint8Array(32 * pageBytes);
@@ -5,7 +7,7 @@ const zeros: Uint8Array = new Uint8Array(32 * pageBytes);
 export function areZeros(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += zeros.length) {
     const part = bytes.subarray(at, at + zeros.length);
-    if (Buffer.compare(part, zeros.subarray(0, part.length)) !== 0) return false;
+    if (compareBytes(part, zeros.subarray(0, part.length)) !== 0) return false;
   }
   return true;
 }

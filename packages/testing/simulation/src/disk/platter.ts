@@ -16,7 +16,7 @@
  *  - While the machine is down, its disk may be replaced with an empty one, or restored to an earlier state.
  * Not simulated: writes to the wrong place, reads that fail only temporarily, and the loss of synced data.
  */
-import type { Random } from "@coterie/host";
+import { concatBytes, type Random } from "@coterie/host";
 import { DiskError, DiskFullError } from "@coterie/storage";
 import { type Delay, happens, pick } from "../time/chance.ts";
 import { areZeros, SparseBytes } from "./bytes.ts";
@@ -151,7 +151,7 @@ export class Platter {
     for (const chunk of chunks) length += chunk.length;
     const room = this.full ? Math.max(0, Math.min(length, inode.live.length - position)) : length;
     const zeros = room >= zerosBytesMin && chunks.every(areZeros);
-    this.#change(inode, position, zeros ? room : Buffer.concat(chunks, room));
+    this.#change(inode, position, zeros ? room : concatBytes(chunks).subarray(0, room));
     if (room < length)
       throw new DiskFullError(`write to ${path} failed: no space left on the simulated disk`);
   }

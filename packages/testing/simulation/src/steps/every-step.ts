@@ -129,7 +129,8 @@ function placesOf(
   wanted: readonly StepFault[],
   repeats: number,
 ): Place[] {
-  if (process.env.EVERY_PLACE) return wanted.flatMap((fault) => indices.map((index) => ({ fault, index })));
+  if (globalThis.process?.env.EVERY_PLACE)
+    return wanted.flatMap((fault) => indices.map((index) => ({ fault, index })));
   const faults = wanted.filter((fault) => !leftOut[type].includes(fault));
   const count = Math.min(indices.length, type === "sync" || type === "outside" ? repeats : 1);
   return faults.flatMap((fault, turn) =>
@@ -141,7 +142,7 @@ function placesOf(
 }
 
 function sample(places: readonly Place[], trialsMax = places.length): readonly Place[] {
-  if (process.env.EVERY_PLACE || places.length <= trialsMax) return places;
+  if (globalThis.process?.env.EVERY_PLACE || places.length <= trialsMax) return places;
   // Sorted by fault, so that each fault keeps its share.
   const sorted = places.toSorted((a, b) => a.fault.localeCompare(b.fault));
   return Array.from(

@@ -4,12 +4,7 @@
  * A world runs its events in batches, each within one turn of the real event loop. So only code of the world sees the
  * replacements, and the timers of a test runner keep working.
  */
-import { setImmediate } from "node:timers";
-import { runInThisContext } from "node:vm";
 import { AmbientUseError } from "../errors.ts";
-
-/** Jest gives each test file a copy of `process`, which gets no events and may have a fake `nextTick`. */
-export const realProcess = runInThisContext("process") as NodeJS.Process;
 
 /** What code in a world finds in place of the global time and randomness. */
 export interface Globals {
@@ -18,17 +13,6 @@ export interface Globals {
   /** Called after each batch. */
   restore(): void;
 }
-
-/** The original functions, which the simulator uses to yield to the event loop and to measure real time. */
-export const real: {
-  readonly setImmediate: typeof setImmediate;
-  readonly nextTick: typeof process.nextTick;
-  readonly now: () => number;
-} = {
-  setImmediate,
-  nextTick: realProcess.nextTick.bind(realProcess),
-  now: performance.now.bind(performance),
-};
 
 interface Replacement {
   readonly target: object;
@@ -71,16 +55,13 @@ function replace(target: object, key: string, value: unknown): Replacement {
 }
 
 function replacements(): Replacement[] {
-  const timers = ["setTimeout", "setInterval", "setImmediate"];
+  const timers = ["setTimeout", "setInterval", "setImmediate"].filter((name) => name in globalThis);
+  const hrtime = Object.assign(thrower("process.hrtime"), { bigint: thrower("process.hrtime") });
   return [
     ...timers.map((name) => replace(globalThis, name, thrower(name))),
     replace(globalThis, "Date", guardedDate()),
     replace(performance, "now", thrower("performance.now")),
-    replace(
-      process,
-      "hrtime",
-      Object.assign(thrower("process.hrtime"), { bigint: thrower("process.hrtime") }),
-    ),
+    ...(globalThis.process ? [replace(globalThis.process, "hrtime", hrtime)] : []),
     replace(Math, "random", thrower("Math.random")),
     replace(crypto, "randomUUID", thrower("crypto.randomUUID")),
     replace(crypto, "getRandomValues", thrower("crypto.getRandomValues")),

@@ -1,7 +1,5 @@
-import { forbiddenGlobals, type Globals, real, realProcess } from "./ambient.ts";
-
-/** How many turns run before the real event loop gets a turn. The number is fixed, so that all runs are the same. */
-const turnsPerBreath = 4096;
+import { eventLoop } from "#node/time/event-loop";
+import { forbiddenGlobals, type Globals } from "./ambient.ts";
 
 const sdkKey: symbol = Symbol.for("opentelemetry.js.api.1");
 
@@ -11,21 +9,17 @@ const settled: Promise<void> = Promise.resolve();
 const orphanage = {
   runs: 0,
   adopt: (_reason: unknown): void => {},
-  relay: (reason: unknown): void => orphanage.adopt(reason),
+  stop: (): void => {},
   enter(): void {
-    if (this.runs++ === 0) realProcess.on("unhandledRejection", this.relay);
+    if (this.runs++ === 0) this.stop = eventLoop.onRejection((reason) => this.adopt(reason));
   },
   leave(): void {
-    if (--this.runs === 0) realProcess.off("unhandledRejection", this.relay);
+    if (--this.runs === 0) this.stop();
   },
 };
 
 /**
  * Calls `turn` until it returns `false`. All microtasks of one turn run before the next turn begins.
- *
- * If a microtask requests a `nextTick` callback, Node runs the callback once the microtask queue is empty, and before anything
- * else. So one microtask that requests the next tick drains the queue, at a tenth of the cost of a `setImmediate`. (A
- * `process.nextTick` of the code under test may run one turn late, in the same way in every run.)
  *
  * During a batch, `globals` replace ambient time and randomness. Unhandled rejections are passed to `orphan`.
  */
@@ -39,7 +33,7 @@ export function inTurns(
   let sdk: unknown;
 
   const breathe = (): void => {
-    left = turnsPerBreath;
+    left = eventLoop.turnsPerBreath;
     orphanage.adopt = orphan;
     globals.replace();
     // An OpenTelemetry SDK uses real time and random ids, which would end up in the world's data.
@@ -60,19 +54,19 @@ export function inTurns(
       return false;
     }
   };
-  const tick = (): void => real.nextTick(next);
+  const tick = (): void => eventLoop.afterMicrotasks(next);
   const rest = (then: () => void): void => {
     globals.restore();
     if (sdk) Reflect.set(globalThis, sdkKey, sdk);
-    real.setImmediate(then);
+    eventLoop.later(then);
   };
-  // Node reports unhandled rejections after the last tick of a batch, so the batch ends one `setImmediate` later.
+  // Unhandled rejections are reported after the last turn of a batch, so the run ends in the next turn of the event loop.
   const end = (): void => {
     orphanage.leave();
     resolve();
   };
 
   orphanage.enter();
-  real.setImmediate(breathe);
+  eventLoop.later(breathe);
   return promise;
 }

@@ -1,4 +1,4 @@
-import type { NodeId, Random } from "@coterie/host";
+import { compareBytes, type NodeId, type Random } from "@coterie/host";
 import { type MemberRecord, State } from "../../gen/membership.ts";
 import type { LocalHealth } from "../failure-detector/local-health.ts";
 import { BroadcastQueue } from "./broadcast-queue.ts";
@@ -351,5 +351,5 @@ export function recordBytes({ id, address, metadata, accuser }: MemberRecord): n
 
 /** Whether the application can see a difference between the two records. */
 function isVisibleChange(after: MemberRecord, before: MemberRecord): boolean {
-  return after.address !== before.address || Buffer.compare(after.metadata, before.metadata) !== 0;
+  return after.address !== before.address || compareBytes(after.metadata, before.metadata) !== 0;
 }

@@ -1,4 +1,4 @@
-import { isNodeId } from "@coterie/host";
+import { compareBytes, isNodeId } from "@coterie/host";
 import { type MemberRecord, State } from "../../gen/membership.ts";
 
 /**
@@ -15,7 +15,7 @@ export function compareRecords(a: MemberRecord, b: MemberRecord): number {
     a.incarnation - b.incarnation ||
     a.state - b.state ||
     compareText(a.address, b.address) ||
-    Buffer.compare(a.metadata, b.metadata)
+    compareBytes(a.metadata, b.metadata)
   );
 }
 

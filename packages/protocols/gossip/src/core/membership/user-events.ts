@@ -1,4 +1,4 @@
-import { isNodeId, type NodeId } from "@coterie/host";
+import { isNodeId, type NodeId, utf8Length } from "@coterie/host";
 import type { UserEvent } from "../../gen/membership.ts";
 import { BroadcastQueue } from "./broadcast-queue.ts";
 import { isBelievable } from "./incarnation.ts";
@@ -46,7 +46,7 @@ export class UserEvents {
     const { name, payload, queryTimeoutMs, origin, number } = event;
     const isEvent =
       name.length > 0 &&
-      Buffer.byteLength(name) + payload.length <= eventBytesMax &&
+      utf8Length(name) + payload.length <= eventBytesMax &&
       queryTimeoutMs <= queryTimeoutMsMax &&
       isNodeId(origin) &&
       isBelievable(number, this.#heard.get(keyOf(event))?.greatest ?? 0);
@@ -82,7 +82,7 @@ export class UserEvents {
   }
 
   #enqueue(event: UserEvent): void {
-    const bytes = event.origin.length + Buffer.byteLength(event.name) + event.payload.length + 30;
+    const bytes = event.origin.length + utf8Length(event.name) + event.payload.length + 30;
     this.queue.add(`${event.origin}/${event.number}`, event, bytes);
   }
 }

@@ -1,0 +1,8 @@
+// In a bundle for browsers, each import of `#node/...` leads to this file.
+import { NodeOnlyError } from "@coterie/host";
+import { needsLookup } from "./node/seed-patterns.ts";
+
+export async function addressesOfSeed(seed: string): Promise<readonly string[]> {
+  if (!needsLookup(seed)) return [seed];
+  throw new NodeOnlyError(`The seed ${seed}`, "In a browser, give the addresses of the seeds themselves.");
+}
