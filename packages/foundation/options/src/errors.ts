@@ -15,7 +15,7 @@ export class OptionError extends Error {
  * - What to do: Use the replacement that the message names. If the bundle is meant for Node.js, set the bundler's platform to `node`.
  */
 export class NodeOnlyError extends Error {
-  readonly code = "NODE_ONLY";
+  readonly code = "COTERIE_NODE_ONLY";
   override readonly name = "NodeOnlyError";
   readonly mayCommit = false;
   constructor(what: string, advice: string) {
