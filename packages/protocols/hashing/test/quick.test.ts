@@ -4,3 +4,4 @@ import "./hash.cases.ts";
 import "./history.cases.ts";
 import "./migration.cases.ts";
 import "./picture.cases.ts";
+import "./small-rings.cases.ts";

@@ -24,6 +24,9 @@ export interface RingOptions extends HashOptions {
   readonly arcs?: number | undefined;
 }
 
+/** The most nodes with which a ring works without its table. */
+const NODES_WITHOUT_TABLE_MAX = 8;
+
 /**
  * Consistent hashing (Karger et al., STOC 1997, section 4): each node has many points on a circle, and a key belongs to
  * the node with the closest point. The circle is divided into many short arcs, and all keys of an arc belong to the node
@@ -31,6 +34,9 @@ export interface RingOptions extends HashOptions {
  *
  * A new node takes arcs from the other nodes, and no other arc moves. The arcs of a removed node go to the next
  * closest nodes. `owners` returns nodes in that order: if the first one is removed, the second becomes the owner.
+ *
+ * Filling the table takes milliseconds and megabytes, however few nodes there are. A small ring therefore compares its nodes'
+ * points directly, which gives the same owners, until its lookups have cost about as much as the table would.
  *
  * `owner` O(1). `owners` O(nodes * count). `add` O(virtualNodes + arcs near its points). `remove` O(arcs).
  */
@@ -40,8 +46,10 @@ export class HashRing extends Strategy implements CellPlacement {
   readonly #points: VirtualNodes;
   readonly #shift: number;
   /** For each arc: the index of the owner, and the distance to the owner's closest point in 2^-32 strata. */
-  #table: Uint8Array | Uint16Array;
-  readonly #distances: Uint32Array;
+  #table: Uint8Array | Uint16Array = new Uint8Array(0);
+  #distances: Uint32Array = new Uint32Array(0);
+  /** The number of lookups until the table is built; 0 once it exists. */
+  #lookupsUntilTable: number;
   /** An upper bound on the owners' costs, computed when the ring had `#boundedAt` nodes; 0 if it is out of date. */
   #highestCost = Infinity;
   #boundedAt = 0;
@@ -54,20 +62,34 @@ export class HashRing extends Strategy implements CellPlacement {
       throw new InvalidOptionError(`arcs must be a power of two, not ${this.cells}.`);
     this.#shift = Math.clz32(this.cells - 1);
     this.#points = new VirtualNodes(this.roster, virtualNodes);
-    this.#table = new Uint8Array(this.cells);
-    this.#distances = new Uint32Array(this.cells);
+    this.#lookupsUntilTable = this.cells / 4;
     for (const node of checkedNodes(nodes)) this.add(node);
   }
 
   owner(key: Key): string {
-    return this.roster.ids[this.#table[this.keys.bits(key) >>> this.#shift]!] ?? throwNoNodes();
+    return this.roster.ids[this.#ownerOf(this.keys.bits(key) >>> this.#shift)] ?? throwNoNodes();
   }
 
   override add(node: string | Node): void {
     const index = this.roster.append(this.roster.admit(node));
+    if (this.#lookupsUntilTable === 0) this.#enter(index);
+    else if (this.size > NODES_WITHOUT_TABLE_MAX) this.#buildTable();
+  }
+
+  #buildTable(): void {
+    this.#lookupsUntilTable = 0;
+    this.#table = new Uint8Array(this.cells);
+    this.#distances = new Uint32Array(this.cells);
+    for (let index = 0; index < this.size; index++) this.#enter(index);
+  }
+
+  /** Gives a node its arcs in a table that has all nodes with lower indices. */
+  #enter(index: number): void {
     if (index === 256) this.#table = Uint16Array.from(this.#table);
     if (index === 0) {
-      for (let arc = 0; arc < this.cells; arc++) this.#reassign(arc);
+      this.#table.fill(0);
+      for (let arc = 0; arc < this.cells; arc++)
+        this.#distances[arc] = this.#points.distance(0, this.#midpoint(arc));
       return;
     }
     if (this.roster.equalWeights) {
@@ -84,7 +106,7 @@ export class HashRing extends Strategy implements CellPlacement {
     const last = this.size - 1;
     this.roster.delete(removed);
     this.#boundedAt = 0;
-    if (last === 0) return;
+    if (last === 0 || this.#lookupsUntilTable > 0) return;
     if (this.roster.equalWeights) {
       reassignArcs(removed, last, this.#arcs());
       return;
@@ -98,7 +120,25 @@ export class HashRing extends Strategy implements CellPlacement {
   }
 
   protected indexAt(hash: number): number {
-    return this.#table[hash >>> this.#shift]!;
+    return this.#ownerOf(hash >>> this.#shift);
+  }
+
+  #ownerOf(arc: number): number {
+    return this.#lookupsUntilTable === 0 ? this.#table[arc]! : this.#ownerWithoutTable(arc);
+  }
+
+  #ownerWithoutTable(arc: number): number {
+    if (--this.#lookupsUntilTable === 0) this.#buildTable();
+    const at = this.#midpoint(arc);
+    let owner = 0;
+    let closest = this.#points.distance(0, at);
+    for (let index = 1; index < this.size; index++) {
+      const distance = this.#points.distance(index, at);
+      if (!this.#beats(index, distance, owner, closest)) continue;
+      owner = index;
+      closest = distance;
+    }
+    return owner;
   }
 
   protected preference(hash: number): Iterable<number> {
