@@ -11,6 +11,7 @@ function group(t: ExecutionContext, members: Record<string, "answers" | "fails" 
   const clock = new ManualClock();
   const caller = network.transport("caller");
   const aborted: string[] = [];
+  const late = new Map<string, () => void>();
   for (const [id, habit] of Object.entries(members)) {
     const transport = network.transport(id);
     caller.connect(id, transport.address);
@@ -18,12 +19,19 @@ function group(t: ExecutionContext, members: Record<string, "answers" | "fails" 
       if (habit === "answers") return `${id} ${request}`;
       if (habit === "fails") throw new Error(`${id} will not`);
       call.signal.addEventListener("abort", () => aborted.push(id));
-      return new Promise(() => {});
+      return new Promise((resolve) => late.set(id, () => resolve(`${id} at last`)));
     });
     t.teardown(() => transport[Symbol.asyncDispose]());
   }
   t.teardown(() => caller[Symbol.asyncDispose]());
-  return { rpc: createRpc({ transport: caller, clock }), ids: Object.keys(members), aborted };
+  return {
+    rpc: createRpc({ transport: caller, clock }),
+    ids: Object.keys(members),
+    aborted,
+    late,
+    clock,
+    caller,
+  };
 }
 
 test("all, a majority, the first, or a number of answers end the call", async (t) => {
@@ -80,4 +88,42 @@ test("the caller's own signal ends it with its own reason", async (t) => {
   const call = callGroup(rpc, ids, ask, "?", { signal: controller.signal });
   controller.abort(new Error("enough of this"));
   await t.throwsAsync(call, { message: "enough of this" });
+});
+
+test("remaining calls can finish, even if the signal is aborted after the result, and end at their timeout", async (t) => {
+  const { rpc, ids, late, clock } = group(t, { a: "answers", b: "silent", c: "silent" });
+  const controller = new AbortController();
+  const options = { need: 1, remaining: "finish", signal: controller.signal, timeoutMs: 100 } as const;
+  const { answers, finished } = await callGroup(rpc, ids, ask, "?", options);
+  controller.abort();
+  while (!late.has("b")) await new Promise((resolve) => setImmediate(resolve));
+  late.get("b")!();
+  while (rpc.metrics().calls !== 1) await new Promise((resolve) => setImmediate(resolve));
+  clock.pass(101);
+  const all = await finished;
+  t.deepEqual(answers, [{ from: "a", response: "a ?" }]);
+  t.deepEqual(all.answers, [...answers, { from: "b", response: "b at last" }]);
+  t.like(all.failures, [{ from: "c", error: { code: "ERR_CALL_TIMEOUT" } }]);
+});
+
+test("a signal that is aborted before the result also cancels calls that would finish", async (t) => {
+  const { rpc, ids, aborted, late } = group(t, { a: "silent" });
+  const controller = new AbortController();
+  const call = callGroup(rpc, ids, ask, "?", { remaining: "finish", signal: controller.signal });
+  while (!late.has("a")) await new Promise((resolve) => setImmediate(resolve));
+  controller.abort(new Error("enough of this"));
+  await t.throwsAsync(call, { message: "enough of this" });
+  while (aborted.length === 0) await new Promise((resolve) => setImmediate(resolve));
+  await t.throwsAsync(callGroup(rpc, ids, ask, "?", { remaining: "wait" as never }), {
+    code: "ERR_INVALID_OPTION",
+  });
+});
+
+test("a second createRpc on a transport is told to use the option channel", (t) => {
+  const { caller: transport, clock } = group(t, {});
+  t.throws(() => createRpc({ transport, clock }), {
+    code: "ERR_CHANNEL_IN_USE",
+    message: /option `channel`/,
+  });
+  t.notThrows(() => createRpc({ transport, clock }, { channel: "second" }));
 });

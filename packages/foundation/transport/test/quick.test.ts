@@ -20,6 +20,7 @@ import "./many-nodes.cases.ts";
 import "./memory.contract.cases.ts";
 import "./memory-network.cases.ts";
 import "./node-id.cases.ts";
+import "./object-codec.cases.ts";
 import "./outbox.model.cases.ts";
 import "./patterns.model.cases.ts";
 import "./pipeline-losses.cases.ts";
