@@ -80,6 +80,7 @@ export { type DotMap, dotMap } from "./kernel/dot-map.ts";
 export { type DotSet, dotSet } from "./kernel/dot-set.ts";
 export { copy, decode, encode, type Lattice, mergeEncoded } from "./kernel/lattice.ts";
 export { brokenLaws } from "./kernel/laws.ts";
+export { type MessageCodec, stateCodec } from "./kernel/state-codec.ts";
 export type { Tally } from "./kernel/tally.ts";
 export { createList, decodeList, type List, type ListOptions } from "./list/list.ts";
 export {

@@ -31,3 +31,4 @@ import "./text-difference.cases.ts";
 import "./text-updates.cases.ts";
 import "./time-travel.cases.ts";
 import "./undo.cases.ts";
+import "./state-codec.cases.ts";
