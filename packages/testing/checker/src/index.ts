@@ -1,7 +1,7 @@
 export { CheckerOptionError, HistoryError, ModelError } from "./errors.ts";
 export { type ConvergenceOptions, checkConvergence } from "./eventual/convergence.ts";
 export { checkCounter } from "./eventual/counter.ts";
-export type { EventualReport, Finding, Settled } from "./eventual/finding.ts";
+export type { EventualOptions, EventualReport, Finding, Settled } from "./eventual/finding.ts";
 export { checkSet, type SetFinding } from "./eventual/set.ts";
 export { checkUniqueIds } from "./eventual/unique-ids.ts";
 export { canonical } from "./history/canonical.ts";

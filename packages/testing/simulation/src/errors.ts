@@ -56,3 +56,12 @@ export class PlantError extends Error {
   readonly code = "PLANT";
   override readonly name = "PlantError";
 }
+
+/** The values of `warning.code` in the simulator's process warnings. */
+export type WarningCode =
+  /**
+   * A simulated node looked for a peer at a `tcp://` address, where no simulated node listens.
+   * - May have happened: not applicable
+   * - What to do: Use `nodes.map(simulatedAddress)` as the seeds in a simulation.
+   */
+  "SIMULATION_REAL_ADDRESS";

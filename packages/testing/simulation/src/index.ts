@@ -6,6 +6,7 @@ export { AmbientUseError, PlanError, PlantError, UnknownNodeError, WorldOptionsE
 export type { InterruptedCall, Interruption, WaitOptions } from "./interrupt.ts";
 export type { HintModel } from "./network/hints.ts";
 export { calmNetwork, type Disturbance, type NetworkModel, type Pair } from "./network/network.ts";
+export { simulatedAddress } from "./network/transport.ts";
 export { type Answers, tellAnswers } from "./plan/answers.ts";
 export { drawPlan } from "./plan/draw.ts";
 export {
@@ -31,5 +32,14 @@ export type { Globals } from "./time/ambient.ts";
 export { type Delay, pick, shuffle } from "./time/chance.ts";
 export { watchTimers } from "./watch-timers.ts";
 export { type RegisterCall, type RegistersAccess, registers } from "./workloads/registers.ts";
+export {
+  type CounterCall,
+  type CountersAccess,
+  counters,
+  type KeyedOptions,
+  type SetCall,
+  type SetsAccess,
+  sets,
+} from "./workloads/sets-and-counters.ts";
 export type { Fate, NodeStep } from "./world/machine.ts";
 export { type CrashKind, type NodeFailure, World, type WorldOptions } from "./world/world.ts";

@@ -47,6 +47,11 @@ export async function simulate<Node, Call>(
     globalThis.process?.emitWarning?.(`simulate: ${options.name}: ${noChecks}`, {
       code: "CHECKER_INCOMPLETE",
     });
+  if (options.livenessMs === 0 && options.workload.final !== undefined)
+    globalThis.process?.emitWarning?.(
+      `simulate: ${options.name}: the workload's final calls are not made, because livenessMs is 0`,
+      { code: "CHECKER_INCOMPLETE" },
+    );
   const outcome = await (options.twice ? runTwice : runPlan)(options, plan);
   const failed = outcome.violation !== undefined && outcome.violation.kind !== "not deterministic";
   const traced = failed ? await runPlan(options, plan, { trace: true }) : outcome;

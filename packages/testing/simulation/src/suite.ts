@@ -24,11 +24,11 @@ export interface Workload<Node, Call> {
   readonly hadNoEffect?: (error: unknown) => boolean;
   /**
    * Checks the whole history. Returns what is wrong, or undefined. `healedAt` is the time at which the faults ended for the
-   * healthy nodes, or undefined if the run had no healthy phase.
+   * healthy nodes, or undefined if the run had no healthy phase. `settledAt` is the time at which the `final` calls began.
    */
   readonly judge?: (
     history: readonly Operation<Call>[],
-    run?: { readonly healedAt: number | undefined },
+    run?: { readonly healedAt: number | undefined; readonly settledAt?: number | undefined },
   ) => string | undefined;
   /**
    * The kind of a call, for counting answers. At least one call of each kind must be answered, at the latest once a quorum is
@@ -39,6 +39,11 @@ export interface Workload<Node, Call> {
   mayGoUnanswered?(call: Call): boolean;
   /** The call that must succeed once a quorum is healthy again. Default: a call returned by `draw`. */
   readonly probe?: Call;
+  /**
+   * Calls that must succeed on every healthy node at the end of the run, such as a read of each key. They begin `afterMs` after
+   * all other calls have ended.
+   */
+  readonly final?: { readonly calls: readonly Call[]; readonly afterMs?: number };
 }
 
 /** A condition that must hold after every event, whatever the faults. */

@@ -9,3 +9,4 @@ import "./parts.model.cases.ts";
 import "./simulate.cases.ts";
 import "./world.cases.ts";
 import "./collection-sizes.cases.ts";
+import "./workloads.cases.ts";

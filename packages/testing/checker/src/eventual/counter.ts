@@ -1,7 +1,14 @@
 import { checkOptionNames, isId, settledAtOf } from "../arguments.ts";
 import { assertHistory, assertInputs, type History, type Operation } from "../history/operation.ts";
 import { type CounterInput, type CounterOutput, counter } from "../models/counter.ts";
-import { type EventualReport, type Finding, lossGap, mustSee, reportOf, type Settled } from "./finding.ts";
+import {
+  type EventualOptions,
+  type EventualReport,
+  type Finding,
+  lossGap,
+  mustSee,
+  reportOf,
+} from "./finding.ts";
 
 /**
  * Checks an eventually consistent counter. A read may miss any of the amounts attempted so far, so its value must be between
@@ -10,11 +17,11 @@ import { type EventualReport, type Finding, lossGap, mustSee, reportOf, type Set
  */
 export function checkCounter(
   history: History<CounterInput, CounterOutput>,
-  options: Settled = {},
+  options: EventualOptions = {},
 ): EventualReport<"out-of-bounds"> {
   assertHistory(history);
   assertInputs(history, counter, "a counter");
-  checkOptionNames("checkCounter", options, ["settledAt"]);
+  checkOptionNames("checkCounter", options, ["settledAt", "warn"]);
   const settledAt = settledAtOf(options) ?? Number.POSITIVE_INFINITY;
   const findings: Finding<"out-of-bounds">[] = [];
   const attempted = { low: 0, high: 0 };
@@ -35,7 +42,14 @@ export function checkCounter(
     findings.push({ kind: "out-of-bounds", operations: [index], story });
   }
   const gap = required.size === 0 ? lossGap(settledAt) : undefined;
-  return reportOf("checkCounter", findings, history, (index) => history[index]!.input.op === "read", gap);
+  return reportOf(
+    "checkCounter",
+    findings,
+    history,
+    (index) => history[index]!.input.op === "read",
+    gap,
+    options.warn,
+  );
 }
 
 /** Some stores return a counter as a bigint or a string, and a new counter as null. Other outputs are out of all bounds. */

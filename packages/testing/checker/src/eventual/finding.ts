@@ -26,8 +26,9 @@ export function reportOf<Kind extends string>(
   history: History,
   isCheckable: (index: number) => boolean,
   gap?: string,
+  warns = true,
 ): EventualReport<Kind> {
-  const judged = countJudged(check, history, isCheckable, gap);
+  const judged = countJudged(check, history, isCheckable, gap, warns);
   return { ok: findings.length === 0, findings, judged };
 }
 
@@ -39,6 +40,12 @@ export interface Settled {
    * lost updates, and warns.
    */
   readonly settledAt?: number | undefined;
+}
+
+/** Options of `checkSet` and `checkCounter`. */
+export interface EventualOptions extends Settled {
+  /** Whether to warn about what the check could not find. Turn it off if you check many parts of a history. Default: true. */
+  readonly warn?: boolean | undefined;
 }
 
 /** Whether a read must include a write that was acknowledged at `completedAt`. At equal times, only `settledAt` orders the two. */

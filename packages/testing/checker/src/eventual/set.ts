@@ -3,7 +3,14 @@ import { HistoryError } from "../errors.ts";
 import { canonical } from "../history/canonical.ts";
 import { assertHistory, assertInputs, type CompletedOperation, type History } from "../history/operation.ts";
 import { type SetInput, type SetOutput, set } from "../models/set.ts";
-import { type EventualReport, type Finding, lossGap, mustSee, reportOf, type Settled } from "./finding.ts";
+import {
+  type EventualOptions,
+  type EventualReport,
+  type Finding,
+  lossGap,
+  mustSee,
+  reportOf,
+} from "./finding.ts";
 
 /** A violation in an eventually consistent set. */
 export type SetFinding =
@@ -24,10 +31,10 @@ type Read = { readonly index: number; readonly operation: CompletedOperation<Set
  * removed may be present or not, because that depends on the set's semantics. `contains` counts as a read of one value.
  * O(members read).
  */
-export function checkSet(history: SetHistory, options: Settled = {}): EventualReport<SetFinding> {
+export function checkSet(history: SetHistory, options: EventualOptions = {}): EventualReport<SetFinding> {
   assertHistory(history);
   assertInputs(history, set, "a set");
-  checkOptionNames("checkSet", options, ["settledAt"]);
+  checkOptionNames("checkSet", options, ["settledAt", "warn"]);
   const settledAt = settledAtOf(options) ?? Number.POSITIVE_INFINITY;
   const { attempted, expected } = writesOf(history);
   const findings: Finding<SetFinding>[] = [];
@@ -47,7 +54,7 @@ export function checkSet(history: SetHistory, options: Settled = {}): EventualRe
       findings.push({ kind: "lost", operations: [add.index, read.index], story });
     }
   }
-  return reportOf("checkSet", findings, history, (index) => isRead(history[index]!.input), gap);
+  return reportOf("checkSet", findings, history, (index) => isRead(history[index]!.input), gap, options.warn);
 }
 
 /** Returns the time of the first attempt to add each member, and the first acknowledged add of each member that must stay. */

@@ -23,6 +23,7 @@ export function countJudged(
   history: History,
   isCheckable: (index: number) => boolean,
   gap?: string,
+  warns = true,
 ): Judged {
   const kinds = new Map<string, { asked: number; answered: number }>();
   let answers = 0;
@@ -36,9 +37,9 @@ export function countJudged(
     if (isCheckable(index)) answers++;
   }
   const story = describe(history.length, answers, kinds);
-  if (answers === 0) warn("CHECKER_JUDGED_NOTHING", `${check}: ${story}`);
+  if (answers === 0 && warns) warn("CHECKER_JUDGED_NOTHING", `${check}: ${story}`);
   if (answers === 0 || gap === undefined) return { answers, kinds, story };
-  warn("CHECKER_INCOMPLETE", `${check} did not check ${gap}`);
+  if (warns) warn("CHECKER_INCOMPLETE", `${check} did not check ${gap}`);
   return { answers, kinds, gaps: [gap], story: `${story}; NOT CHECKED: ${gap}` };
 }
 

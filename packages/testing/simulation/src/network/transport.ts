@@ -13,6 +13,7 @@ import {
   TransportClosedError,
   type Wait,
 } from "@coterie/transport";
+import type { WarningCode } from "../errors.ts";
 import type { Timeline } from "../time/timeline.ts";
 import type { Machine } from "../world/machine.ts";
 import type { Lane, Network } from "./network.ts";
@@ -67,7 +68,7 @@ export class SimulatedTransport implements Transport {
     this.#machine = machine;
     this.#incarnation = machine.incarnation;
     this.id = machine.id;
-    this.address = addressOf(machine.id);
+    this.address = simulatedAddress(machine.id);
     if (parts.hasHints)
       this.onUnreachable = (listener) => {
         this.#unreachable.add(listener);
@@ -93,6 +94,7 @@ export class SimulatedTransport implements Transport {
   async discover(address: string, { signal, timeoutMs = 5_000 }: Wait = {}): Promise<NodeId> {
     const { timeline } = this.#parts;
     const until = timeline.now + timeoutMs;
+    warnOfRealAddress(address);
     while (!this.isClosed) {
       signal?.throwIfAborted();
       const leftMs = until - timeline.now;
@@ -225,8 +227,20 @@ function typeOf(message: unknown, depth = 5): string {
   return Object.values(message).reduce<string>((found, part) => found || typeOf(part, depth - 1), "");
 }
 
-/** Where a simulated machine listens. */
-export function addressOf(id: NodeId): string {
+let hasWarnedOfAddress = false;
+
+/** Warns once for each process, because a test may build thousands of worlds. */
+function warnOfRealAddress(address: string): void {
+  if (hasWarnedOfAddress || !address.startsWith("tcp://")) return;
+  hasWarnedOfAddress = true;
+  globalThis.process?.emitWarning?.(
+    `No simulated node listens at ${address}. Use nodes.map(simulatedAddress) as the seeds in a simulation.`,
+    { code: "SIMULATION_REAL_ADDRESS" satisfies WarningCode },
+  );
+}
+
+/** The address of a simulated node, such as `sim://n1`. The seeds of gossip are `nodes.map(simulatedAddress)`. */
+export function simulatedAddress(id: NodeId): string {
   return `${scheme}${id}`;
 }
 

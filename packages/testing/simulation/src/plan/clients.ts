@@ -52,6 +52,15 @@ export class Clients<Node, Call> {
     this.#next(client);
   }
 
+  /** Drops the calls that have not begun. */
+  dropQueued(): void {
+    for (const { queue } of this.#clients.values()) queue.length = 0;
+  }
+
+  get isIdle(): boolean {
+    return [...this.#clients.values()].every(({ pending }) => pending === undefined);
+  }
+
   /** The error of a client's last call, if it failed. */
   lastErrorOf(number: number): string | undefined {
     return this.#errors.get(number);

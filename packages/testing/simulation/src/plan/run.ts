@@ -50,8 +50,11 @@ export interface RunOptions {
 /** The client that makes the probe in the second phase. */
 const probeClient = 0;
 const probeEveryMs = 200;
+const callTimeoutMs = 5_000;
 /** The first of the clients that repeat calls. The others have lower numbers. */
 const firstAgain = -1;
+/** The first of the clients that make the final calls. The others have lower numbers. */
+const firstFinal = -1_000;
 /** A plan with at least this many calls must have an answer. Shorter plans may replay only a single moment. */
 const callsThatTell = 20;
 
@@ -87,6 +90,7 @@ class Run<Node, Call> {
   /** Whether too few nodes have an intact disk for the healthy phase. */
   #isBeyondHealth = false;
   #healedAt: number | undefined;
+  #settledAt: number | undefined;
 
   constructor(suite: Suite<Node, Call>, plan: Plan<Call>, options: RunOptions) {
     this.#suite = suite;
@@ -113,7 +117,7 @@ class Run<Node, Call> {
       suite.isChief && ((node) => suite.isChief!(node as Node)),
       suite.hasCaughtUp && ((node) => suite.hasCaughtUp!(node as Node)),
     );
-    this.#clients = new Clients(this.#world, suite.workload, suite.callTimeoutMs ?? 5_000);
+    this.#clients = new Clients(this.#world, suite.workload, suite.callTimeoutMs ?? callTimeoutMs);
     for (const step of plan.steps) {
       const salt = hashText(JSON.stringify(step));
       if (step.do === "call") this.#clients.plan(step, salt);
@@ -189,7 +193,7 @@ class Run<Node, Call> {
     this.#healedAt = world.now;
     const deadline = world.now + livenessMs;
     const draws = world.random.fork("probes");
-    const { workload, converged } = this.#suite;
+    const { workload } = this.#suite;
     const probe = (index: number): Call =>
       workload.probe ?? workload.draw(draws, { client: probeClient, index });
     this.#repeat(probeClient, core, 0, deadline, probe);
@@ -201,6 +205,14 @@ class Run<Node, Call> {
         `no call to ${core.join(", ")} succeeded within ${livenessMs} ms, although these nodes are healthy`,
       );
     await this.#askAgain(core, stop);
+    await this.#converge(core, stop);
+    await this.#callFinally(core, stop);
+  }
+
+  async #converge(core: readonly NodeId[], stop: () => boolean): Promise<void> {
+    const world = this.#world;
+    const { livenessMs } = this.#plan;
+    const { converged } = this.#suite;
     if (this.#violation || converged === undefined) return;
     const agree = (): boolean => {
       const nodes = core.map((id) => world.node(id)).filter((node) => node !== undefined);
@@ -209,6 +221,34 @@ class Run<Node, Call> {
     await world.run(world.now + livenessMs, () => stop() || agree());
     if (!this.#violation && !agree())
       this.#violate("no convergence", `${core.join(", ")} did not agree within ${livenessMs} ms`);
+  }
+
+  /** Makes the workload's final calls on each healthy node, once the other calls have ended and had time to spread. */
+  async #callFinally(core: readonly NodeId[], stop: () => boolean): Promise<void> {
+    const world = this.#world;
+    const clients = this.#clients;
+    const { livenessMs } = this.#plan;
+    const { final } = this.#suite.workload;
+    if (this.#violation || final === undefined) return;
+    clients.dropQueued();
+    await world.run(world.now + (this.#suite.callTimeoutMs ?? callTimeoutMs), () => stop() || clients.isIdle);
+    await world.run(world.now + (final.afterMs ?? 0), stop);
+    if (this.#violation) return;
+    this.#settledAt = world.now;
+    const deadline = world.now + livenessMs;
+    const calls = core
+      .flatMap((node) => final.calls.map((call) => ({ node, call })))
+      .map((each, i) => ({ ...each, client: firstFinal - i }));
+    for (const { client, node, call } of calls) this.#repeat(client, [node], 0, deadline, () => call);
+    const unanswered = () => calls.find(({ client }) => !clients.succeeded(client));
+    await world.run(deadline, () => stop() || unanswered() === undefined);
+    const still = unanswered();
+    if (still === undefined) return;
+    this.#violate(
+      "no progress",
+      `the final call ${JSON.stringify(still.call)} was not answered within ${livenessMs} ms: ${clients.lastErrorOf(still.client) ?? "it is still waiting"}`,
+      { node: still.node },
+    );
   }
 
   /** Makes a call every 200 ms until one succeeds, at each healthy node in turn, beginning with the `first`. */
@@ -252,7 +292,8 @@ class Run<Node, Call> {
 
   #judge(): void {
     const { history } = this.#clients;
-    const wrong = this.#suite.workload.judge?.(history, { healedAt: this.#healedAt });
+    const settled = this.#settledAt === undefined ? {} : { settledAt: this.#settledAt };
+    const wrong = this.#suite.workload.judge?.(history, { healedAt: this.#healedAt, ...settled });
     if (wrong !== undefined) return this.#violate("history", wrong);
     const calls = this.#plan.steps.filter((step) => step.do === "call").length;
     // If nodes were allowed to stop, or too many disks have lost data, there may be no node that can answer.
