@@ -7,7 +7,16 @@ export type { Peers } from "./core/peers.ts";
 export * from "./errors.ts";
 export * from "./node/gossip-channel.ts";
 export { createReplicatedMap, type MapChange, type MapVersion, type ReplicatedMap } from "./node/map-node.ts";
-export type { ClusterEvent, Member, MemberChange, Membership, MembershipEvents } from "./node/membership.ts";
+export type {
+  ClusterEvent,
+  FollowOptions,
+  GossipMembership,
+  Member,
+  MemberChange,
+  Membership,
+  MembershipEvents,
+  ReadyOptions,
+} from "./node/membership.ts";
 export { createMembership } from "./node/membership-node.ts";
 export type { Answer, QueryOptions } from "./node/queries.ts";
 export { isSeed } from "./node/seed-patterns.ts";

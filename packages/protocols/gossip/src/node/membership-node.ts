@@ -1,3 +1,4 @@
+import type { Placement } from "@coterie/hashing";
 import {
   chooseOptions,
   type Driver,
@@ -25,8 +26,17 @@ import { type MemberRecord, type Message, State, type UserEvent } from "../gen/m
 import { type MembershipOptions, membershipTable } from "../options.ts";
 import { AddressBook } from "./address-book.ts";
 import { AsyncQueue } from "./async-queue.ts";
-import type { ClusterEvent, Member, MemberChange, Membership, MembershipEvents } from "./membership.ts";
+import type {
+  ClusterEvent,
+  FollowOptions,
+  GossipMembership,
+  Member,
+  MemberChange,
+  MembershipEvents,
+  ReadyOptions,
+} from "./membership.ts";
 import { openMembershipChannel } from "./membership-channel.ts";
+import { counts, PlacementFollower } from "./placement-follower.ts";
 import { type Answer, Query, type QueryOptions } from "./queries.ts";
 
 const readyTimeoutMs = 10_000;
@@ -37,11 +47,11 @@ const changesMax = 65_536;
 
 /**
  * Joins a cluster: finds the other members through the seeds, probes them, and reports changes. Returns at once; use `ready` to
- * wait for another member. Other protocols can run on the same host.
+ * wait for other members. Other protocols can run on the same host.
  *
  * Throws `OptionError`, or `ChannelInUseError` if this host already has a membership.
  */
-export function createMembership(host: Host, options: MembershipOptions = {}): Membership {
+export function createMembership(host: Host, options: MembershipOptions = {}): GossipMembership {
   const { seeds, seedsAtOnce, cluster, preset, settings, metadata, detector } = chooseOptions(
     "createMembership",
     options,
@@ -70,7 +80,7 @@ export function createMembership(host: Host, options: MembershipOptions = {}): M
   return new MembershipNode(host, core, chosen, seeds);
 }
 
-class MembershipNode implements Membership {
+class MembershipNode implements GossipMembership {
   readonly #host: Host;
   readonly #core: MembershipCore;
   readonly #settings: MembershipSettings;
@@ -86,6 +96,9 @@ class MembershipNode implements Membership {
   readonly #unreportedSeeds: Set<string>;
   readonly #closing = new AbortController();
   readonly #untilReady: Waiting<void>;
+  /** The calls of `ready` that wait, each with its condition. */
+  readonly #conditions = new Map<number, () => boolean>();
+  readonly #followers = new Set<PlacementFollower>();
   #readyCalls = 0;
   #isReady: boolean;
 
@@ -124,9 +137,14 @@ class MembershipNode implements Membership {
     switch (effect.type) {
       case "member":
         return this.#changed(effect.change, effect.record);
+      case "unannounced":
+        return this.#recordChanged(effect.id);
       case "connect":
+        // No other effect reports a member that had already failed when this node learned of it.
+        this.#recordChanged(effect.id);
         return this.#connect(effect.id, effect.address);
       case "forget":
+        this.#recordChanged(effect.id);
         return this.#host.transport.disconnect(effect.id);
       case "contact":
         return void this.#contact(effect.address);
@@ -140,11 +158,17 @@ class MembershipNode implements Membership {
   }
 
   #changed(type: Change, record: MemberRecord): void {
-    if (type === "joined") this.#becomeReady();
+    if (type === "joined") this.#isReady = true;
+    this.#recordChanged(record.id);
     this.#addressBook.changed();
     const member = viewOf(record);
     this.#events.emit(type, member);
     for (const reader of this.#changeReaders) reader.push({ type, member });
+  }
+
+  #recordChanged(id: NodeId): void {
+    for (const follower of this.#followers) follower.update(id, this.member(id));
+    for (const [call, holds] of this.#conditions) if (holds()) this.#untilReady.answer(call);
   }
 
   /** Addresses come from the network, so an invalid one must not stop this node. */
@@ -255,6 +279,13 @@ class MembershipNode implements Membership {
     return member && viewOf(member.record, member.announced);
   }
 
+  follow(placement: Placement, options: FollowOptions = {}): () => void {
+    this.#assertOpen();
+    const follower = new PlacementFollower(placement, options, this.members());
+    this.#followers.add(follower);
+    return () => void this.#followers.delete(follower);
+  }
+
   fingerprint(): string {
     return fingerprint(this.alive().map(({ id }) => id));
   }
@@ -282,25 +313,38 @@ class MembershipNode implements Membership {
   update(metadata: Readonly<Record<string, string>>): void {
     this.#assertOpen();
     this.#core.states.update(encodeMetadata(metadata));
+    this.#recordChanged(this.#host.id);
     this.#driver.touch();
   }
 
-  #becomeReady(): void {
-    this.#isReady = true;
-    this.#untilReady.answerUpTo(this.#readyCalls);
-  }
-
-  async ready(wait: Wait = {}): Promise<void> {
+  async ready(options: ReadyOptions = {}): Promise<void> {
     this.#assertOpen();
-    wait.signal?.throwIfAborted();
-    if (this.#isReady) return;
-    await this.#untilReady.wait(++this.#readyCalls, wait, wait.timeoutMs ?? readyTimeoutMs, {
-      timedOut: (_, timeoutMs) =>
-        new TimeoutError(
-          "No other member was found: check that one of the seeds is up. None replied",
-          timeoutMs,
-        ),
-    });
+    options.signal?.throwIfAborted();
+    const { members, includeFailed = false, timeoutMs = readyTimeoutMs } = options;
+    if (typeof options !== "object")
+      throw new OptionError(`ready takes an object, such as { members: 3 }, not ${String(options)}`);
+    if (members !== undefined && !(Number.isInteger(members) && members >= 1))
+      throw new OptionError(`members must be a whole number of at least 1, not ${String(members)}`);
+    const found = (): number => this.members().filter((member) => counts(member, includeFailed)).length;
+    // The size of the list is an upper bound, which spares counting after each of many joins.
+    const holds = (): boolean =>
+      members === undefined
+        ? this.#isReady
+        : this.#core.states.members.size + 1 >= members && found() >= members;
+    if (holds()) return;
+    const missing = (): string =>
+      members === undefined
+        ? "No other member was found: check that one of the seeds is up. None replied"
+        : `Only ${found()} of ${members} members were found: check that the others are up and have seeds. They did not join`;
+    const call = ++this.#readyCalls;
+    this.#conditions.set(call, holds);
+    try {
+      await this.#untilReady.wait(call, options, timeoutMs, {
+        timedOut: () => new TimeoutError(missing(), timeoutMs),
+      });
+    } finally {
+      this.#conditions.delete(call);
+    }
   }
 
   async leave({ signal, timeoutMs = leaveTimeoutMs }: Wait = {}): Promise<void> {
@@ -331,6 +375,7 @@ class MembershipNode implements Membership {
     this.#addressBook.close();
     for (const { answers } of [...this.#queries.values()]) answers.end(error);
     this.#untilReady.refuseAll(() => error);
+    this.#followers.clear();
     for (const reader of [...this.#changeReaders]) reader.end();
   }
 

@@ -1,3 +1,4 @@
+import type { Placement } from "@coterie/hashing";
 import type { NodeId, Wait } from "@coterie/host";
 import type { Answer, QueryOptions } from "./queries.ts";
 
@@ -81,4 +82,42 @@ export interface Membership extends AsyncDisposable, AsyncIterable<MemberChange>
   leave(wait?: Wait): Promise<void>;
   /** Counters and gauges by name. */
   metrics(): Readonly<Record<string, number>>;
+}
+
+/** Options of `ready`. */
+export interface ReadyOptions extends Wait {
+  /** The number of members to wait for, including this node. Default: any other member, or none without seeds. */
+  readonly members?: number;
+  /** Whether failed members count for `members`. Default: false. */
+  readonly includeFailed?: boolean;
+}
+
+/** Options of `follow`. */
+export interface FollowOptions {
+  /**
+   * Whether a failed member keeps its keys until it leaves or is forgotten. A store needs this, because the member still has
+   * their data. Default: false, which suits caches.
+   */
+  readonly includeFailed?: boolean;
+  /** Returns a member's weight and zone, for instance from its metadata. Default: equal weights and no zones. */
+  readonly nodeOf?: (member: Member) => {
+    readonly weight?: number | undefined;
+    readonly zone?: string | undefined;
+  };
+}
+
+/** The membership that `createMembership` returns. */
+export interface GossipMembership extends Membership {
+  /**
+   * Resolves once `members` members are alive or suspected. Without that option, resolves once another member has been found, or
+   * at once without seeds. Waits for 10,000 ms by default. Throws `TimeoutError`, `StoppedError`, `OptionError`.
+   */
+  ready(options?: ReadyOptions): Promise<void>;
+  /**
+   * Adds and removes the nodes of a placement, such as a `HashRing`, so that they are the members that are alive or suspected.
+   * The placement changes before the listeners are called. Nodes with the same view agree on every key, except with `JumpHash`
+   * and `AnchorHash`, which depend on the order of changes. A member that the placement or `nodeOf` rejects is left out, with a
+   * process warning. Returns a function that stops following. Throws `OptionError`, `StoppedError`.
+   */
+  follow(placement: Placement, options?: FollowOptions): () => void;
 }

@@ -7,6 +7,8 @@ export type Change = "joined" | "suspected" | "failed" | "left" | "updated";
 /** Effects of the core besides sending. */
 export type OwnEffect =
   | { readonly type: "member"; readonly change: Change; readonly record: MemberRecord }
+  /** The record of a member that is out of service changed, for instance from dead to left. The application is not told. */
+  | { readonly type: "unannounced"; readonly id: NodeId }
   /** The transport should connect to this address of a member. */
   | { readonly type: "connect"; readonly id: NodeId; readonly address: string }
   /** The member was removed from the list. */

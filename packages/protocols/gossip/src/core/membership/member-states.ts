@@ -172,6 +172,7 @@ export class MemberStates {
     if (state === State.DEAD) this.counts.failures_total++;
     this.#flappingUntil.delete(member);
     this.#rearm();
+    if (!member.announced) this.#emit({ type: "unannounced", id: member.record.id });
     this.#change(member, state === State.LEFT ? "left" : "failed");
     member.announced = false;
   }
