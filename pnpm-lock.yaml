@@ -2622,6 +2622,63 @@ importers:
 
   tools/platforms:
     devDependencies:
+      '@coterie/browser':
+        specifier: workspace:*
+        version: link:../browser
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../../packages/testing/checker
+      '@coterie/clocks':
+        specifier: workspace:^
+        version: link:../../packages/protocols/clocks
+      '@coterie/commit':
+        specifier: workspace:^
+        version: link:../../packages/protocols/commit
+      '@coterie/crdt':
+        specifier: workspace:^
+        version: link:../../packages/protocols/crdt
+      '@coterie/dht':
+        specifier: workspace:^
+        version: link:../../packages/protocols/dht
+      '@coterie/election':
+        specifier: workspace:^
+        version: link:../../packages/teaching/election
+      '@coterie/gossip':
+        specifier: workspace:^
+        version: link:../../packages/protocols/gossip
+      '@coterie/hashing':
+        specifier: workspace:^
+        version: link:../../packages/protocols/hashing
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../packages/foundation/host
+      '@coterie/mutex':
+        specifier: workspace:^
+        version: link:../../packages/teaching/mutex
+      '@coterie/paxos':
+        specifier: workspace:^
+        version: link:../../packages/protocols/paxos
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../packages/protocols/raft
+      '@coterie/replicated-log':
+        specifier: workspace:^
+        version: link:../../packages/protocols/replicated-log
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../packages/testing/simulation
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../packages/foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../packages/foundation/storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../packages/foundation/transport
+      '@coterie/zab':
+        specifier: workspace:^
+        version: link:../../packages/protocols/zab
       '@types/cross-spawn':
         specifier: 'catalog:'
         version: 6.0.6
@@ -2631,12 +2688,18 @@ importers:
       cross-spawn:
         specifier: 'catalog:'
         version: 7.0.6
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
       etcd3:
         specifier: ^1.1.2
         version: 1.1.2
       mqtt:
         specifier: ^5.14.1
         version: 5.17.0(supports-color@7.2.0)
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.65.1
 
   tools/plugin:
     dependencies:
