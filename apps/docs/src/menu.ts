@@ -12,7 +12,7 @@ const within = (folder: string, names: string): string[] =>
 const contents: readonly Item[] = [
   group(
     "Start",
-    within("start", "overview installation quick-start three-machines choosing comparisons faq"),
+    within("start", "overview installation quick-start deployment three-machines choosing comparisons"),
   ),
   group(
     "Guides",
