@@ -34,7 +34,7 @@ async function commandLine(testbed: Testbed): Promise<void> {
   assert.match(await page.text(), /importmap/);
 }
 
-/** The rows of the table in docs/reference/platforms.md. The slowest checks are first, so that the others run alongside them. */
+/** The rows of the table that `npm run platforms` prints. The slowest checks are first, so that the others run alongside them. */
 export const features: Readonly<Record<string, Check>> = {
   "Three processes, no secret": (testbed) => threeProcesses(testbed, {}),
   "Three processes, with a secret": (testbed) => threeProcesses(testbed, secret),

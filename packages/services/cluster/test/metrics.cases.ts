@@ -7,17 +7,29 @@ import { defineWorkflow, openCluster } from "../src/index.ts";
 import { counters, gauges } from "../src/node/metric-descriptions.ts";
 
 const page = readFileSync(new URL("../../../../docs/reference/metrics.md", import.meta.url), "utf8");
-const allRows = page.split(/^## /m).flatMap((section) =>
+/** The rows of a section's table. */
+const describedIn = (section) =>
   Array.from(
     section.matchAll(/^\| `(\w+)` +\| (counter|gauge|histogram) +\| (.+?) +\|$/gm),
     ([, name, type, text]) => ({
       name,
       type,
       help: text.replaceAll(/\[(.+?)\]\(.+?\)/g, "$1").replaceAll("`", ""),
-      hasGroup: section.startsWith("Replicated groups"),
-      isOnlyText: /^(Jobs|Workflows|Every kind of node)\n/.test(section),
     }),
-  ),
+  );
+/** The internal metrics, which a section only lists by type. */
+const namedIn = (section) =>
+  [...section.matchAll(/^- (Gauge|Counter)s: (.+)$/gm)].flatMap(([, type, names]) =>
+    names
+      .match(/\w+/g)
+      .map((name) => ({ name, type: type.toLowerCase(), help: gauges[name] ?? counters[name] })),
+  );
+const allRows = page.split(/^## /m).flatMap((section) =>
+  [...describedIn(section), ...namedIn(section)].map((row) => ({
+    ...row,
+    hasGroup: section.startsWith("Replicated groups"),
+    isOnlyText: /^(Jobs|Workflows|Every kind of node)\n/.test(section),
+  })),
 );
 const rows = allRows.filter(({ isOnlyText }) => !isOnlyText);
 const onlyText = allRows.filter(({ isOnlyText }) => isOnlyText);
