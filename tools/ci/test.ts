@@ -1,16 +1,27 @@
 // Runs everything that must pass: lint, format, this folder's checks, types and all tests.
 // It lists the skipped tests, and ends with `N passed, N failed`.
+//
+//   node tools/ci/test.ts
+//   node tools/ci/test.ts --affected [BASE]    tests only what the changes since BASE affect, and runs the changed pages' examples
+//   node tools/ci/test.ts ARGUMENT...          leaves the choice of projects to `nx run-many`
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { spawn } from "cross-spawn";
 import { projectFolders, root } from "../launch/projects.mjs";
+import { affectedBy, changedFiles, readProjects } from "./affected.ts";
 import { endLeftovers, mark } from "./leftovers.ts";
 import { Tally } from "./tally.ts";
 
 // The cache of the tests (`ava.config.js`). The tools use it too, because AVA starts once for each project.
 process.env.NODE_COMPILE_CACHE = join(root, "node_modules/.cache/compiled");
+
+const args = process.argv.slice(2);
+const changes = args[0] === "--affected" ? changedFiles(args[1]) : undefined;
+const selected = changes ? affectedBy(changes, readProjects()) : new Set(projectFolders());
+/** The changed files that still exist. */
+const changed = changes?.filter((file) => existsSync(join(root, file)));
 
 interface Place {
   readonly cwd?: string;
@@ -70,7 +81,9 @@ async function step(command: string, args: readonly string[], place?: Place): Pr
 }
 
 async function lint(): Promise<void> {
-  await step("biome", ["check", "--error-on-warnings", "."]);
+  const isPartial = changed?.length && !changed.includes("biome.json");
+  const paths = isPartial ? ["--no-errors-on-unmatched", "--files-ignore-unknown=true", ...changed] : ["."];
+  await step("biome", ["check", "--error-on-warnings", ...paths]);
   for (const check of ["layers", "shape", "imports", "words", "links", "error-page"])
     await step("node", [`tools/ci/${check}.ts`]);
 }
@@ -79,6 +92,13 @@ async function lint(): Promise<void> {
 async function checkPackages(): Promise<void> {
   for (const check of ["addons", "option-tables", "limits"])
     await step("node", ["--conditions=@coterie/source", `tools/ci/${check}.ts`]);
+}
+
+/** `npm test` leaves the examples to the trials, because all of them together take minutes. */
+async function checkExamples(pages: readonly string[]): Promise<void> {
+  if (pages.length === 0) return;
+  await step("node", ["tools/doc-examples/src/main.ts", "--types", ...pages]);
+  await step("node", ["tools/doc-examples/src/main.ts", "--parallel=2", ...pages]);
 }
 
 /** The folders of the projects that have a script. */
@@ -126,7 +146,9 @@ async function tests(name: string, command: string, args: readonly string[], pla
   seconds.set(name, Math.round((performance.now() - start) / 1_000));
 }
 
-const testProject = (project: string): Promise<void> => tests(project, "ava", [], placeOf(project));
+async function testProject(project: string): Promise<void> {
+  if (selected.has(project)) await tests(project, "ava", [], placeOf(project));
+}
 
 /** This project mostly waits for its processes, so it runs beside everything else. */
 const cluster = "apps/cluster";
@@ -177,18 +199,19 @@ async function retry(): Promise<string[]> {
   return flaky;
 }
 
-const args = process.argv.slice(2);
-if (args.length > 0) {
+if (changes) {
+  const names = selected.size > 0 ? [...selected].join(", ") : "no project";
+  console.log(`Changed files: ${changes.length}. They affect ${names}.`);
+  if (changes.length === 0) process.exit();
+}
+if (args.length > 0 && !changes) {
   await lint();
   await tests("nx", "nx", ["run-many", "-t", "typecheck", "test", ...options, ...args]);
   await checkPackages();
 } else {
   await step("nx", ["run-many", "-t", "generate", ...options]);
-  const cached = step("node", [
-    "--conditions=@coterie/source",
-    "--import=./tools/ci/resolve-sources.mjs",
-    "tools/ci/compile-cache.ts",
-  ]);
+  const fillCache = ["--import=./tools/ci/resolve-sources.mjs", "tools/ci/compile-cache.ts"];
+  const cached = changes ? Promise.resolve() : step("node", ["--conditions=@coterie/source", ...fillCache]);
   const early = cached.then(() => testProject(cluster));
   const firstLane = cached.then(async () => {
     for (const project of unbuilt) await testProject(project);
@@ -196,8 +219,9 @@ if (args.length > 0) {
   await lint();
   await build();
   await Promise.all([early, checkPackages(), testOthers(firstLane)]);
+  await checkExamples(changed?.filter((file) => /^[^.].*\.md$/.test(file)) ?? []);
   const slowest = [...seconds].sort(([, a], [, b]) => b - a).slice(0, 20);
-  console.log(`\nThe slowest projects: ${slowest.map(([project, s]) => `${project} ${s} s`).join(", ")}`);
+  if (slowest.length > 0) console.log(`\nThe slowest projects: ${slowest.map(([project, s]) => `${project} ${s} s`).join(", ")}`);
   for (const one of await retry()) console.log(`\n${one}`);
 }
 
