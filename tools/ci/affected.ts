@@ -22,14 +22,19 @@ export function affectedBy(files: readonly string[], projects: readonly Project[
   const code = files.filter((file) => !file.endsWith(".md"));
   // If a package.json has changed too, it selects the project whose dependencies are new.
   const isUpdate = code.includes("pnpm-lock.yaml") && !code.some((file) => file.endsWith("/package.json"));
-  if (isUpdate || code.some((file) => shared.test(file))) return new Set(projects.map(({ folder }) => folder));
+  if (isUpdate || code.some((file) => shared.test(file)))
+    return new Set(projects.map(({ folder }) => folder));
 
   const within = (folder: string): string[] => code.filter((file) => file.startsWith(`${folder}/`));
   const isUsedByOthers = (file: string): boolean => !/\.(test|cases|trial|types|bench)\.ts$/.test(file);
   const reached = new Set(projects.filter(({ folder }) => within(folder).some(isUsedByOthers)));
-  for (const { name } of reached) for (const other of projects) if (other.uses.includes(name)) reached.add(other);
+  for (const { name } of reached)
+    for (const other of projects) if (other.uses.includes(name)) reached.add(other);
   const affected = projects.filter((one) => reached.has(one) || within(one.folder).length > 0);
-  return new Set([...affected.map(({ folder }) => folder), ...(code.length < files.length ? pageReaders : [])]);
+  return new Set([
+    ...affected.map(({ folder }) => folder),
+    ...(code.length < files.length ? pageReaders : []),
+  ]);
 }
 
 export function readProjects(): Project[] {

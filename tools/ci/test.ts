@@ -221,7 +221,8 @@ if (args.length > 0 && !changes) {
   await Promise.all([early, checkPackages(), testOthers(firstLane)]);
   await checkExamples(changed?.filter((file) => /^[^.].*\.md$/.test(file)) ?? []);
   const slowest = [...seconds].sort(([, a], [, b]) => b - a).slice(0, 20);
-  if (slowest.length > 0) console.log(`\nThe slowest projects: ${slowest.map(([project, s]) => `${project} ${s} s`).join(", ")}`);
+  if (slowest.length > 0)
+    console.log(`\nThe slowest projects: ${slowest.map(([project, s]) => `${project} ${s} s`).join(", ")}`);
   for (const one of await retry()) console.log(`\n${one}`);
 }
 
