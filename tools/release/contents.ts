@@ -7,6 +7,13 @@ import { isRelative } from "./links.ts";
 import type { Manifest } from "./packages.ts";
 import type { Repository } from "./repository.ts";
 
+/** What a peer in another language needs. */
+const wireFiles = [
+  "docs/wire-format.md",
+  "examples/python/peer.py",
+  ...["link", "rpc", "publish", "pipeline", "stream"].map((name) => `proto/${name}.proto`),
+];
+
 /** Finds links with a real Markdown parser, so that it also finds any that `rewriteLinks` has missed. */
 function targetsOf(markdown: string): string[] {
   const html = marked.parse(markdown, { async: false });
@@ -17,9 +24,10 @@ function targetsOf(markdown: string): string[] {
 export function contentProblems(tarball: string, repository: Repository, root: string): Promise<string[]> {
   return withExtracted(tarball, async (folder) => {
     const packed = await filesIn(folder);
-    const { version } = JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as Manifest;
+    const { name, version } = JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as Manifest;
     // A new package gets its changelog with its first version.
     const required = ["README.md", "LICENSE", ...(version === "0.0.0" ? [] : ["CHANGELOG.md"])];
+    if (name === "@coterie/transport") required.push(...wireFiles);
     const problems = required.filter((path) => !packed.includes(path)).map((path) => `${path} is missing`);
     const bases = ["blob", "raw"].map((view) => `${repository.url}/${view}/${repository.commit}/`);
     for (const page of packed.filter((path) => path.endsWith(".md")))

@@ -1,4 +1,4 @@
-import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
 import { create, extract } from "tar";
 import { rewriteLinks } from "./links.ts";
@@ -42,6 +42,9 @@ export function finishTarball(tarball: string, of: Package, options: FinishOptio
     const edit = async (path: string, change: (text: string) => string): Promise<void> =>
       writeFile(join(folder, path), change(await readFile(join(folder, path), "utf8")));
     await copyFile(join(workspace, "LICENSE"), join(folder, "LICENSE"));
+    // Peers in other languages need all messages of the transport, and node-kit defines those of calls and streams.
+    if (of.manifest.name === "@coterie/transport")
+      await cp(join(of.folder, "../node-kit/proto"), join(folder, "proto"), { recursive: true });
     const packed = await filesIn(folder);
     for (const path of packed.filter((name) => name.endsWith(".md")))
       await edit(path, (text) => rewriteLinks(text, { directory, path, packed }, repository));

@@ -16,7 +16,7 @@ const says = {
   "stream.ts": /^33554432 bytes, \d+ MiB resident\n$/,
 };
 
-for (const file of readdirSync(folder)) {
+for (const file of readdirSync(folder).filter((name) => name !== "python")) {
   test.serial(`the example ${file} prints the expected output`, async (t) => {
     const { log } = console;
     const { argv } = process;

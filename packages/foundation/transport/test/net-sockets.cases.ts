@@ -15,7 +15,13 @@ async function start(t) {
   const clock = new ManualClock();
   const settings = zmqSettings({ id: "a", listen: "tcp://127.0.0.1:*" });
   const mechanism = () => nullMechanism(metadataOf("ROUTER"));
-  const router = new NetRouter({ settings, clock, counters: new Counters(), mechanism });
+  const router = new NetRouter({
+    settings,
+    clock,
+    counters: new Counters(),
+    foreign: { report() {} },
+    mechanism,
+  });
   const heard = [];
   router.receiver = (route, frame) => void heard.push([route, frame.toString("latin1", 0, 8)]);
   const address = await router.listen();

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them. Most are serial, because
 // they use real time.
+import "./foreign-sockets.cases.ts";
 import "./greeting.cases.ts";
 import "./net-sockets.cases.ts";
 import "./options.cases.ts";

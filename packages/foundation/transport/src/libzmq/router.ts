@@ -6,6 +6,7 @@ import type { ZmqSettings } from "../zmq/options.ts";
 import type { Reports } from "../zmq/sockets.ts";
 import { kernelTimers } from "./dealer.ts";
 import { giveUpOn, observe } from "./observe.ts";
+import { UnreportedHandshakes } from "./unreported-handshakes.ts";
 import { answerZap, zapDomain } from "./zap.ts";
 
 /** The time limit for ZeroMQ to close the listening socket in its own thread. */
@@ -20,17 +21,25 @@ export async function listen(
   const router = openRouter(context, settings);
   const { events } = router;
   let whyNotBound: NodeJS.ErrnoException | undefined;
+  const { security, connectTimeoutMs } = settings;
+  const { counters, foreign } = reports;
+  const clock = systemClock({ keepAlive: false });
+  const unreported = new UnreportedHandshakes(clock, connectTimeoutMs, () => foreign.report("handshake"));
   const released = observe(events, (event) => {
     const { type } = event;
     if (type === "bind:error") whyNotBound = event.error;
-    if (type === "handshake:error:protocol" || type === "handshake:error:other")
-      reports.counters.refusedHandshakes++;
+    if (type === "handshake:error:protocol" || type === "handshake:error:other") counters.refusedHandshakes++;
+    if (type === "handshake:error:protocol" && event.error.code === "ERR_ZMTP_MECHANISM_MISMATCH")
+      foreign.report("mechanism");
+    // With security, libzmq also drops the TLS handshakes silently that other nodes try first.
+    if (type === "accept" && security === undefined) unreported.accepted();
+    if (type.startsWith("handshake")) unreported.ended();
   });
-  const { security } = settings;
-  const stopZap = security && (await answerZap(context, security, reports));
+  const stopZap = await answerZap(context, security, reports);
   const stop = async (): Promise<void> => {
     router.close();
-    stopZap?.();
+    stopZap();
+    unreported.stop();
     giveUpOn(events, 0);
     await endsWithin(systemClock(), released, { timeoutMs: releaseMsMax });
   };
@@ -66,7 +75,8 @@ function openRouter(context: Context, settings: ZmqSettings): Router {
       // With IPv6, ZeroMQ would report 127.0.0.1 as an IPv6 address.
       ipv6: settings.listen.startsWith("tcp://["),
       ...kernelTimers(settings),
-      ...(security && { curveServer: true, curveSecretKey: security.secretKey, zapDomain }),
+      zapDomain,
+      ...(security && { curveServer: true, curveSecretKey: security.secretKey }),
     });
   } catch (error) {
     throw new InvalidOptionError(`ZeroMQ rejects the options: ${errorText(error)}`, { cause: error });

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 
 /** The first byte of a TLS record with a handshake message. ZMTP begins with 0xff. */
-const handshakeRecord = 0x16;
+export const handshakeRecord = 0x16;
 const recordHeaderBytes = 5;
 const messageHeaderBytes = 4;
 /** A ClientHello with a post-quantum key share has about 1,600 bytes. */

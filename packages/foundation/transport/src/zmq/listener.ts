@@ -9,6 +9,7 @@ import { linkFrame, linkMagic, question, readLinkFrame } from "../wire/link-fram
 import type { Challenges } from "../wire-v1/challenges.ts";
 import { beginsWithHello, parseIdentity } from "../wire-v1/routing-id.ts";
 import type { Admission } from "./admission.ts";
+import type { ForeignSockets } from "./foreign-sockets.ts";
 import type { ZmqSettings } from "./options.ts";
 import type { Sockets } from "./sockets.ts";
 
@@ -20,6 +21,7 @@ export interface ListenerParts {
   readonly channels: Channels;
   readonly counters: Counters;
   readonly refused: RefusedPeers;
+  readonly foreign: ForeignSockets;
   /** For peers with version 1 of the wire format. Undefined without `security`. */
   readonly challenges: Challenges | undefined;
 }
@@ -76,6 +78,7 @@ export class Listener {
       return;
     }
     const message = readLinkFrame(frame);
+    if (message === undefined && connection === undefined) this.#parts.foreign.report("message");
     if (message?.kind === LinkKind.REFUSAL && connection !== undefined) {
       const { from: peer, address } = connection;
       counters.refusedThere++;
@@ -92,13 +95,14 @@ export class Listener {
 
   async #onHello(route: string, bytes: Buffer, proofs: readonly Buffer[]): Promise<void> {
     const { admission, counters, settings } = this.#parts;
-    let hello: Hello;
+    let hello: Hello | undefined;
     let greeting: Uint8Array | undefined;
     try {
       hello = Hello.decode(bytes);
       greeting = greetingOf(settings.greeting);
     } catch {
       counters.malformed++;
+      if (hello === undefined) this.#parts.foreign.report("message");
       return;
     }
     const proof = this.#parts.sockets.isCertified?.(route) ? "certificate" : proofs;
@@ -115,7 +119,11 @@ export class Listener {
 
   /** Handles a frame from an unknown connection. Resolves with undefined if the connection had sent Hello but was discarded. */
   async #onUnknown(route: string): Promise<IncomingConnection | undefined> {
-    if (!beginsWithHello(route)) return this.#parts.admission.withoutHello(route);
+    if (!beginsWithHello(route)) {
+      const connection = await this.#parts.admission.withoutHello(route);
+      if (connection.rejected === "malformed") this.#parts.foreign.report("message");
+      return connection;
+    }
     this.#parts.counters.unproven++;
     await this.#parts.sockets.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
     return undefined;

@@ -2,6 +2,7 @@ import type { LinkMessage } from "../gen/link.ts";
 import type { Counters } from "../metrics.ts";
 import type { SealedFrame } from "../outbox.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
+import type { ForeignSockets } from "./foreign-sockets.ts";
 import type { RefusalEvents } from "./refusal-events.ts";
 
 /** The ROUTER and the DEALERs of one transport. `src/zmtp` implements them over node:net, and `src/libzmq` over zeromq.js. */
@@ -82,6 +83,7 @@ export interface Reports {
   readonly counters: Counters;
   readonly refusals: RefusalEvents;
   readonly refused: RefusedPeers;
+  readonly foreign: ForeignSockets;
 }
 
 /** Why a handshake has failed, as the DEALER reports it. */

@@ -16,6 +16,7 @@ import { Challenges } from "../wire-v1/challenges.ts";
 import type { Identity } from "../wire-v1/routing-id.ts";
 import { Admission } from "./admission.ts";
 import { discover } from "./discover.ts";
+import { ForeignSockets } from "./foreign-sockets.ts";
 import { keyOf } from "./keys.ts";
 import { type LinkParts, ZmqLink } from "./link.ts";
 import { LinkWarnings } from "./link-warnings.ts";
@@ -47,7 +48,7 @@ export async function openZmqTransport(settings: ZmqSettings): Promise<Transport
   const counters = new Counters();
   const refusals = new RefusalEvents(settings.id);
   const refused = new RefusedPeers(settings.onRefused);
-  const reports = { counters, refusals, refused };
+  const reports = { counters, refusals, refused, foreign: new ForeignSockets(settings.id) };
   const clock = systemClock({ keepAlive: settings.keepAlive });
   return new ZmqTransport(settings, await openSockets(settings, reports), reports, clock);
 }

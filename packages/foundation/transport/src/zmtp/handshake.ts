@@ -1,3 +1,5 @@
+import { handshakeRecord } from "../tls/first-bytes.ts";
+import type { ForeignSign } from "../zmq/foreign-sockets.ts";
 import { handshakeFailures } from "../zmq/sockets.ts";
 import { commandBody, commandData, ProtocolError } from "./frames.ts";
 
@@ -30,12 +32,34 @@ export interface Cipher {
   open(sealed: Buffer): { readonly flags: number; readonly body: Buffer };
 }
 
+/** The handshake shows that the peer speaks another protocol. */
+export class ForeignHandshake extends ProtocolError {
+  readonly sign: ForeignSign;
+
+  constructor(sign: ForeignSign, message: string, reason?: string) {
+    super(message, reason);
+    this.sign = sign;
+  }
+}
+
 export function nullMechanism(metadata: Buffer): Mechanism {
   return {
     name: "NULL",
     isServer: false,
     start: () => commandBody("READY", metadata),
     step: (body) => ({ metadata: expectCommand("READY", body) }),
+  };
+}
+
+/**
+ * Sends READY only after the client has. A libzmq socket of the wrong type would otherwise often close before it names its type,
+ * and look like a peer that has stopped.
+ */
+export function nullServer(metadata: Buffer): Mechanism {
+  return {
+    ...nullMechanism(metadata),
+    start: () => undefined,
+    step: (body) => ({ metadata: expectCommand("READY", body), reply: commandBody("READY", metadata) }),
   };
 }
 
@@ -78,10 +102,16 @@ export function greetingOf({ name, isServer }: Mechanism): Buffer {
 /** Checks as much of the peer's greeting as has arrived. Throws `ProtocolError`. */
 export function checkGreeting(theirs: Buffer, own: Buffer): void {
   const hasStart = theirs.length >= greetingStartBytes;
+  // A node with a secret tries TLS first, also with a peer that has only CURVE.
+  if (theirs[0] === handshakeRecord) throw new ProtocolError("the peer speaks TLS");
   if (theirs[0] !== 0xff || (hasStart && ((theirs[9]! & 1) === 0 || theirs[10]! < 3)))
-    throw new ProtocolError("the peer does not speak ZMTP 3");
+    throw new ForeignHandshake("handshake", "the peer does not speak ZMTP 3");
   if (theirs.length === greetingBytes && theirs.compare(own, 12, 32, 12, 32) !== 0)
-    throw new ProtocolError("the peer has another security mechanism", handshakeFailures.mechanism);
+    throw new ForeignHandshake(
+      "mechanism",
+      "the peer has another security mechanism",
+      handshakeFailures.mechanism,
+    );
 }
 
 export type SocketType = "DEALER" | "ROUTER";
@@ -114,7 +144,7 @@ export function readMetadata(metadata: Buffer, own: SocketType): string {
     at = end;
   }
   if (!peerTypes[own].includes(properties.get("socket-type") ?? ""))
-    throw new ProtocolError(`the peer's socket cannot talk to a ${own}`);
+    throw new ForeignHandshake("handshake", `the peer's socket cannot talk to a ${own}`);
   const routingId = properties.get("identity") ?? "";
   if (routingId.length > 255) throw new ProtocolError("the routing id is too long");
   return routingId;

@@ -9,10 +9,17 @@ import { frameBytesMax } from "../outbox.ts";
 import { detectProtocol } from "../tls/first-bytes.ts";
 import type { TlsLinks } from "../tls/tls-links.ts";
 import { lentBytesMin } from "../wire/lent.ts";
+import type { ForeignSockets } from "../zmq/foreign-sockets.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { RouterReceiver } from "../zmq/sockets.ts";
 import { listenEndpointOf } from "./endpoint.ts";
-import { type Mechanism, metadataOf, nullMechanism } from "./handshake.ts";
+import {
+  ForeignHandshake,
+  type Mechanism,
+  metadataOf,
+  nullMechanism,
+  refusingMechanism,
+} from "./handshake.ts";
 import { PendingHandshakes } from "./pending-handshakes.ts";
 import { noParts, Session, type SessionSettings } from "./session.ts";
 
@@ -20,6 +27,7 @@ export interface RouterParts {
   readonly settings: ZmqSettings;
   readonly clock: Clock;
   readonly counters: Counters;
+  readonly foreign: ForeignSockets;
   /** Creates the server's end of a handshake without TLS, with the peer at that address. */
   mechanism(address: string): Mechanism;
   readonly tls?: TlsLinks | undefined;
@@ -166,8 +174,11 @@ export class NetRouter {
           if (pending === handled) pending = undefined;
         });
       },
-      ended: () => {
+      ended: (error) => {
         if (route !== undefined) this.#routes.delete(route);
+        // A node that accepts only TLS has already reported the peer as refused.
+        else if (error instanceof ForeignHandshake && mechanism !== refusingMechanism)
+          this.#parts.foreign.report(error.sign);
       },
     });
     this.#sessions.add(session);

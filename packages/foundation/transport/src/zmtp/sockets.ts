@@ -4,7 +4,7 @@ import { fromZ85, sharedKeysOf } from "../zmq/keys.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { DealerOptions, Reports, Sockets } from "../zmq/sockets.ts";
 import { type Attempt, NetConnection } from "./dealer.ts";
-import { type Mechanism, metadataOf, nullMechanism, refusingMechanism } from "./handshake.ts";
+import { type Mechanism, metadataOf, nullMechanism, nullServer, refusingMechanism } from "./handshake.ts";
 import { NetRouter } from "./router.ts";
 
 /** Opens the sockets of a transport over node:net. They speak ZeroMQ's protocol, and run in the event loop's own thread. */
@@ -18,7 +18,7 @@ export async function openNetSockets(
   const tls = usesTls
     ? await (await import("../tls/tls-links.ts")).TlsLinks.open(settings, reports.refused, clock)
     : undefined;
-  const router = new NetRouter({ settings, clock, counters: reports.counters, mechanism: server, tls });
+  const router = new NetRouter({ settings, clock, ...reports, mechanism: server, tls });
   const address = await router.listen().catch((error: unknown) => {
     tls?.close();
     throw error;
@@ -72,7 +72,7 @@ async function mechanisms(settings: ZmqSettings, reports: Reports): Promise<Mech
   if (security === undefined && certificates === undefined)
     return {
       clients: ({ routingId }) => [nullMechanism(metadataOf("DEALER", routingId))],
-      server: () => nullMechanism(metadata),
+      server: () => nullServer(metadata),
     };
   if (security === undefined || !curve)
     return {

@@ -2,6 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { Counters } from "../../src/metrics.ts";
 import { RefusedPeers } from "../../src/refused-peers.ts";
 import { readLinkFrame } from "../../src/wire/link-frame.ts";
+import { ForeignSockets } from "../../src/zmq/foreign-sockets.ts";
 import { zmqSettings } from "../../src/zmq/options.ts";
 import { RefusalEvents } from "../../src/zmq/refusal-events.ts";
 import { ZmqTransport } from "../../src/zmq/transport.ts";
@@ -132,7 +133,12 @@ export class HandSockets {
       close: async () => Object.assign(router, { isOpen: false }),
     };
     const refused = new RefusedPeers((one) => node.refused.push(one));
-    const reports = { counters: new Counters(), refusals: new RefusalEvents(id), refused };
+    const reports = {
+      counters: new Counters(),
+      refusals: new RefusalEvents(id),
+      refused,
+      foreign: new ForeignSockets(id),
+    };
     const settings = zmqSettings({ id, listen: address, lingerMs: 0, ...options });
     const transport = new ZmqTransport(settings, sockets, reports, this.clock);
     for (const lane of ["control", "bulk"]) {
