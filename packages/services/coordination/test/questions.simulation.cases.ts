@@ -2,7 +2,7 @@ import test from "ava";
 import type { Coordination, Holding } from "../src/index.ts";
 import { contract, Group } from "./group.ts";
 
-// Answers in docs/questions.md that no other test covers. Leases are 3 seconds long.
+// Guarantees in docs/reference.md that no other test covers. Leases are 3 seconds long.
 
 /** Holds a lock until it is lost. */
 const hold = (holdings: Holding[]) => (node: Coordination) =>
