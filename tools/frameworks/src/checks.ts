@@ -61,18 +61,29 @@ async function disklessHosts(project: Project): Promise<void> {
 async function nestjs(project: Project): Promise<void> {
   await project.run("npm run build");
   await project.run("npm test");
-  const port = await freePort();
-  const app = project.start("dist/main.js", { PORT: `${port}` });
-  await listens(port);
-  assert.equal(await request(port, "/emails", { to: "ada@example.com" }), "Sent to ada@example.com");
-  await assert.rejects(request(port, "/emails", { to: "ada" }), /status 400/);
-  await app.stop();
+  const useBoth = async (variables: Record<string, string>): Promise<void> => {
+    const port = await freePort();
+    const app = project.start("dist/main.js", { ...variables, PORT: `${port}` });
+    await listens(port);
+    await assert.rejects(request(port, "/emails", { to: "ada" }), /status 400/);
+    const { id } = JSON.parse(await request(port, "/emails", { to: "ada@example.com" }));
+    assert.equal(await request(port, `/emails/${id}`), '{"state":"waiting"}');
+    const worker = project.start("dist/worker.js", variables);
+    const done = '{"state":"done","output":"Sent to ada@example.com"}';
+    await until("the worker has run the job", async () => (await request(port, `/emails/${id}`)) === done);
+    await worker.stop();
+    await app.stop();
+  };
+  // The two processes first share a folder, and then are clients.
+  await useBoth({});
+  const { variables } = await serve(project);
+  await useBoth(variables);
 
-  for (const file of ["app.module", "app.spec", "coterie.module"])
+  for (const file of ["app.module", "app.spec", "coterie.module", "email", "worker.module"])
     await project.edit(`src/${file}.ts`, "@coterie/cluster", "@coterie/client");
   await project.edit("src/app.spec.ts", "{ inMemory: true }", "");
   await project.run("npm run build");
-  await project.run("npx jest", (await serve(project)).variables);
+  await project.run("npx jest", variables);
 }
 
 async function nextjs(project: Project): Promise<void> {

@@ -1,29 +1,11 @@
-import type { Client, Task } from "@coterie/cluster";
-import {
-  Body,
-  Controller,
-  Inject,
-  Injectable,
-  Module,
-  type OnApplicationBootstrap,
-  Post,
-} from "@nestjs/common";
+import type { Client } from "@coterie/cluster";
+import { Body, Controller, Get, Inject, Module, Param, ParseIntPipe, Post } from "@nestjs/common";
 import { IsEmail } from "class-validator";
 import { COTERIE, CoterieModule } from "./coterie.module";
+import { email } from "./email";
 
 export class EmailDto {
   @IsEmail() to!: string;
-}
-
-@Injectable()
-export class EmailWorker implements OnApplicationBootstrap {
-  constructor(@Inject(COTERIE) private readonly coterie: Client) {}
-
-  async onApplicationBootstrap() {
-    const tasks = await this.coterie.tasks();
-    // Replace this with your own work.
-    await tasks.work("email", ({ input }: Task<EmailDto>) => `Sent to ${input.to}`);
-  }
 }
 
 @Controller("emails")
@@ -31,12 +13,19 @@ export class EmailsController {
   constructor(@Inject(COTERIE) private readonly coterie: Client) {}
 
   @Post()
-  async send(@Body() email: EmailDto) {
+  async send(@Body() body: EmailDto) {
     const tasks = await this.coterie.tasks();
     // A job's input must be plain data, and a DTO is an instance of a class.
-    return tasks.run<string>("email", { ...email });
+    return { id: await tasks.add(email, { ...body }) };
+  }
+
+  @Get(":id")
+  async status(@Param("id", ParseIntPipe) id: number) {
+    const tasks = await this.coterie.tasks();
+    const job = await tasks.get(email, id);
+    return { state: job?.state ?? "unknown", output: job?.output };
   }
 }
 
-@Module({ imports: [CoterieModule], controllers: [EmailsController], providers: [EmailWorker] })
+@Module({ imports: [CoterieModule], controllers: [EmailsController] })
 export class AppModule {}
