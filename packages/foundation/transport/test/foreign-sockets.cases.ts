@@ -73,7 +73,8 @@ for (const sockets of ["net", "libzmq"] as const) {
         t.regex(node.warnings()[0], /follow docs\/wire-format\.md/);
       });
       await Promise.all(visits);
-      await sleep(200);
+      // A timer that is set again can take one tick longer.
+      await sleep(sockets === "libzmq" ? 1_500 : 0);
       t.deepEqual([checked.warnings(), secured.warnings()], [[], []]);
     },
   );
