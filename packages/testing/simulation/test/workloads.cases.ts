@@ -94,6 +94,13 @@ test("a node that does not answer its final read is a violation", async (t) => {
   t.regex(violation!.message, /final call .* too late/);
 });
 
+test("a cluster that answers no call is reported with the last error", async (t) => {
+  const fail = () => Promise.reject(new Error("the disk is gone"));
+  const workload = sets({ add: fail, read: fail });
+  const { violation } = await simulate({ name: "broken", nodes: 1, node: () => ({}), workload, calls: 2 });
+  t.regex(violation!.message, /although these nodes are healthy: Error: the disk is gone/);
+});
+
 test("sets and counters reject missing functions and invalid numbers", (t) => {
   const access = { add() {}, read() {} };
   t.throws(() => sets({ add() {} } as never), { instanceOf: WorldOptionsError, message: /read/ });

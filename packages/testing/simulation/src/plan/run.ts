@@ -199,10 +199,11 @@ class Run<Node, Call> {
     this.#repeat(probeClient, core, 0, deadline, probe);
     await world.run(deadline, () => stop() || this.#clients.succeeded(probeClient));
     if (this.#violation) return;
+    const lastError = this.#clients.lastErrorOf(probeClient);
     if (!this.#clients.succeeded(probeClient))
       return this.#violate(
         "no progress",
-        `no call to ${core.join(", ")} succeeded within ${livenessMs} ms, although these nodes are healthy`,
+        `no call to ${core.join(", ")} succeeded within ${livenessMs} ms, although these nodes are healthy${lastError ? `: ${lastError}` : ""}`,
       );
     await this.#askAgain(core, stop);
     await this.#converge(core, stop);
