@@ -531,6 +531,30 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
+  apps/dynamo:
+    dependencies:
+      '@coterie/crdt':
+        specifier: workspace:^
+        version: link:../../packages/protocols/crdt
+      '@coterie/gossip':
+        specifier: workspace:^
+        version: link:../../packages/protocols/gossip
+      '@coterie/hashing':
+        specifier: workspace:^
+        version: link:../../packages/protocols/hashing
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../packages/foundation/host
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../packages/testing/simulation
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../packages/foundation/storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../packages/foundation/transport
+
   apps/editor:
     dependencies:
       '@codemirror/commands':

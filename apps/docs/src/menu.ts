@@ -19,7 +19,7 @@ const contents: readonly Item[] = [
     within("guides", "cron-job background-jobs clients queues locks configuration store"),
     within(
       "guides",
-      "shared-list-in-react collaborative-editor durable-objects transactions state-machine testing",
+      "shared-list-in-react collaborative-editor durable-objects transactions state-machine compose testing",
     ),
   ),
   group("Frameworks and hosts", within("guides", "nestjs nextjs pm2 diskless-hosts")),
@@ -41,7 +41,7 @@ const contents: readonly Item[] = [
     group("Testing", "#testing"),
     group("Foundation", "#foundation"),
   ),
-  group("Demos", within("@apps", "cluster examples shop notes editor auction")),
+  group("Demos", within("@apps", "cluster examples shop notes editor auction dynamo")),
   group("Reference", "api", within("reference", "errors metrics limits platforms"), "formats"),
   "benchmarks",
   group("Teaching and experiments", "teaching", "#teaching"),

@@ -1,6 +1,7 @@
 // These tests mostly wait for other processes, so they run concurrently in one process.
 import "./background-jobs.cases.ts";
 import "./collaborative-editor.cases.ts";
+import "./compose.cases.ts";
 import "./cron-job.cases.ts";
 import "./shared-list.cases.ts";
 import "./three-machines.cases.ts";

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { blocksOf, pagesIn, root } from "../src/blocks.ts";
@@ -20,4 +20,12 @@ test("the README's figures are rows of the benchmarks", (t) => {
   const rows = section.split("\n").filter((line) => /^\|.*\d/.test(line));
   t.true(rows.length > 0);
   for (const row of rows) t.true(textOf("docs/benchmarks.md").includes(row), row);
+});
+
+test("the files of the guide to composing are those of its app", (t) => {
+  const printed = blocksOf("docs/guides/compose.md").filter(({ file }) => file !== undefined);
+  const folder = join(root, "apps/dynamo/src");
+  t.deepEqual(printed.map(({ file }) => file).sort(), readdirSync(folder).sort());
+  for (const { file, code } of printed)
+    t.is(code, readFileSync(join(folder, file!), "utf8").replaceAll("\r\n", "\n"), file);
 });
