@@ -1,5 +1,14 @@
 // Runs in Node.js, and as a bundle in Chromium.
-import { createHost, FastWriter, type Host, type NodeId, systemClock } from "@coterie/host";
+import {
+  compareBytes,
+  concatBytes,
+  createHost,
+  FastWriter,
+  type Host,
+  type NodeId,
+  systemClock,
+  utf8Length,
+} from "@coterie/host";
 import { createPaxos } from "@coterie/paxos";
 import { createRaft } from "@coterie/raft";
 import { collectionSizes, registers, type Suite, simulate, World } from "@coterie/simulation";
@@ -60,7 +69,11 @@ export async function foundations() {
   a.connect("b", b.address);
   a.open(text.slice(0, 2), jsonCodec()).send("b", "hello");
   await new Promise<void>((resolve) => systemClock({ keepAlive: true }).wake(performance.now() + 1, resolve));
+  const arrays = [[], [1], [1, 0], [1, 200], [2]].map((bytes) => Uint8Array.from(bytes));
   return {
+    order: arrays.map((one) => arrays.map((other) => compareBytes(one, other))),
+    joined: [...concatBytes(arrays)],
+    length: utf8Length(text),
     written: [...writer.finish()],
     checksums: [crc32(text), crc32(new Uint8Array(1_001).fill(7), 5)],
     received: await received,
