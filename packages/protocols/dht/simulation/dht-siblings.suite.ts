@@ -60,14 +60,18 @@ export const suite: Suite<Member, Call> = {
 };
 
 function judge(history: readonly Operation<Call>[]): string | undefined {
-  for (const { input, outcome, output } of history) {
+  for (const { input, outcome, output, invokedAt } of history) {
     if (input.op !== "audit" || outcome !== "ok") continue;
     for (const [i, key] of keys.entries()) {
       const values = (output as readonly (readonly Value[])[])[i]!;
       const replaced = new Set(values.flatMap(({ past }) => past));
       const left = new Set(values.map(({ id }) => id));
-      for (const { input: write, outcome: came } of history)
-        if (write.op === "replace" && write.key === key && came === "ok")
+      // The audit reads after its rest, and may miss a write that was confirmed later. Clocks run at slightly different rates.
+      const confirmed = history.filter(
+        (write) => write.outcome === "ok" && write.completedAt! < invokedAt + restMs / 2,
+      );
+      for (const { input: write } of confirmed)
+        if (write.op === "replace" && write.key === key)
           if (!left.has(write.id) && !replaced.has(write.id))
             return `${write.id} was lost from ${key}, and no remaining value replaces it`;
       const returned = values.find(({ id }) => replaced.has(id));
