@@ -41,9 +41,12 @@ async function read(path: string): Promise<Asset> {
 }
 
 async function load(): Promise<Page> {
-  const own = (await readdir(folder)).filter((name) => extname(name) in types && !name.endsWith(".d.ts"));
+  const own = (await readdir(folder, { recursive: true })).filter(
+    (name) => extname(name) in types && !name.endsWith(".d.ts"),
+  );
   const paths = [
-    ...[...own.map((name) => join(folder, name)), ...styles].map((path) => [basename(path), path] as const),
+    ...own.map((name) => [name.replaceAll("\\", "/"), join(folder, name)] as const),
+    ...styles.map((path) => [basename(path), path] as const),
     ...Object.entries(libraries).map(([name, path]) => [fileOf(name), path] as const),
   ];
   const files = new Map(

@@ -39,8 +39,8 @@ export function pageRoutes(
 
   docsRoute(server);
   modulesRoute(server);
-  server.get<{ Params: { name: string } }>("/page/:name", async ({ params }, reply) => {
-    const file = (await loadPage()).files.get(params.name);
+  server.get<{ Params: { "*": string } }>("/page/*", async ({ params }, reply) => {
+    const file = (await loadPage()).files.get(params["*"]);
     if (file === undefined) throw new Problem(404, "FILE_UNKNOWN", "The page has no such file.");
     return reply
       .type(file.type)

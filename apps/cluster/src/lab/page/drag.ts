@@ -1,6 +1,7 @@
 import type { View } from "../view/view.ts";
 import { act, changed } from "./actions.ts";
-import { apart, isFar, type Place } from "./places.ts";
+import type { Place } from "./drawing/circle.ts";
+import { apart, isFar } from "./places.ts";
 
 let dragged: { readonly id: string; readonly at: Place } | undefined;
 

@@ -1,7 +1,8 @@
 import { html, nothing, svg, type TemplateResult } from "lit-html";
 import type { NodeView, View } from "../view/view.ts";
 import { act, changed } from "./actions.ts";
-import { isCut, type Place } from "./places.ts";
+import type { Place } from "./drawing/circle.ts";
+import { isCut } from "./places.ts";
 
 const gripWidth = 9;
 const slowMs = 300;

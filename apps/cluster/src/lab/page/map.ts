@@ -1,8 +1,9 @@
 import { html, nothing, svg, type TemplateResult } from "lit-html";
 import type { NodeView, View } from "../view/view.ts";
 import { draggedTo, dragging } from "./drag.ts";
+import type { Place } from "./drawing/circle.ts";
 import { drawLink, linkOf } from "./link.ts";
-import { height, isAbove, type Place, placesOf, width } from "./places.ts";
+import { height, isAbove, placesOf, width } from "./places.ts";
 import { leaderOf, roleOf, terms, termWords } from "./words.ts";
 
 const nodeRadius = 40;

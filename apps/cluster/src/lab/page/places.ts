@@ -1,10 +1,6 @@
 import type { View } from "../view/view.ts";
+import { onCircle, type Place } from "./drawing/circle.ts";
 import { leaderOf } from "./words.ts";
-
-export interface Place {
-  readonly x: number;
-  readonly y: number;
-}
 
 export const width = 520;
 export const height = 520;
@@ -34,12 +30,6 @@ export function apart(view: View): readonly string[] {
   const weight = (side: ReadonlySet<string>): number => side.size + (side.has(leader ?? "") ? 0.5 : 0);
   const [most] = sides.sort((a, b) => weight(b) - weight(a));
   return ids.filter((id) => !most!.has(id));
-}
-
-/** Returns a position on a circle. `share` is between 0 and 1, clockwise from the top. */
-export function onCircle(middle: Place, radius: number, share: number): Place {
-  const angle = share * 2 * Math.PI - Math.PI / 2;
-  return { x: middle.x + radius * Math.cos(angle), y: middle.y + radius * Math.sin(angle) };
 }
 
 /** The positions of all nodes: on a ring or, for disconnected nodes, outside of it. */

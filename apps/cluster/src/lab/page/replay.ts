@@ -1,10 +1,9 @@
 import { html, nothing, render, type TemplateResult } from "lit-html";
 import type { View } from "../view/view.ts";
 import { attempt } from "./actions.ts";
-import { diagram } from "./diagram.ts";
 import type { Message } from "./messages.ts";
+import { diagramOf, stageOf } from "./scene-drawings.ts";
 import { lastElection, lastMoment, lastWonAt, rumor, type Scene } from "./scenes.ts";
-import { stage } from "./stage.ts";
 import { count } from "./words.ts";
 
 /** The duration of a replay. */
@@ -112,8 +111,8 @@ class Replay {
         <input type="range" min="0" max="1" step="any" .value=${String(this.#share)} aria-label="the moment that is shown" @input=${move} />
       </p>
       <div class="replay">
-        ${stage(scene, at)}
-        <div>${diagram(scene, at, this.#chosen, choose)}</div>
+        ${stageOf(scene, at)}
+        <div>${diagramOf(scene, at, this.#chosen, choose)}</div>
       </div>
       ${this.#words(scene, at)}`;
   }

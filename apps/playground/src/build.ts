@@ -1,0 +1,73 @@
+// Builds the playground's static files for the documentation site.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type BuildOptions, build } from "esbuild";
+import { type CatalogEntry, catalog } from "./catalog.ts";
+
+/** Bundles a file of this folder, or the given source text. */
+export async function bundle(input: string | { readonly contents: string }): Promise<string> {
+  const source: BuildOptions =
+    typeof input === "string"
+      ? { entryPoints: [join(import.meta.dirname, input)] }
+      : { stdin: { ...input, resolveDir: import.meta.dirname } };
+  const { outputFiles } = await build({
+    ...source,
+    bundle: true,
+    minify: true,
+    // Errors take their names from their classes, and a digest includes the texts of errors.
+    keepNames: true,
+    format: "iife",
+    target: "es2022",
+    conditions: ["@coterie/source"],
+    write: false,
+    logLevel: "silent",
+  });
+  return outputFiles[0]!.text;
+}
+
+/** Uses the theme that the reader has chosen on the other pages of the site. */
+const theme = `try{document.documentElement.dataset.theme=localStorage.getItem("starlight-theme")??""}catch{}`;
+
+/** All addresses are relative, so the page works under any base path. */
+function pageOf({ name, title, about, package: pack }: CatalogEntry): string {
+  const link = (one: CatalogEntry): string => `<a href="../${one.name}/"${one.name === name ? ' aria-current="page"' : ""}>${one.title}</a>`;
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width">
+<title>${title} | Coterie playground</title>
+<meta name="description" content="${about}">
+<link rel="icon" href="../../favicon.svg">
+<script>${theme}</script>
+<link rel="stylesheet" href="../player.css">
+<script src="../player.js" defer></script>
+</head>
+<body>
+<header class="site">
+<a class="home" href="../../">Coterie</a>
+<nav aria-label="Playground">${catalog.map(link).join("")}</nav>
+</header>
+<main>
+<div class="title"><h1>${title}</h1><p>${about} This page runs <a href="../../packages/${pack}/">@coterie/${pack}</a> in the simulator.</p></div>
+<noscript>The playground needs JavaScript.</noscript>
+<div id="head"></div>
+<div id="player"></div>
+</main>
+</body>
+</html>
+`;
+}
+
+/** Writes one folder for each page into `folder`, which must be a folder at the top of the site. */
+export async function buildPlayground(folder: string): Promise<void> {
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "player.js"), await bundle("playground-page.ts"));
+  writeFileSync(join(folder, "player.css"), await bundle("player/player.css"));
+  for (const entry of catalog) {
+    const contents = `import { setups } from "./pages/${entry.name}.ts"; import { serve } from "./run/record.ts"; serve(setups);`;
+    mkdirSync(join(folder, entry.name), { recursive: true });
+    writeFileSync(join(folder, entry.name, "index.html"), pageOf(entry));
+    writeFileSync(join(folder, entry.name, "worker.js"), await bundle({ contents }));
+  }
+}

@@ -1,0 +1,217 @@
+import { type Coordinator, type CoordinatorOptions, createCoordinator, keyValueSession, openKeyValues, type StepState } from "@coterie/commit";
+import type { Cell, Look, Tone, Verdict } from "../recording.ts";
+import { type Context, type Description, type Director, listOf, type Model, names, type OneOf, type Setup, type Story } from "../run/setup.ts";
+
+interface State {
+  /** The state of the latest transaction. */
+  readonly transaction: StepState | "idle";
+  readonly holdsLock: boolean;
+}
+
+/** One protocol, on a coordinator and three participants. */
+interface Side {
+  readonly title: string;
+  readonly termination: NonNullable<CoordinatorOptions["termination"]>;
+  readonly coordinator: string;
+  readonly participants: readonly string[];
+}
+
+const [as, bs] = [names("a", 3), names("b", 3)];
+
+const tones: Partial<Record<State["transaction"], Tone>> = { prepared: "warn", "in-doubt": "warn", committed: "good", aborted: "bad" };
+
+function describe(channel: string, message: { kind?: OneOf<unknown> }): Description {
+  if (channel !== "commit") return { topic: "work", what: "the transaction's write, or its answer" };
+  const { $case: type, value } = message.kind!;
+  const verb = (commits: unknown): string => (commits ? "commit" : "abort");
+  const words: Readonly<Record<string, readonly [topic: string, what: string]>> = {
+    prepare: ["votes", "can you commit?"],
+    yes: ["votes", "votes yes"],
+    no: ["votes", "votes no"],
+    wait: ["votes", "keep waiting"],
+    decision: ["decisions", verb(value)],
+    outcome: ["decisions", verb(value)],
+    done: ["decisions", "done"],
+    followed: ["decisions", "all are done"],
+    attempt: ["third phase", `prepare to ${verb((value as { commit?: boolean }).commit)}`],
+    attempted: ["third phase", "ready for the decision"],
+    ask: ["recovery", "do you know the decision?"],
+    elect: ["recovery", "I take over: what is your state?"],
+    standing: ["recovery", "reports its state"],
+  };
+  const [topic, what] = words[type] ?? ["recovery", type];
+  return { topic, what };
+}
+
+function create(sides: readonly Side[], { note, isUp }: Context<State>): Model<Coordinator, State> {
+  const sideOf = (id: string): Side => sides.find((side) => side.coordinator === id || side.participants.includes(id))!;
+  /** The state of each transaction at each node, oldest first. */
+  const steps = new Map<string, Map<string, StepState>>();
+  const latest = new Map<Side, string>();
+  let orders = 0;
+
+  function stateOf(id: string): State {
+    const side = sideOf(id);
+    const locks = (step: StepState | undefined): boolean => ["working", "preparing", "prepared"].includes(step ?? "");
+    const own = [...steps.values()].map((states) => states.get(id));
+    // A blocked transaction matters more than the later ones, which wait for its lock.
+    const transaction = own.includes("prepared") ? "prepared" : (steps.get(latest.get(side) ?? "")?.get(id) ?? "idle");
+    return { transaction, holdsLock: id !== side.coordinator && locks(transaction) };
+  }
+
+  function verdict(): Verdict {
+    for (const states of steps.values()) {
+      const having = (step: StepState): string[] => [...states.keys()].filter((id) => states.get(id) === step);
+      const [committed, aborted] = [having("committed"), having("aborted")];
+      if (committed.length > 0 && aborted.length > 0)
+        return { ok: false, text: `${sideOf(committed[0]!).title} is not atomic: ${listOf(committed)} committed, but ${listOf(aborted)} aborted.` };
+    }
+    return { ok: true, text: "No transaction has committed on one node and aborted on another." };
+  }
+
+  function cellOf(id: string): Cell {
+    const { transaction, holdsLock } = stateOf(id);
+    return isUp(id) ? { text: `${transaction}${holdsLock ? ", locked" : ""}`, tone: tones[transaction] } : "down";
+  }
+
+  return {
+    async start(host) {
+      const side = sideOf(host.id);
+      const participants = host.id === side.coordinator ? [] : [await openKeyValues(host, { name: "orders" })];
+      const node = await createCoordinator(host, { participants, termination: side.termination, timeoutMs: 30_000, resendIntervalMs: 3_000 });
+      // A crash ends the work that was not prepared.
+      for (const states of steps.values())
+        if (["working", "voting", "deciding", "preparing"].includes(states.get(host.id) ?? "")) states.delete(host.id);
+      node.on("step", ({ transaction, state }) => {
+        if (!steps.has(transaction)) {
+          steps.set(transaction, new Map());
+          latest.set(side, transaction);
+        }
+        steps.get(transaction)!.set(host.id, state);
+        if (tones[state]) note(host.id, state === "in-doubt" ? "is in doubt" : `has ${state}`);
+      });
+      return node;
+    },
+    observe(_, id): Look<State> {
+      const state = stateOf(id);
+      const role = state.transaction;
+      const note = id === sideOf(id).coordinator ? "coordinator" : state.holdsLock ? "holds a lock" : undefined;
+      return { tone: tones[role], role, note, state };
+    },
+    describe,
+    async perform(_, node, id) {
+      const order = ++orders;
+      note(id, "begins a transaction");
+      const { status } = await node.transaction(async (tx) => {
+        const stores = sideOf(id).participants.map((node) => tx.on({ node, name: "orders", session: keyValueSession }));
+        await Promise.all(stores.map((store) => store.put("last order", order)));
+      });
+      note(id, `answers its caller: ${status}`);
+    },
+    overview: () => ({
+      verdict: verdict(),
+      panels: [
+        {
+          kind: "table",
+          title: "The transaction",
+          about: "A prepared participant has voted yes. It has promised to follow the decision, and keeps its lock until then.",
+          head: ["", ...sides.map(({ title }) => title)],
+          rows: [
+            ["coordinator", ...sides.map(({ coordinator }) => cellOf(coordinator))],
+            ...as.map((_, i) => [`participant ${i + 1}`, ...sides.map(({ participants }) => cellOf(participants[i]!))]),
+          ],
+        },
+      ],
+    }),
+  };
+}
+
+const allAre = (d: Director<State>, ids: readonly string[], ...states: string[]): Promise<void> =>
+  d.until(() => ids.every((id) => states.includes(d.state(id).transaction)));
+
+const blocking: Story<State>[] = [
+  {
+    name: "blocks",
+    title: "The coordinator crashes",
+    async play(d) {
+      d.say("The same transaction will run twice: with two-phase commit (2PC) under A, and with three-phase commit (3PC) under B.");
+      await d.act("begin");
+      await d.untilSent(({ what }) => what === "can you commit?");
+      d.say("Each participant has made the change, and has locked the data. The coordinators now ask for votes.");
+      await d.untilSent(({ what }) => what === "votes yes");
+      d.say("All vote yes. A yes is a promise: the participant may no longer abort on its own. Now both coordinators crash.");
+      await d.act("crash", "A");
+      await d.act("crash", "B");
+      await allAre(d, bs, "committed", "aborted");
+      d.say(`In 3PC, a majority must record a decision before any node applies it. So b1, b2 and b3 could ask each other, and have safely ${d.state("b1").transaction} without B.`);
+      await d.untilSent(({ from, what }) => as.includes(from) && what === "do you know the decision?");
+      d.say("In 2PC, the coordinator decides alone. a1, a2 and a3 ask each other, but none of them knows what A has decided. They must keep their locks and wait: 2PC blocks.");
+      await d.wait(5_000);
+      await d.act("restart", "A");
+      await allAre(d, as, "aborted");
+      d.say("Only the restart of A ends the wait. A finds no decision on its disk, so the transaction aborts. The next story shows why the participants could not guess that.");
+    },
+  },
+  {
+    name: "guess",
+    title: "Why 2PC cannot guess",
+    async play(d) {
+      d.say("This time, the coordinators will crash a moment later, after they have counted the votes.");
+      await d.act("begin");
+      const next = await d.untilSent(({ what }) => what === "commit" || what === "prepare to commit");
+      d.say("A has written its decision to disk: commit. The decision is final. B only announces that it intends to commit. Now both crash, and these messages are lost.");
+      for (const { id } of next) await d.act("drop", id);
+      await d.act("crash", "A");
+      await d.act("crash", "B");
+      await allAre(d, bs, "committed", "aborted");
+      d.say(`B could not decide without a majority, so b1, b2 and b3 are free to decide. They have ${d.state("b1").transaction}.`);
+      await d.untilSent(({ from, what }) => as.includes(from) && what === "do you know the decision?");
+      d.say("a1, a2 and a3 have seen exactly the same messages as in the first story. There, the outcome was abort. Here, it is commit. Either guess would be wrong in one story.");
+      await d.act("restart", "A");
+      await allAre(d, as, "committed");
+      d.say("A is back, reads its decision, and the participants commit. 2PC blocks because the only copy of the decision can be on a node that is down.");
+    },
+  },
+];
+
+const partition: Story<State> = {
+  name: "partition",
+  title: "A partition breaks textbook 3PC",
+  async play(d) {
+    d.say("Textbook 3PC, under A, takes a silent node for crashed. The 3PC under B decides only with a majority. We will split both networks in half.");
+    await d.act("begin");
+    await d.untilSent(({ what }) => what === "prepare to commit");
+    const halves = [["A", "a1", "a2", "a3"], ["B", "b1", "b2", "b3"]];
+    for (const ids of halves) for (const one of ids.slice(0, 2)) for (const other of ids.slice(2)) await d.act("cut", one, other);
+    d.say('All have voted yes. The message "prepare to commit" will reach only the first participant of each side.');
+    await allAre(d, as, "committed", "aborted");
+    d.say("Each half of textbook 3PC has decided alone: a1 has committed, but a2 and a3 have aborted. The checker reports it. Under B, neither half is a majority, so both wait.");
+    for (const id of ["B", "b1"]) await d.act("heal", id);
+    await allAre(d, bs, "committed", "aborted");
+    d.say(`With their links healed, b1, b2 and b3 have all ${d.state("b1").transaction}. During a partition, a safe protocol sometimes has to wait.`);
+  },
+};
+
+function setupOf(name: string, hint: string, stories: Story<State>[], left: Pick<Side, "title" | "termination">, right: string): Setup<Coordinator, State> {
+  const sides: Side[] = [
+    { ...left, coordinator: "A", participants: as },
+    { title: right, termination: "quorum", coordinator: "B", participants: bs },
+  ];
+  return {
+    name,
+    hint,
+    groups: sides.map(({ title, coordinator, participants }) => ({ title, nodes: [coordinator, ...participants] })),
+    latencyMs: 700,
+    jitterMs: 1,
+    fromMs: 100,
+    toMs: 120_100,
+    commands: [{ verb: "begin", label: "Begin a transaction", nodes: ["A", "B"], isJoint: true }],
+    stories,
+    create: (context) => create(sides, context),
+  };
+}
+
+export const setups: readonly Setup[] = [
+  setupOf("crashes", "Begin a transaction, and crash the coordinators at different moments. When does 2PC block, and when can its participants help each other?", blocking, { title: "2PC", termination: "coordinator" }, "3PC"),
+  setupOf("partitions", "Begin a transaction, and cut links at different moments. Can you make the checker report the side with the quorum, too?", [partition], { title: "Textbook 3PC", termination: "skeen-synchronous" }, "3PC with a quorum"),
+];

@@ -1,0 +1,107 @@
+// Shows the nodes and messages of a recording with the drawings of the demo's page.
+import { diagram, type Line } from "@coterie/demo/drawing/diagram.ts";
+import { type Edge, type Flight, type StageNode, stage } from "@coterie/demo/drawing/stage.ts";
+import { html, nothing, type TemplateResult } from "lit-html";
+import { type Group, linkOf, type Message, progressOf } from "../recording.ts";
+import { isChosen, outageOf, type Sight, titleOf } from "./sight.ts";
+
+/** A larger group shows only the links that are cut. */
+const linkedMax = 8;
+/** A lost message stays visible for this long. */
+const fadeMs = 350;
+
+function nodeOf(sight: Sight, id: string, share: number | undefined): StageNode {
+  const { tone = "", role, note } = sight.frame.looks[id] ?? {};
+  const outage = outageOf(sight, id);
+  const isOpen = "node" in sight.choice && sight.choice.node === id;
+  return {
+    id,
+    share,
+    role: outage ?? role,
+    note: outage ? undefined : note,
+    looks: `${outage ?? `${tone} ${tone === "lead" ? "leads" : ""}`} ${isOpen ? "chosen" : ""}`,
+    title: [id, outage ?? role].filter(Boolean).join(", "),
+    choose: () => sight.choose({ node: id }),
+  };
+}
+
+function linksOf({ frame, controls }: Sight, nodes: readonly string[]): Edge[] {
+  return nodes.flatMap((from, i) =>
+    nodes.slice(i + 1).flatMap((to) => {
+      const isCut = frame.cuts.includes(linkOf(from, to));
+      if (!isCut && nodes.length > linkedMax) return [];
+      const verb = isCut ? "heal" : "cut";
+      const looks = `${isCut ? "broken" : ""} ${controls ? "active" : ""}`;
+      const title = controls ? `Click to ${verb} the link between ${from} and ${to}` : "";
+      return [{ from, to, looks, title, choose: () => controls?.act(verb, from, to) }];
+    }),
+  );
+}
+
+function looksOf(sight: Sight, message: Message): string {
+  const isLost = message.reach < 1 && message.endAt <= sight.at;
+  return `${sight.colourOf(message.topic)} ${isLost ? "lost" : ""} ${isChosen(sight, message) ? "same" : ""}`;
+}
+
+function drawGroup(sight: Sight, { title, nodes, shares }: Group): TemplateResult {
+  const { recording, at, frame } = sight;
+  const flights = recording.messages
+    .filter(({ from, sentAt, endAt, reach }) => sentAt <= at && at < endAt + (reach < 1 ? fadeMs : 0) && nodes.includes(from))
+    .map((message): Flight => ({
+      from: message.from,
+      to: message.to,
+      done: progressOf(message, at),
+      looks: looksOf(sight, message),
+      title: titleOf(message),
+      choose: () => sight.choose({ message: message.id }),
+    }));
+  return html`<figure>
+    ${title ? html`<figcaption>${title}</figcaption>` : nothing}
+    ${stage({
+      title: title ?? "The nodes",
+      nodes: nodes.map((id, i) => nodeOf(sight, id, shares?.[i])),
+      links: linksOf(sight, nodes),
+      flights,
+      arrows: frame.arrows ?? [],
+      ...(frame.ticks && { ticks: frame.ticks }),
+    })}
+  </figure>`;
+}
+
+export function stages(sight: Sight): TemplateResult {
+  const { groups } = sight.recording;
+  return html`<div class="stages of-${groups.length}">${groups.map((group) => drawGroup(sight, group))}</div>`;
+}
+
+/** The time diagram of the last `windowMs`. */
+export function history(sight: Sight, windowMs: number): TemplateResult {
+  const { recording, at } = sight;
+  const from = Math.max(recording.from - 0.04 * windowMs, at - 0.92 * windowMs);
+  const ids = recording.groups.flatMap(({ nodes }) => nodes);
+  const lineOf = (message: Message): Line => ({
+    from: message.from,
+    to: message.to,
+    sentAt: message.sentAt,
+    endAt: Math.min(at, message.endAt),
+    reach: progressOf(message, at),
+    isLost: message.reach < 1 && message.endAt <= at,
+    looks: looksOf(sight, message),
+    title: titleOf(message),
+    choose: () => sight.choose({ message: message.id }),
+  });
+  return diagram({
+    title: "Time diagram",
+    from,
+    to: from + windowMs,
+    at,
+    rowHeight: ids.length > 8 ? 26 : ids.length > 5 ? 34 : 46,
+    lanes: ids.map((id) => ({ id, looks: sight.frame.looks[id]?.tone === "lead" && !outageOf(sight, id) ? "leader" : "" })),
+    lines: recording.messages.filter(({ sentAt, endAt }) => sentAt < at && endAt > from).map(lineOf),
+    spans: recording.spans
+      .filter((span) => span.from <= at && span.to > from)
+      .map((span) => ({ ...span, to: Math.min(at, span.to), looks: span.kind })),
+    marks: recording.marks.flatMap(({ node, kind, ...mark }) =>
+      node !== undefined && mark.at >= from && mark.at <= at ? [{ ...mark, node, looks: kind }] : [],
+    ),
+  });
+}

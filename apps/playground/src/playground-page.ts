@@ -1,0 +1,129 @@
+// The program of each page of the playground. The page's worker runs the protocol, and the player shows the recording.
+import { html, nothing, render } from "lit-html";
+import { actionsMax, formatLink, type Link, parseLink } from "./link.ts";
+import { button } from "./player/inspector.ts";
+import { drawPanel } from "./player/panels.ts";
+import { Player, type Show } from "./player/player.ts";
+import type { Recorded, Reply } from "./run/record.ts";
+
+const worker = new Worker("worker.js");
+/** The worker answers in order. */
+const waiting: ((reply: Reply) => void)[] = [];
+let broken: string | undefined;
+worker.addEventListener("message", ({ data }) => waiting.shift()?.(data));
+worker.addEventListener("error", ({ message }) => {
+  broken = `The simulator has stopped: ${message ?? "its script did not load"}. Reload the page.`;
+  for (const answer of waiting.splice(0)) answer({ problem: broken });
+});
+
+async function record(link: Link): Promise<Recorded> {
+  if (broken) throw new Error(broken);
+  worker.postMessage(link);
+  const reply = await new Promise<Reply>((resolve) => waiting.push(resolve));
+  if ("problem" in reply) throw new Error(reply.problem);
+  return reply.recorded;
+}
+
+let player: Player | undefined;
+let current: Recorded | undefined;
+let notice = "";
+let queue = Promise.resolve();
+
+/** Runs one change after the other, because each builds on the run before it. */
+function change(task: () => Promise<void>): void {
+  queue = queue
+    .then(() => {
+      notice = "";
+      return task();
+    })
+    .catch((error: Error) => {
+      notice = error.message;
+    })
+    .then(drawHead);
+}
+
+const showOf = ({ recording, hint, commands }: Recorded): Show => ({ recording, hint, controls: { commands, act } });
+
+function linkTo({ digest, story, setup, seed, actions }: Recorded, at?: number): string {
+  return formatLink(story ? { story, at } : { digest, setup, seed, at, actions });
+}
+
+async function open(link: Link): Promise<void> {
+  current = await record(link);
+  const { recording, hidden, digest } = current;
+  const show = showOf(current);
+  const timeOf = (ms: number): string => `${((ms - current!.recording.from) / 1_000).toFixed(1)} s`;
+  player ??= new Player(document.getElementById("player")!, { topics: "Messages", timeOf, drawPanel }, show);
+  player.open(show, link.at ?? recording.captions[0]?.at ?? recording.from, hidden);
+  if (link.digest !== undefined && link.digest !== digest)
+    notice = "This run differs from the one that was shared. The link was cut off or changed, or it was made with another version of Coterie.";
+}
+
+function choose(link: Link): void {
+  change(async () => {
+    await open(link);
+    history.pushState(null, "", linkTo(current!));
+  });
+}
+
+/** An action replaces the future: the actions after it, and the rest of a story. */
+function act(verb: string, ...args: string[]): void {
+  change(async () => {
+    const { setup, seed, recording } = current!;
+    const { playback } = player!;
+    const [at, wasPlaying] = [Math.ceil(playback.at), playback.isPlaying];
+    const actions = [...current!.actions.filter((action) => action.at <= playback.at), { at, verb, args }];
+    if (at >= recording.to) throw new Error("The run has ended. Go back in time to change it.");
+    if (actions.length > actionsMax) throw new Error(`A run can have at most ${actionsMax} actions. Go back in time to change it.`);
+    playback.pause();
+    current = await record({ setup, seed, actions });
+    player!.update(showOf(current), at + effectMs);
+    if (wasPlaying) playback.play();
+    history.replaceState(null, "", linkTo(current, at + effectMs));
+  });
+}
+
+/** After an action, the player moves on by this much, so that the node has written the effect to its disk. */
+const effectMs = 10;
+
+function share(): void {
+  change(async () => {
+    history.replaceState(null, "", linkTo(current!, Math.ceil(player!.at)));
+    notice = await Promise.resolve()
+      .then(() => navigator.clipboard.writeText(location.href))
+      .then(
+        () => "The link to this moment is copied.",
+        () => "The browser's address bar now has the link to this moment. Copy it from there.",
+      );
+  });
+}
+
+function drawHead(): void {
+  const { stories = [], story, setup, seed, digest } = current ?? {};
+  const chip = (label: string, isCurrent: boolean, link: Link) =>
+    html`<button type="button" aria-pressed=${isCurrent} @click=${() => choose(link)}>${label}</button>`;
+  const run = html`<div class="stories" role="group" aria-label="Stories">
+      ${stories.map(({ name, title }, i) => chip(`${i + 1}. ${title}`, name === story, { story: name }))}
+      ${chip("Free play", story === undefined, { setup })}
+    </div>
+    <div class="run">
+      <span class="quiet" title="Runs with equal digests have exactly the same events.">Seed ${seed}, digest <code id="digest">${digest}</code></span>
+      ${button("New seed", () => choose({ setup, seed: 1 + Math.floor(Math.random() * 99_999) }))}
+      ${button("Copy link", share)}
+    </div>`;
+  render(html`${current ? run : nothing}<p class="notice" role="alert">${notice}</p>`, document.getElementById("head")!);
+}
+
+function openAddress(): void {
+  change(async () => {
+    try {
+      await open(parseLink(location.hash));
+    } catch (error) {
+      await open({});
+      throw error;
+    }
+  });
+}
+
+addEventListener("hashchange", openAddress);
+openAddress();

@@ -1,0 +1,88 @@
+// Turns a link into a recording. The worker of each page does this, and the tests do it in Node.
+import { type Action, type Link, LinkError, quote } from "../link.ts";
+import type { Caption, Recording } from "../recording.ts";
+import { Run } from "./run.ts";
+import type { Command, Director, Setup } from "./setup.ts";
+
+/** A run, and what the reader can do with it. */
+export interface Recorded {
+  readonly recording: Recording;
+  readonly digest: string;
+  readonly story: string | undefined;
+  readonly setup: string;
+  readonly seed: number;
+  readonly actions: readonly Action[];
+  readonly hint: string;
+  readonly hidden: readonly string[];
+  readonly commands: readonly Command[];
+  readonly stories: readonly { readonly name: string; readonly title: string }[];
+}
+
+export type Reply = { readonly recorded: Recorded } | { readonly problem: string };
+
+function directorOf<State>(run: Run<unknown, State>, setup: Setup, captions: Caption[]): Director<State> {
+  const wait = (ms: number): Promise<void> => run.advance(run.now + ms);
+  async function until(holds: () => unknown): Promise<void> {
+    await run.advance(setup.toMs, () => Boolean(holds()));
+    if (!holds()) throw new Error(`The story did not get beyond "${captions.at(-1)?.text}"`);
+  }
+  return {
+    wait,
+    until,
+    say: (text) => void captions.push({ at: run.now, text }),
+    state: (id) => run.state(id)!,
+    async act(verb, ...args) {
+      await run.perform({ at: Math.floor(run.now) + 1, verb, args: args.map(String) });
+      await wait(0);
+    },
+    async untilSent(matches) {
+      const since = run.now;
+      const found = () => run.sent.filter((message) => message.at >= since && matches(message));
+      await until(() => found().length > 0);
+      await wait(setup.latencyMs * 0.4);
+      return found();
+    },
+  };
+}
+
+/** An empty link opens the first story. Throws `LinkError`. */
+export async function record(setups: readonly Setup[], link: Link): Promise<Recorded> {
+  const stories = setups.flatMap((setup) => setup.stories);
+  const isFree = (link.setup ?? link.seed ?? link.actions) !== undefined;
+  const story = isFree ? undefined : stories.find(({ name }) => name === (link.story ?? name));
+  if (!isFree && story === undefined) throw new LinkError(`this page has no story ${quote(link.story!)}`);
+  const setup = setups.find(({ name, stories }) =>
+    story ? stories.includes(story) : name === (link.setup ?? name),
+  );
+  if (setup === undefined) throw new LinkError(`this page has no setup ${quote(link.setup!)}`);
+
+  const seed = story?.seed ?? link.seed ?? 1;
+  const run = new Run(setup, seed);
+  const captions: Caption[] = [];
+  await run.advance(setup.fromMs);
+  await story?.play(directorOf(run, setup, captions));
+  for (const action of link.actions ?? []) await run.perform(action);
+  const recording = { ...(await run.finish()), captions };
+  return {
+    recording,
+    digest: run.digest,
+    story: story?.name,
+    setup: setup.name,
+    seed,
+    actions: run.actions,
+    hint: setup.hint,
+    hidden: setup.hidden ?? [],
+    commands: setup.commands,
+    stories: stories.map(({ name, title }) => ({ name, title })),
+  };
+}
+
+/** Makes this worker answer each link with a `Reply`, in order. */
+export function serve(setups: readonly Setup[]): void {
+  let last = Promise.resolve();
+  addEventListener("message", ({ data }: MessageEvent<Link>) => {
+    last = last
+      .then(async () => postMessage({ recorded: await record(setups, data) } satisfies Reply))
+      .catch((error: Error) => postMessage({ problem: error.message } satisfies Reply));
+  });
+}

@@ -1,0 +1,224 @@
+import { World } from "@coterie/simulation";
+import { marksOf, messagesOf, spansOf } from "../from-trace.ts";
+import { type Action, LinkError, quote } from "../link.ts";
+import { type Frame, type Look, linkOf, type Mark, type Message, type Recording } from "../recording.ts";
+import type { Model, Sent, Setup } from "./setup.ts";
+
+/** How long the action `delay` holds a message back. */
+export const delayMs = 5_000;
+
+/** Shows bytes as text if they are text, and as hexadecimal digits otherwise. */
+function readable(_: string, value: unknown): unknown {
+  if (!(value instanceof Uint8Array)) return value;
+  if (value.every((byte) => byte >= 32 && byte < 127)) return String.fromCharCode(...value);
+  return `0x${Array.from(value, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
+}
+
+/**
+ * Runs a setup in the simulator and records it. Actions happen between events, at whole milliseconds. So the same seed and
+ * actions give the same run, whether a story or a link supplies them.
+ */
+export class Run<Node, State> {
+  readonly actions: Action[] = [];
+  readonly sent: Sent[] = [];
+  readonly #setup: Setup<Node, State>;
+  readonly #model: Model<Node, State>;
+  readonly #world: World<Node>;
+  readonly #looks = new Map<string, { readonly look: Look<State>; readonly text: string }>();
+  readonly #frames: Frame[] = [];
+  readonly #notes: Mark[] = [];
+  /** For each cut link, the function that heals it. */
+  readonly #cuts = new Map<string, () => void>();
+  /** When the reader dropped or delayed a message, by its number. */
+  readonly #dropped = new Map<number, number>();
+  readonly #delayed = new Map<number, number>();
+  #entriesSeen = 0;
+  #hasChanged = true;
+
+  constructor(setup: Setup<Node, State>, seed: number) {
+    this.#setup = setup;
+    this.#model = setup.create({
+      now: () => this.now,
+      isUp: (id) => this.#world.isUp(id),
+      state: (id) => this.state(id),
+      note: (id, text, label) => this.#note(id, text, label),
+    });
+    this.#world = new World<Node>({
+      seed,
+      nodes: setup.groups.flatMap(({ nodes }) => nodes),
+      network: { delay: { minMs: setup.latencyMs, meanMs: setup.jitterMs } },
+      trace: true,
+      start: (host) => this.#model.start(host),
+      observe: (node, id) => this.#observe(node, id),
+      describe: (channel, message) => {
+        const { topic, what, body = message } = this.#model.describe(channel, message as never);
+        return JSON.stringify({ topic, what, body: JSON.stringify(body, readable) });
+      },
+    });
+    const released = new Set<number>();
+    this.#world.network.onArrival((id) => {
+      if (this.#dropped.has(id)) return "fails";
+      if (!this.#delayed.has(id) || released.has(id)) return 0;
+      released.add(id);
+      return delayMs;
+    });
+  }
+
+  get now(): number {
+    return this.#world.now;
+  }
+
+  get digest(): string {
+    return this.#world.digest;
+  }
+
+  state(id: string): State | undefined {
+    return this.#looks.get(id)?.look.state;
+  }
+
+  /** Runs until a time, or until `stop` holds. */
+  async advance(untilMs: number, stop?: () => boolean): Promise<void> {
+    await this.#world.run(untilMs, () => {
+      this.#sample();
+      return stop?.() ?? false;
+    });
+  }
+
+  /** Runs until the action's time, and performs it. Throws `LinkError` if the action is impossible. */
+  async perform(action: Action): Promise<void> {
+    const { at, verb, args } = action;
+    const { fromMs, toMs } = this.#setup;
+    if (at < Math.max(fromMs, this.now) || at > toMs)
+      throw new LinkError(`its actions must be in the order of time, from ${fromMs} to ${toMs} ms`);
+    await this.advance(at);
+    if (!this.#apply(verb, args))
+      throw new LinkError(`the action ${quote([verb, ...args].join(" "))} is not possible at ${at} ms`);
+    this.actions.push(action);
+    this.#hasChanged = true;
+    this.#sample();
+  }
+
+  /** Returns false if there is no such action. */
+  #apply(verb: string, args: readonly string[]): boolean {
+    const world = this.#world;
+    const [one = "", other = ""] = args;
+    if (verb === "drop" || verb === "delay") {
+      const message = this.sent.find(({ id }) => String(id) === one);
+      if (message === undefined || args.length !== 1) return false;
+      (verb === "drop" ? this.#dropped : this.#delayed).set(message.id, this.now);
+      const fate = verb === "drop" ? "dropped" : "delayed";
+      this.#note(undefined, `The message "${message.what}" from ${message.from} to ${message.to} is ${fate}`);
+      return true;
+    }
+    const peers = this.#setup.groups.find(({ nodes }) => nodes.includes(one))?.nodes.filter((id) => id !== one);
+    if (verb === "cut" || verb === "heal") {
+      if (peers === undefined || (args.length !== 1 && !(args.length === 2 && peers.includes(other))))
+        return false;
+      for (const peer of other ? [other] : peers) this.#setLink(one, peer, verb === "cut");
+      const links = other ? `The link between ${one} and ${other} is` : `All links of ${one} are`;
+      this.#note(undefined, `${links} ${verb === "cut" ? "cut" : "healed"}`);
+      return true;
+    }
+    if (verb !== "crash" && verb !== "restart") return this.#command(verb, args);
+    if (peers === undefined || args.length !== 1) return false;
+    if (verb === "crash") world.crash(one);
+    else world.start(one);
+    return true;
+  }
+
+  #command(verb: string, args: readonly string[]): boolean {
+    const command = this.#setup.commands.find((one) => one.verb === verb);
+    if (command === undefined) return false;
+    const { nodes = this.#world.ids, isJoint } = command;
+    if (isJoint ? args.length > 0 : args.length !== 1 || !nodes.includes(args[0]!)) return false;
+    for (const id of isJoint ? nodes : args) {
+      if (!this.#world.isUp(id)) this.#note(id, "is down, and does nothing");
+      this.#world.on(id, async (node) => {
+        try {
+          await this.#model.perform(verb, node, id);
+        } catch (error) {
+          this.#note(id, `gives up: ${(error as Error).message}`);
+        }
+      });
+    }
+    return true;
+  }
+
+  #setLink(one: string, other: string, isCut: boolean): void {
+    const link = linkOf(one, other);
+    this.#cuts.get(link)?.();
+    this.#cuts.delete(link);
+    if (isCut) this.#cuts.set(link, this.#world.partition([one], [other]));
+  }
+
+  #note(node: string | undefined, text: string, label?: string): void {
+    this.#notes.push({ at: this.now, node, kind: "note", text, label });
+    this.#hasChanged = true;
+  }
+
+  #observe(node: Node, id: string): void {
+    const look = this.#model.observe(node, id);
+    const text = JSON.stringify(look);
+    if (text === this.#looks.get(id)?.text) return;
+    this.#looks.set(id, { look: JSON.parse(text), text });
+    this.#hasChanged = true;
+  }
+
+  /** Called after each event. Adds a frame if anything has changed. */
+  #sample(): void {
+    const { trace, failures } = this.#world;
+    for (; this.#entriesSeen < trace!.entries.length; this.#entriesSeen++) {
+      const { what, message, node, peer, text, atMs } = trace!.entries[this.#entriesSeen]!;
+      if (what === "failed") this.#hasChanged = true;
+      if (what !== "sent" || node === peer) continue;
+      const sent: Sent = { ...JSON.parse(text!), id: message, from: node, to: peer, at: atMs };
+      this.sent.push(sent);
+      this.#model.sent?.(sent);
+    }
+    if (!this.#hasChanged || this.#looks.size < this.#world.ids.length) return;
+    this.#hasChanged = false;
+    const overview = this.#model.overview();
+    const [failure] = failures;
+    // The player needs only the last frame of each instant, and of the time before its start.
+    if (this.#frames.at(-1)?.at === this.now || this.now <= this.#setup.fromMs) this.#frames.pop();
+    this.#frames.push({
+      ...overview,
+      verdict: failure ? { ok: false, text: `${failure.node} has failed: ${failure.error}` } : overview.verdict,
+      at: this.now,
+      looks: Object.fromEntries(Array.from(this.#looks, ([id, { look }]) => [id, look])),
+      cuts: [...this.#cuts.keys()],
+    });
+  }
+
+  /** Shows a message as standing still while it is delayed, and as ending where it was dropped. */
+  #disturbed(message: Message): Message {
+    const [droppedAt, heldAt] = [this.#dropped.get(message.id), this.#delayed.get(message.id)];
+    const { sentAt, endAt } = message;
+    const { latencyMs } = this.#setup;
+    const held = heldAt !== undefined && { held: [heldAt, heldAt + delayMs] as const };
+    if (droppedAt === undefined)
+      return held ? { ...message, ...held, endAt: endAt < heldAt + delayMs ? endAt + delayMs : endAt } : message;
+    const reach = Math.min(0.95, (Math.min(droppedAt, heldAt ?? droppedAt) - sentAt) / latencyMs);
+    return { ...message, ...held, endAt: droppedAt, reach };
+  }
+
+  /** Runs to the end. */
+  async finish(): Promise<Omit<Recording, "captions">> {
+    const { groups, fromMs, toMs, latencyMs } = this.#setup;
+    await this.advance(toMs);
+    const { entries } = this.#world.trace!;
+    if (this.#frames.length === 0)
+      throw new Error(`A node did not start: ${this.#world.failures[0]?.error}`);
+    return {
+      groups,
+      from: fromMs,
+      to: toMs,
+      messages: messagesOf(entries, ({ text }) => JSON.parse(text!), latencyMs)
+        .filter(({ endAt }) => endAt > fromMs)
+        .map((message) => this.#disturbed(message)),
+      marks: [...marksOf(entries), ...this.#notes].filter(({ at }) => at >= fromMs).sort((a, b) => a.at - b.at),
+      spans: spansOf(entries),
+      frames: this.#frames,
+    };
+  }
+}

@@ -1,0 +1,103 @@
+// What a page defines. A page is a list of setups.
+import type { Host } from "@coterie/host";
+import type { Group, Look, Overview } from "../recording.ts";
+
+/** One of a page's own actions. */
+export interface Command {
+  readonly verb: string;
+  readonly label: string;
+  /** The nodes that offer the command. Default: all. */
+  readonly nodes?: readonly string[];
+  /** Whether one button runs the command on all these nodes at once. */
+  readonly isJoint?: boolean;
+}
+
+/** A message in a few words. `body` is shown in place of the message, if that has parts that only the page can decode. */
+export interface Description {
+  readonly topic: string;
+  readonly what: string;
+  readonly body?: unknown;
+}
+
+export interface Sent extends Description {
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+  readonly at: number;
+}
+
+/** What a model may ask of its run. */
+export interface Context<State> {
+  now(): number;
+  isUp(id: string): boolean;
+  /** The last state of a node, even if it is down. Undefined before its first start. */
+  state(id: string): State | undefined;
+  /** Adds an event to the list, and makes the run ask for a new overview. `label` is written into the time diagram. */
+  note(id: string, text: string, label?: string): void;
+}
+
+/** The code of one run. */
+export interface Model<Node, State> {
+  start(host: Host): Node | Promise<Node>;
+  /** Called after each event of a node. */
+  observe(node: Node, id: string): Look<State>;
+  describe(channel: string, message: never): Description;
+  /** Called after a message was sent. */
+  sent?(message: Sent): void;
+  perform(verb: string, node: Node, id: string): unknown;
+  /** Called when the look of a node has changed, and after each note and action. */
+  overview(): Overview;
+}
+
+/** What a story can do. A story waits for conditions, so it does not depend on exact times. */
+export interface Director<State> {
+  /** Shows a caption. The player pauses there. */
+  say(text: string): void;
+  act(verb: string, ...args: (string | number)[]): Promise<void>;
+  wait(ms: number): Promise<void>;
+  /** Throws if the condition does not hold before the run ends. */
+  until(holds: () => unknown): Promise<void>;
+  /** Waits until messages are sent that match, and returns them once they are well on their way. */
+  untilSent(matches: (message: Sent) => boolean): Promise<Sent[]>;
+  state(id: string): State;
+}
+
+export interface Story<State> {
+  readonly name: string;
+  readonly title: string;
+  readonly seed?: number;
+  play(director: Director<State>): Promise<void>;
+}
+
+export interface Setup<Node = unknown, State = unknown> {
+  readonly name: string;
+  /** Tells the reader what to try without a story. */
+  readonly hint: string;
+  readonly groups: readonly Group[];
+  /** The network is slow, so that the reader can follow the messages in real time. */
+  readonly latencyMs: number;
+  /** The mean of a random part that is added to the latency. */
+  readonly jitterMs: number;
+  /** The player leaves out the time before this, in which the nodes start. */
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** Topics of messages that are hidden at first. */
+  readonly hidden?: readonly string[];
+  readonly commands: readonly Command[];
+  readonly stories: readonly Story<State>[];
+  create(context: Context<State>): Model<Node, State>;
+}
+
+/** The names `${prefix}1` to `${prefix}${count}`. */
+export const names = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}${i + 1}`);
+
+/** Joins words as in "a, b and c". */
+export const listOf = (words: readonly string[]): string =>
+  words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+
+/** A `oneof` of a generated message. */
+export interface OneOf<Value = Readonly<Record<string, unknown>>> {
+  readonly $case: string;
+  readonly value: Value;
+}
