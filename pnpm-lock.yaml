@@ -502,6 +502,9 @@ importers:
       '@astrojs/starlight':
         specifier: 0.43.1
         version: 0.43.1(astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1))(supports-color@7.2.0)(typescript@6.0.3)
+      '@coterie/playground':
+        specifier: workspace:^
+        version: link:../playground
       astro:
         specifier: 7.5.1
         version: 7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1)
@@ -664,6 +667,61 @@ importers:
       puppeteer-core:
         specifier: 'catalog:'
         version: 26.3.0
+
+  apps/playground:
+    dependencies:
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../../packages/testing/checker
+      '@coterie/clocks':
+        specifier: workspace:^
+        version: link:../../packages/protocols/clocks
+      '@coterie/commit':
+        specifier: workspace:^
+        version: link:../../packages/protocols/commit
+      '@coterie/crdt':
+        specifier: workspace:^
+        version: link:../../packages/protocols/crdt
+      '@coterie/demo':
+        specifier: workspace:^
+        version: link:../cluster
+      '@coterie/dht':
+        specifier: workspace:^
+        version: link:../../packages/protocols/dht
+      '@coterie/gossip':
+        specifier: workspace:^
+        version: link:../../packages/protocols/gossip
+      '@coterie/hashing':
+        specifier: workspace:^
+        version: link:../../packages/protocols/hashing
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../packages/foundation/host
+      '@coterie/paxos':
+        specifier: workspace:^
+        version: link:../../packages/protocols/paxos
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../packages/protocols/raft
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../packages/testing/simulation
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../packages/foundation/state-machine
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
+      lit-html:
+        specifier: 'catalog:'
+        version: 3.3.3
+    devDependencies:
+      '@coterie/browser':
+        specifier: workspace:*
+        version: link:../../tools/browser
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.65.1
 
   apps/shop:
     dependencies:

@@ -71,6 +71,11 @@ test("each entry point has an API page, to which its package's page links", asyn
   t.true((await search("createStore")).includes("api/store/"));
   t.true((await search("electionTimeoutMs")).includes("packages/raft/options/"));
 
+  await page.goto(`${home}start/overview/`);
+  await menu.getByText("Playground", { exact: true }).click();
+  await menu.getByRole("link", { name: "2PC and 3PC" }).click();
+  await page.getByRole("button", { name: "Continue" }).waitFor();
+
   await page.setViewportSize({ width: 360, height: 740 });
   for (const path of ["", "benchmarks/", "packages/console/", "api/store/"]) {
     await page.goto(home + path);

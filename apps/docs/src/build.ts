@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { buildPlayground } from "@coterie/playground/build";
 import { packageFolders } from "../../../tools/launch/projects.mjs";
 import { checkSite } from "./check.ts";
 import { createLinks, type LinkOptions } from "./links.ts";
@@ -43,11 +44,12 @@ const apiHash = (): string =>
   );
 
 const pictures = "docs/**/*.{svg,png}";
+const playground = ["apps/playground/src/**/*.{ts,css}", "apps/cluster/src/lab/page/drawing/*"];
 
 /** Changes when the sources, the pages, their pictures or the options change. */
 export const siteHash = ({ base, repository }: LinkOptions): string =>
   hashOf(
-    [...pageFiles(), ...filesMatching(pictures, ...inProjects(pictures), "apps/docs/site/*")],
+    [...pageFiles(), ...filesMatching(pictures, ...inProjects(pictures), "apps/docs/site/*", ...playground)],
     apiHash(),
     base,
     repository,
@@ -123,6 +125,7 @@ export async function buildSite(scratch: string, options: BuildOptions): Promise
   });
   const folder = join(scratch, "site");
   cpSync(join(app, "site/icon.svg"), join(folder, "favicon.svg"));
+  await buildPlayground(join(folder, "playground"));
   for (const [copy, path] of links.copies) cpSync(join(root, path), join(folder, copy));
 
   const inNoMenu = unlisted.map((file) => `${file} is in no menu: add it to apps/docs/src/menu.ts`);

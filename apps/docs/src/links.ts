@@ -1,6 +1,7 @@
 // Turns the links of the Markdown files, which are paths in the repository, into addresses of the site.
 import { statSync } from "node:fs";
 import { join, posix } from "node:path";
+import { catalog } from "@coterie/playground/catalog";
 import type { Page } from "./pages.ts";
 import { root } from "./repository.ts";
 
@@ -23,17 +24,26 @@ export interface Links {
 export const addressOf = (base: string, slug: string): string =>
   slug === "index" ? base : `${base}${slug}/`;
 
+/** On GitHub, a link to a section of this page leads to a few words. On the site, it leads to the running page. */
+const playground = "apps/playground";
+
 export function createLinks(pages: readonly Page[], { base, repository }: LinkOptions): Links {
   const slugs = new Map(pages.map(({ file, slug }) => [file, slug]));
   const copies = new Map<string, string>();
   const broken: string[] = [];
 
   function resolve(file: string, href: string): string | undefined {
-    if (/^([a-z][a-z\d+.-]*:|#|\/\/)/i.test(href)) return href;
+    if (/^([a-z][a-z\d+.-]*:|\/\/)/i.test(href)) return href;
+    if (href.startsWith("#") && slugs.get(file) !== playground) return href;
     const [, encoded = "", anchor = ""] = /^([^#?]*)[^#]*(#.*)?$/.exec(href)!;
     const target = decodeURIComponent(encoded);
-    const path = posix.join(target.startsWith("/") ? "." : posix.dirname(file), target).replace(/\/$/, "");
+    const path =
+      target === ""
+        ? file
+        : posix.join(target.startsWith("/") ? "." : posix.dirname(file), target).replace(/\/$/, "");
     const slug = slugs.get(path) ?? slugs.get(posix.join(path, "README.md"));
+    if (slug === playground && catalog.some(({ name }) => anchor === `#${name}`))
+      return addressOf(base, `playground/${anchor.slice(1)}`);
     if (slug !== undefined) return addressOf(base, slug) + anchor;
 
     const found = path.startsWith("..") ? undefined : statSync(join(root, path), { throwIfNoEntry: false });

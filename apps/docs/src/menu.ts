@@ -1,9 +1,16 @@
 // The navigation. Add a new page of `docs` or a new app here; packages and their pages are found automatically.
 import { posix } from "node:path";
+import { catalog } from "@coterie/playground/catalog";
 import type { Page } from "./pages.ts";
 
-/** A page's slug, `@SLUG` for a package or an app with all its pages, `#GROUP` for a group of packages, or a submenu. */
-type Item = string | { readonly label: string; readonly items: readonly Item[] };
+/** A page that is not made from Markdown. Starlight adds the base path. */
+interface Link {
+  readonly label: string;
+  readonly link: string;
+}
+
+/** A page's slug, `@SLUG` for a package or an app with all its pages, `#GROUP` for a group of packages, a link or a submenu. */
+type Item = string | Link | { readonly label: string; readonly items: readonly Item[] };
 
 const group = (label: string, ...items: (Item | Item[])[]): Item => ({ label, items: items.flat() });
 const within = (folder: string, names: string): string[] =>
@@ -24,6 +31,11 @@ const contents: readonly Item[] = [
   ),
   group("Frameworks and hosts", within("guides", "nestjs nextjs pm2 diskless-hosts")),
   group("Concepts", within("concepts", "quorums writes errors leases context glossary")),
+  group(
+    "Playground",
+    "apps/playground",
+    catalog.map(({ name, title }) => ({ label: title, link: `/playground/${name}/` })),
+  ),
   group(
     "Operations",
     within(
@@ -55,6 +67,7 @@ const contents: readonly Item[] = [
 
 /** An entry of Starlight's sidebar. */
 export type Entry =
+  | Link
   | { readonly label: string; readonly slug: string }
   | { readonly label: string; readonly collapsed: boolean; readonly items: readonly Entry[] };
 
@@ -108,6 +121,7 @@ export function menuOf(pages: readonly Page[]): Menu {
   const missing: string[] = [];
   const expand = (item: Item): Entry[] => {
     if (typeof item !== "string") {
+      if ("link" in item) return [item];
       const items = item.items.flatMap(expand);
       return items.length > 0 ? [{ label: item.label, collapsed: item.label !== "Start", items }] : [];
     }
@@ -122,7 +136,8 @@ export function menuOf(pages: readonly Page[]): Menu {
     return [{ label: item.split("/")[1]!, collapsed: true, items: found }];
   };
   const sidebar = contents.flatMap(expand);
-  const slugsOf = (entry: Entry): string[] => ("slug" in entry ? [entry.slug] : entry.items.flatMap(slugsOf));
+  const slugsOf = (entry: Entry): string[] =>
+    "items" in entry ? entry.items.flatMap(slugsOf) : "slug" in entry ? [entry.slug] : [];
   const listed = new Set(["index", ...sidebar.flatMap(slugsOf)]);
   return {
     sidebar,

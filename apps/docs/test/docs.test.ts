@@ -92,6 +92,8 @@ test("links lead to pages, to copies of sources or to the repository", async (t)
   const from = "packages/services/store/README.md";
   const local = createLinks(pages, { base: "/x/" });
   t.is(local.resolve(from, "../../protocols/raft#options"), "/x/packages/raft/#options");
+  t.is(local.resolve(from, "../../../apps/playground/README.md#raft"), "/x/playground/raft/");
+  t.is(local.resolve("apps/playground/README.md", "#chord"), "/x/playground/chord/");
   t.is(local.resolve(from, "../../../docs/formats.md"), "/x/formats/");
   t.is(local.resolve(from, "src/index.ts"), "/x/files/packages/services/store/src/index.ts.txt");
   t.deepEqual([...local.copies.values()], ["packages/services/store/src/index.ts"]);

@@ -30,7 +30,8 @@ const theme = `try{document.documentElement.dataset.theme=localStorage.getItem("
 
 /** All addresses are relative, so the page works under any base path. */
 function pageOf({ name, title, about, package: pack }: CatalogEntry): string {
-  const link = (one: CatalogEntry): string => `<a href="../${one.name}/"${one.name === name ? ' aria-current="page"' : ""}>${one.title}</a>`;
+  const link = (one: CatalogEntry): string =>
+    `<a href="../${one.name}/"${one.name === name ? ' aria-current="page"' : ""}>${one.title}</a>`;
   return `<!doctype html>
 <html lang="en">
 <head>

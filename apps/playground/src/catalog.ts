@@ -11,7 +11,8 @@ export const catalog: readonly CatalogEntry[] = [
   {
     name: "raft",
     title: "Raft",
-    about: "Five nodes elect a leader, which copies its log to the others. The log holds writes of one value, x.",
+    about:
+      "Five nodes elect a leader, which copies its log to the others. The log holds writes of one value, x.",
     package: "raft",
   },
   {

@@ -17,12 +17,22 @@ const whatMax = 70;
 function read({ channel, text = "" }: TraceEntry): Reading {
   // By default, a message is described by its channel and its JSON.
   const body = text.startsWith(`${channel} `) ? text.slice(channel!.length + 1) : text;
-  return { topic: channel ?? "discovery", body, what: body.length > whatMax ? `${body.slice(0, whatMax)}…` : body };
+  return {
+    topic: channel ?? "discovery",
+    body,
+    what: body.length > whatMax ? `${body.slice(0, whatMax)}…` : body,
+  };
 }
 
 export function recordingOf({ nodes, entries, latencyMs, violation }: SavedRun): Recording {
   const [from, to] = [entries[0]?.atMs ?? 0, entries.at(-1)?.atMs ?? 0];
-  const frameOf = (at: number, ok: boolean, text: string): Frame => ({ at, verdict: { ok, text }, panels: [], looks: {}, cuts: [] });
+  const frameOf = (at: number, ok: boolean, text: string): Frame => ({
+    at,
+    verdict: { ok, text },
+    panels: [],
+    looks: {},
+    cuts: [],
+  });
   return {
     groups: [{ nodes }],
     from,
@@ -33,7 +43,10 @@ export function recordingOf({ nodes, entries, latencyMs, violation }: SavedRun):
     frames:
       violation === undefined
         ? [frameOf(from, true, "The simulator found no violation in this run.")]
-        : [frameOf(from, true, "The simulator finds the violation at the end of this run."), frameOf(to, false, violation)],
+        : [
+            frameOf(from, true, "The simulator finds the violation at the end of this run."),
+            frameOf(to, false, violation),
+          ],
     captions: [],
   };
 }

@@ -42,7 +42,11 @@ function change(task: () => Promise<void>): void {
     .then(drawHead);
 }
 
-const showOf = ({ recording, hint, commands }: Recorded): Show => ({ recording, hint, controls: { commands, act } });
+const showOf = ({ recording, hint, commands }: Recorded): Show => ({
+  recording,
+  hint,
+  controls: { commands, act },
+});
 
 function linkTo({ digest, story, setup, seed, actions }: Recorded, at?: number): string {
   return formatLink(story ? { story, at } : { digest, setup, seed, at, actions });
@@ -56,7 +60,8 @@ async function open(link: Link): Promise<void> {
   player ??= new Player(document.getElementById("player")!, { topics: "Messages", timeOf, drawPanel }, show);
   player.open(show, link.at ?? recording.captions[0]?.at ?? recording.from, hidden);
   if (link.digest !== undefined && link.digest !== digest)
-    notice = "This run differs from the one that was shared. The link was cut off or changed, or it was made with another version of Coterie.";
+    notice =
+      "This run differs from the one that was shared. The link was cut off or changed, or it was made with another version of Coterie.";
 }
 
 function choose(link: Link): void {
@@ -74,7 +79,8 @@ function act(verb: string, ...args: string[]): void {
     const [at, wasPlaying] = [Math.ceil(playback.at), playback.isPlaying];
     const actions = [...current!.actions.filter((action) => action.at <= playback.at), { at, verb, args }];
     if (at >= recording.to) throw new Error("The run has ended. Go back in time to change it.");
-    if (actions.length > actionsMax) throw new Error(`A run can have at most ${actionsMax} actions. Go back in time to change it.`);
+    if (actions.length > actionsMax)
+      throw new Error(`A run can have at most ${actionsMax} actions. Go back in time to change it.`);
     playback.pause();
     current = await record({ setup, seed, actions });
     player!.update(showOf(current), at + effectMs);
@@ -111,7 +117,17 @@ function drawHead(): void {
       ${button("New seed", () => choose({ setup, seed: 1 + Math.floor(Math.random() * 99_999) }))}
       ${button("Copy link", share)}
     </div>`;
-  render(html`${current ? run : nothing}<p class="notice" role="alert">${notice}</p>`, document.getElementById("head")!);
+  render(
+    html`${current ? run : nothing}<p class="notice" role="alert">${notice}</p>`,
+    document.getElementById("head")!,
+  );
+  // On a phone, these lists scroll sideways.
+  for (const chosen of document.querySelectorAll<HTMLElement>(
+    'nav [aria-current], .stories [aria-pressed="true"]',
+  )) {
+    const list = chosen.parentElement!;
+    list.scrollLeft = chosen.offsetLeft - list.offsetLeft - (list.clientWidth - chosen.offsetWidth) / 2;
+  }
 }
 
 function openAddress(): void {

@@ -78,7 +78,7 @@ export interface Verdict {
 export interface Overview {
   readonly verdict: Verdict;
   readonly panels: readonly Panel[];
-  readonly arrows?: readonly { readonly from: string; readonly to: string; readonly looks: string }[];
+  readonly arrows?: readonly { readonly from: string; readonly to: string }[];
   readonly ticks?: readonly { readonly share: number; readonly label: string }[];
 }
 

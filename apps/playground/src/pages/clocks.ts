@@ -1,4 +1,12 @@
-import { type CausalDelivery, compare, createCausalDelivery, createVectorClock, type VectorClock, type VersionVector, versionVector } from "@coterie/clocks";
+import {
+  type CausalDelivery,
+  compare,
+  createCausalDelivery,
+  createVectorClock,
+  type VectorClock,
+  type VersionVector,
+  versionVector,
+} from "@coterie/clocks";
 import type { Channel } from "@coterie/host";
 import { jsonCodec } from "@coterie/simulation";
 import type { Tone } from "../recording.ts";
@@ -64,7 +72,11 @@ function createStamps({ note }: Context<Counters>): Model<Process, Counters> {
       return { clock, channel };
     },
     observe: ({ clock }) => ({ role: textOf(clock.stamp()), state: clock.stamp().toJSON() }),
-    describe: (_, { stamp }: Letter) => ({ topic: "messages", what: `stamp ${textOf(versionVector(stamp))}`, body: { stamp } }),
+    describe: (_, { stamp }: Letter) => ({
+      topic: "messages",
+      what: `stamp ${textOf(versionVector(stamp))}`,
+      body: { stamp },
+    }),
     perform(verb, { clock, channel }, id) {
       const to = verb.slice("to-".length);
       if (verb === "work") clock.tick();
@@ -72,14 +84,24 @@ function createStamps({ note }: Context<Counters>): Model<Process, Counters> {
       add(id, verb === "work" ? "works" : `sends to ${to}`, clock.stamp());
     },
     overview: () => ({
-      verdict: { ok: !wrong, text: wrong ?? "For every pair of events, the stamps agree with the paths of the messages." },
+      verdict: {
+        ok: !wrong,
+        text: wrong ?? "For every pair of events, the stamps agree with the paths of the messages.",
+      },
       panels: [
         {
           kind: "table",
-          title: "Events",
-          about: "A stamp counts the events of [ann, bob, cy]. One event happened before another if none of its counters is higher.",
+          title: "Stamps",
+          about:
+            "A stamp counts the events of [ann, bob, cy]. One event happened before another if none of its counters is higher.",
           head: ["event", "stamp", "compared with the latest"],
-          rows: events.slice(-rowsMax).map(({ node, what, stamp }) => [`${node} ${what}`, textOf(stamp), relations[compare(stamp, events.at(-1)!.stamp)]!]),
+          rows: events
+            .slice(-rowsMax)
+            .map(({ node, what, stamp }) => [
+              `${node} ${what}`,
+              textOf(stamp),
+              relations[compare(stamp, events.at(-1)!.stamp)]!,
+            ]),
         },
       ],
     }),
@@ -91,17 +113,23 @@ const stampStories: Story<Counters>[] = [
     name: "chain",
     title: "A chain of causes",
     async play(d) {
-      d.say("Each node has a counter for ann, one for bob and one for cy. At each of its events, a node adds 1 to its own counter.");
+      d.say(
+        "Each node has a counter for ann, one for bob and one for cy. At each of its events, a node adds 1 to its own counter.",
+      );
       await d.wait(500);
       await d.act("to-bob", "ann");
       await d.wait(600);
       d.say("ann sends a message to bob. The message carries her counters, [1,0,0].");
       await d.until(() => d.state("bob").ann);
-      d.say("bob takes the higher value of each counter, and counts the arrival: [1,1,0]. Next, he writes to cy.");
+      d.say(
+        "bob takes the higher value of each counter, and counts the arrival: [1,1,0]. Next, he writes to cy.",
+      );
       await d.wait(1_200);
       await d.act("to-cy", "bob");
       await d.until(() => d.state("cy").ann);
-      d.say("cy has [1,2,1]. She never heard from ann, but her stamp shows that ann's event happened before hers.");
+      d.say(
+        "cy has [1,2,1]. She never heard from ann, but her stamp shows that ann's event happened before hers.",
+      );
     },
   },
   {
@@ -113,13 +141,17 @@ const stampStories: Story<Counters>[] = [
       await d.act("work", "ann");
       await d.wait(2_000);
       await d.act("work", "cy");
-      d.say("[1,0,0] and [0,0,1] each have a counter that is higher than in the other. The events are concurrent: neither can have caused the other, whatever the wall clock says.");
+      d.say(
+        "[1,0,0] and [0,0,1] each have a counter that is higher than in the other. The events are concurrent: neither can have caused the other, whatever the wall clock says.",
+      );
       await d.wait(1_000);
       await d.act("to-bob", "ann");
       await d.wait(1_500);
       await d.act("to-bob", "cy");
       await d.until(() => d.state("bob").ann && d.state("bob").cy);
-      d.say("bob has heard from both. His stamp, [2,2,2], comes after all other events. A database uses this to tell an overwrite from a conflict.");
+      d.say(
+        "bob has heard from both. His stamp, [2,2,2], comes after all other events. A database uses this to tell an overwrite from a conflict.",
+      );
     },
   },
 ];
@@ -134,7 +166,11 @@ const stamps: Setup<Process, Counters> = {
   toMs: 60_100,
   commands: [
     { verb: "work", label: "Work" },
-    ...nodes.map((to) => ({ verb: `to-${to}`, label: `Send to ${to}`, nodes: nodes.filter((id) => id !== to) })),
+    ...nodes.map((to) => ({
+      verb: `to-${to}`,
+      label: `Send to ${to}`,
+      nodes: nodes.filter((id) => id !== to),
+    })),
   ],
   stories: stampStories,
   create: createStamps,
@@ -189,7 +225,10 @@ function createChat({ note, state }: Context<Chat>): Model<Member, Chat> {
       note: delivery.held > 0 ? `holds ${delivery.held} back` : undefined,
       state: { shown: shown.get(id)!, waiting: delivery.held },
     }),
-    describe: (_, { stamp, text }: Post) => ({ topic: "posts", what: `${text}, stamp ${textOf(versionVector(stamp))}` }),
+    describe: (_, { stamp, text }: Post) => ({
+      topic: "posts",
+      what: `${text}, stamp ${textOf(versionVector(stamp))}`,
+    }),
     perform(_, { delivery, channel }, id) {
       const text = `post ${causes.size + 1}`;
       causes.set(text, [...shown.get(id)!]);
@@ -198,14 +237,21 @@ function createChat({ note, state }: Context<Chat>): Model<Member, Chat> {
       show(id, text);
     },
     overview: () => ({
-      verdict: { ok: !wrong, text: wrong ?? "No node shows a post before the posts that its author had seen." },
+      verdict: {
+        ok: !wrong,
+        text: wrong ?? "No node shows a post before the posts that its author had seen.",
+      },
       panels: [
         {
           kind: "table",
           title: "The chat on each node",
           about: "Here, a stamp counts the posts of [ann, bob, cy] that a node has shown.",
           head: ["node", "shows", "holds back"],
-          rows: nodes.map((id) => [id, state(id)!.shown.slice(-rowsMax).join(", "), String(state(id)!.waiting)]),
+          rows: nodes.map((id) => [
+            id,
+            state(id)!.shown.slice(-rowsMax).join(", "),
+            String(state(id)!.waiting),
+          ]),
         },
       ],
     }),
@@ -226,7 +272,9 @@ const overtaken: Story<Chat> = {
     await d.wait(1_000);
     await d.act("post", "bob");
     await d.until(() => d.state("cy").waiting === 1);
-    d.say("The answer reaches cy first. Its stamp, [1,1,0], says that bob had seen a post of ann. cy lacks that post, so she holds the answer back.");
+    d.say(
+      "The answer reaches cy first. Its stamp, [1,1,0], says that bob had seen a post of ann. cy lacks that post, so she holds the answer back.",
+    );
     await d.until(() => d.state("cy").shown.length === 2);
     d.say("The question has arrived. cy shows it, and then the answer. This is causal delivery.");
   },

@@ -1,6 +1,23 @@
-import { type Coordinator, type CoordinatorOptions, createCoordinator, keyValueSession, openKeyValues, type StepState } from "@coterie/commit";
+import {
+  type Coordinator,
+  type CoordinatorOptions,
+  createCoordinator,
+  keyValueSession,
+  openKeyValues,
+  type StepState,
+} from "@coterie/commit";
 import type { Cell, Look, Tone, Verdict } from "../recording.ts";
-import { type Context, type Description, type Director, listOf, type Model, names, type OneOf, type Setup, type Story } from "../run/setup.ts";
+import {
+  type Context,
+  type Description,
+  type Director,
+  listOf,
+  type Model,
+  names,
+  type OneOf,
+  type Setup,
+  type Story,
+} from "../run/setup.ts";
 
 interface State {
   /** The state of the latest transaction. */
@@ -18,7 +35,12 @@ interface Side {
 
 const [as, bs] = [names("a", 3), names("b", 3)];
 
-const tones: Partial<Record<State["transaction"], Tone>> = { prepared: "warn", "in-doubt": "warn", committed: "good", aborted: "bad" };
+const tones: Partial<Record<State["transaction"], Tone>> = {
+  prepared: "warn",
+  "in-doubt": "warn",
+  committed: "good",
+  aborted: "bad",
+};
 
 function describe(channel: string, message: { kind?: OneOf<unknown> }): Description {
   if (channel !== "commit") return { topic: "work", what: "the transaction's write, or its answer" };
@@ -44,7 +66,8 @@ function describe(channel: string, message: { kind?: OneOf<unknown> }): Descript
 }
 
 function create(sides: readonly Side[], { note, isUp }: Context<State>): Model<Coordinator, State> {
-  const sideOf = (id: string): Side => sides.find((side) => side.coordinator === id || side.participants.includes(id))!;
+  const sideOf = (id: string): Side =>
+    sides.find((side) => side.coordinator === id || side.participants.includes(id))!;
   /** The state of each transaction at each node, oldest first. */
   const steps = new Map<string, Map<string, StepState>>();
   const latest = new Map<Side, string>();
@@ -52,36 +75,51 @@ function create(sides: readonly Side[], { note, isUp }: Context<State>): Model<C
 
   function stateOf(id: string): State {
     const side = sideOf(id);
-    const locks = (step: StepState | undefined): boolean => ["working", "preparing", "prepared"].includes(step ?? "");
+    const locks = (step: string): boolean => ["working", "preparing", "prepared"].includes(step);
     const own = [...steps.values()].map((states) => states.get(id));
     // A blocked transaction matters more than the later ones, which wait for its lock.
-    const transaction = own.includes("prepared") ? "prepared" : (steps.get(latest.get(side) ?? "")?.get(id) ?? "idle");
+    const transaction = own.includes("prepared")
+      ? "prepared"
+      : (steps.get(latest.get(side) ?? "")?.get(id) ?? "idle");
     return { transaction, holdsLock: id !== side.coordinator && locks(transaction) };
   }
 
   function verdict(): Verdict {
     for (const states of steps.values()) {
-      const having = (step: StepState): string[] => [...states.keys()].filter((id) => states.get(id) === step);
+      const having = (step: StepState): string[] =>
+        [...states.keys()].filter((id) => states.get(id) === step);
       const [committed, aborted] = [having("committed"), having("aborted")];
       if (committed.length > 0 && aborted.length > 0)
-        return { ok: false, text: `${sideOf(committed[0]!).title} is not atomic: ${listOf(committed)} committed, but ${listOf(aborted)} aborted.` };
+        return {
+          ok: false,
+          text: `${sideOf(committed[0]!).title} is not atomic: ${listOf(committed.sort())} committed, but ${listOf(aborted)} aborted.`,
+        };
     }
     return { ok: true, text: "No transaction has committed on one node and aborted on another." };
   }
 
   function cellOf(id: string): Cell {
     const { transaction, holdsLock } = stateOf(id);
-    return isUp(id) ? { text: `${transaction}${holdsLock ? ", locked" : ""}`, tone: tones[transaction] } : "down";
+    return isUp(id)
+      ? { text: `${transaction}${holdsLock ? ", locked" : ""}`, tone: tones[transaction] }
+      : "down";
   }
 
   return {
     async start(host) {
       const side = sideOf(host.id);
-      const participants = host.id === side.coordinator ? [] : [await openKeyValues(host, { name: "orders" })];
-      const node = await createCoordinator(host, { participants, termination: side.termination, timeoutMs: 30_000, resendIntervalMs: 3_000 });
+      const participants =
+        host.id === side.coordinator ? [] : [await openKeyValues(host, { name: "orders" })];
+      const node = await createCoordinator(host, {
+        participants,
+        termination: side.termination,
+        timeoutMs: 30_000,
+        resendIntervalMs: 3_000,
+      });
       // A crash ends the work that was not prepared.
       for (const states of steps.values())
-        if (["working", "voting", "deciding", "preparing"].includes(states.get(host.id) ?? "")) states.delete(host.id);
+        if (["working", "voting", "deciding", "preparing"].includes(states.get(host.id) ?? ""))
+          states.delete(host.id);
       node.on("step", ({ transaction, state }) => {
         if (!steps.has(transaction)) {
           steps.set(transaction, new Map());
@@ -95,7 +133,7 @@ function create(sides: readonly Side[], { note, isUp }: Context<State>): Model<C
     observe(_, id): Look<State> {
       const state = stateOf(id);
       const role = state.transaction;
-      const note = id === sideOf(id).coordinator ? "coordinator" : state.holdsLock ? "holds a lock" : undefined;
+      const note = id === sideOf(id).coordinator ? "coordinator" : state.holdsLock ? "locked" : undefined;
       return { tone: tones[role], role, note, state };
     },
     describe,
@@ -103,7 +141,9 @@ function create(sides: readonly Side[], { note, isUp }: Context<State>): Model<C
       const order = ++orders;
       note(id, "begins a transaction");
       const { status } = await node.transaction(async (tx) => {
-        const stores = sideOf(id).participants.map((node) => tx.on({ node, name: "orders", session: keyValueSession }));
+        const stores = sideOf(id).participants.map((node) =>
+          tx.on({ node, name: "orders", session: keyValueSession }),
+        );
         await Promise.all(stores.map((store) => store.put("last order", order)));
       });
       note(id, `answers its caller: ${status}`);
@@ -114,11 +154,15 @@ function create(sides: readonly Side[], { note, isUp }: Context<State>): Model<C
         {
           kind: "table",
           title: "The transaction",
-          about: "A prepared participant has voted yes. It has promised to follow the decision, and keeps its lock until then.",
+          about:
+            "A prepared participant has voted yes. It has promised to follow the decision, and keeps its lock until then.",
           head: ["", ...sides.map(({ title }) => title)],
           rows: [
             ["coordinator", ...sides.map(({ coordinator }) => cellOf(coordinator))],
-            ...as.map((_, i) => [`participant ${i + 1}`, ...sides.map(({ participants }) => cellOf(participants[i]!))]),
+            ...as.map((_, i) => [
+              `participant ${i + 1}`,
+              ...sides.map(({ participants }) => cellOf(participants[i]!)),
+            ]),
           ],
         },
       ],
@@ -134,22 +178,33 @@ const blocking: Story<State>[] = [
     name: "blocks",
     title: "The coordinator crashes",
     async play(d) {
-      d.say("The same transaction will run twice: with two-phase commit (2PC) under A, and with three-phase commit (3PC) under B.");
+      d.say(
+        "The same transaction will run twice: with two-phase commit (2PC) under A, and with three-phase commit (3PC) under B.",
+      );
       await d.act("begin");
       await d.untilSent(({ what }) => what === "can you commit?");
-      d.say("Each participant has made the change, and has locked the data. The coordinators now ask for votes.");
+      d.say(
+        "Each participant has made the change, and has locked the data. The coordinators now ask for votes.",
+      );
       await d.untilSent(({ what }) => what === "votes yes");
-      d.say("All vote yes. A yes is a promise: the participant may no longer abort on its own. Now both coordinators crash.");
+      d.say(
+        "All vote yes. A yes is a promise: the participant may no longer abort on its own. Now both coordinators crash.",
+      );
       await d.act("crash", "A");
       await d.act("crash", "B");
       await allAre(d, bs, "committed", "aborted");
-      d.say(`In 3PC, a majority must record a decision before any node applies it. So b1, b2 and b3 could ask each other, and have safely ${d.state("b1").transaction} without B.`);
+      d.say(
+        `In 3PC, a majority must record a decision before any node applies it. So b1, b2 and b3 could ask each other, and have safely ${d.state("b1").transaction} without B.`,
+      );
       await d.untilSent(({ from, what }) => as.includes(from) && what === "do you know the decision?");
-      d.say("In 2PC, the coordinator decides alone. a1, a2 and a3 ask each other, but none of them knows what A has decided. They must keep their locks and wait: 2PC blocks.");
-      await d.wait(5_000);
+      d.say(
+        "In 2PC, the coordinator decides alone. a1, a2 and a3 ask each other, but none of them knows what A has decided. They must keep their locks and wait: 2PC blocks.",
+      );
       await d.act("restart", "A");
       await allAre(d, as, "aborted");
-      d.say("Only the restart of A ends the wait. A finds no decision on its disk, so the transaction aborts. The next story shows why the participants could not guess that.");
+      d.say(
+        "Only the restart of A ends the wait. A finds no decision on its disk, so the transaction aborts. The next story shows why the participants could not guess that.",
+      );
     },
   },
   {
@@ -159,17 +214,25 @@ const blocking: Story<State>[] = [
       d.say("This time, the coordinators will crash a moment later, after they have counted the votes.");
       await d.act("begin");
       const next = await d.untilSent(({ what }) => what === "commit" || what === "prepare to commit");
-      d.say("A has written its decision to disk: commit. The decision is final. B only announces that it intends to commit. Now both crash, and these messages are lost.");
+      d.say(
+        "A has written its decision to disk: commit. The decision is final. B only announces that it intends to commit. Now both crash, and these messages are lost.",
+      );
       for (const { id } of next) await d.act("drop", id);
       await d.act("crash", "A");
       await d.act("crash", "B");
       await allAre(d, bs, "committed", "aborted");
-      d.say(`B could not decide without a majority, so b1, b2 and b3 are free to decide. They have ${d.state("b1").transaction}.`);
+      d.say(
+        `B could not decide without a majority, so b1, b2 and b3 are free to decide. They have ${d.state("b1").transaction}.`,
+      );
       await d.untilSent(({ from, what }) => as.includes(from) && what === "do you know the decision?");
-      d.say("a1, a2 and a3 have seen exactly the same messages as in the first story. There, the outcome was abort. Here, it is commit. Either guess would be wrong in one story.");
+      d.say(
+        "a1, a2 and a3 have received exactly the same messages as in the first story. There, the outcome was abort. Here, it is commit. Either guess would be wrong in one story.",
+      );
       await d.act("restart", "A");
       await allAre(d, as, "committed");
-      d.say("A is back, reads its decision, and the participants commit. 2PC blocks because the only copy of the decision can be on a node that is down.");
+      d.say(
+        "A is back, reads its decision, and the participants commit. 2PC blocks because the only copy of the decision can be on a node that is down.",
+      );
     },
   },
 ];
@@ -178,21 +241,37 @@ const partition: Story<State> = {
   name: "partition",
   title: "A partition breaks textbook 3PC",
   async play(d) {
-    d.say("Textbook 3PC, under A, takes a silent node for crashed. The 3PC under B decides only with a majority. We will split both networks in half.");
+    d.say(
+      "Textbook 3PC, under A, assumes that a silent node has crashed. The 3PC under B decides only with a majority. We will cut off one participant of each.",
+    );
     await d.act("begin");
     await d.untilSent(({ what }) => what === "prepare to commit");
-    const halves = [["A", "a1", "a2", "a3"], ["B", "b1", "b2", "b3"]];
-    for (const ids of halves) for (const one of ids.slice(0, 2)) for (const other of ids.slice(2)) await d.act("cut", one, other);
-    d.say('All have voted yes. The message "prepare to commit" will reach only the first participant of each side.');
-    await allAre(d, as, "committed", "aborted");
-    d.say("Each half of textbook 3PC has decided alone: a1 has committed, but a2 and a3 have aborted. The checker reports it. Under B, neither half is a majority, so both wait.");
-    for (const id of ["B", "b1"]) await d.act("heal", id);
-    await allAre(d, bs, "committed", "aborted");
-    d.say(`With their links healed, b1, b2 and b3 have all ${d.state("b1").transaction}. During a partition, a safe protocol sometimes has to wait.`);
+    await d.act("cut", "a3");
+    await d.act("cut", "b3");
+    d.say('All have voted yes. But the message "prepare to commit" will not reach a3 and b3.');
+    await allAre(d, ["a1", "a2", "b1", "b2"], "committed");
+    d.say(
+      "On both sides, the other three nodes have committed. a3 and b3 hear nothing, and try to take over.",
+    );
+    await allAre(d, ["a3"], "aborted");
+    d.say(
+      "a3 concludes that all others have crashed, and aborts alone. The checker reports it. b3 is no majority, so it waits. Now the links of b3 heal.",
+    );
+    await d.act("heal", "b3");
+    await allAre(d, bs, "committed");
+    d.say(
+      "b3 has learned the decision, and has committed too. During a partition, a safe protocol sometimes has to wait.",
+    );
   },
 };
 
-function setupOf(name: string, hint: string, stories: Story<State>[], left: Pick<Side, "title" | "termination">, right: string): Setup<Coordinator, State> {
+function setupOf(
+  name: string,
+  hint: string,
+  stories: Story<State>[],
+  left: Pick<Side, "title" | "termination">,
+  right: string,
+): Setup<Coordinator, State> {
   const sides: Side[] = [
     { ...left, coordinator: "A", participants: as },
     { title: right, termination: "quorum", coordinator: "B", participants: bs },
@@ -200,7 +279,10 @@ function setupOf(name: string, hint: string, stories: Story<State>[], left: Pick
   return {
     name,
     hint,
-    groups: sides.map(({ title, coordinator, participants }) => ({ title, nodes: [coordinator, ...participants] })),
+    groups: sides.map(({ title, coordinator, participants }) => ({
+      title,
+      nodes: [coordinator, ...participants],
+    })),
     latencyMs: 700,
     jitterMs: 1,
     fromMs: 100,
@@ -212,6 +294,18 @@ function setupOf(name: string, hint: string, stories: Story<State>[], left: Pick
 }
 
 export const setups: readonly Setup[] = [
-  setupOf("crashes", "Begin a transaction, and crash the coordinators at different moments. When does 2PC block, and when can its participants help each other?", blocking, { title: "2PC", termination: "coordinator" }, "3PC"),
-  setupOf("partitions", "Begin a transaction, and cut links at different moments. Can you make the checker report the side with the quorum, too?", [partition], { title: "Textbook 3PC", termination: "skeen-synchronous" }, "3PC with a quorum"),
+  setupOf(
+    "crashes",
+    "Begin a transaction, and crash the coordinators at different moments. When does 2PC block, and when can its participants help each other?",
+    blocking,
+    { title: "2PC", termination: "coordinator" },
+    "3PC",
+  ),
+  setupOf(
+    "partitions",
+    "Begin a transaction, and cut links at different moments. Can you make the checker report the side with the quorum, too?",
+    [partition],
+    { title: "Textbook 3PC", termination: "skeen-synchronous" },
+    "3PC with a quorum",
+  ),
 ];

@@ -5,7 +5,7 @@ import type { Verdict } from "../recording.ts";
 import type { Context, Director, Model, Setup, Story } from "../run/setup.ts";
 
 const nodes = ["ann", "bob", "cy"];
-const words: Readonly<Record<string, string>> = { ann: "red", bob: "big", cy: "old" };
+const words: Readonly<Record<string, string>> = { ann: "big", bob: "new", cy: "red" };
 const resendMs = 5_000;
 
 const shape = schema.map({ likes: schema.counter(), cart: schema.orSet<string>(), text: schema.text() });
@@ -52,15 +52,24 @@ function create({ note, state }: Context<Content>): Model<Replica, Content> {
     for (const ids of contents.values())
       if (new Set(ids.map((id) => JSON.stringify(state(id)))).size > 1)
         return { ok: false, text: `${ids.join(" and ")} have seen the same edits, but differ.` };
-    const text = contents.size === 1 ? "All replicas have seen the same edits, and are equal." : "Some edits are still missing on some replicas. Replicas with the same edits are equal.";
+    const text =
+      contents.size === 1
+        ? "All replicas have seen the same edits, and are equal."
+        : "Some edits are still missing on some replicas. Replicas with the same edits are equal.";
     return { ok: true, text };
   }
 
   return {
     start({ id, epoch, transport, clock }) {
       const before = replicas.get(id);
-      const document = decodeDocument(shape, before?.document.encode() ?? beginning, { replica: `${id}.${epoch}` });
-      const replica = { document, edits: new Set(before?.edits), channel: transport.open("updates", jsonCodec<Update>()) };
+      const document = decodeDocument(shape, before?.document.encode() ?? beginning, {
+        replica: `${id}.${epoch}`,
+      });
+      const replica = {
+        document,
+        edits: new Set(before?.edits),
+        channel: transport.open("updates", jsonCodec<Update>()),
+      };
       replicas.set(id, replica);
       replica.channel.receive((from, { bytes, edits }) => {
         document.apply(Uint8Array.from(bytes));
@@ -74,7 +83,10 @@ function create({ note, state }: Context<Content>): Model<Replica, Content> {
       clock.wake(clock.now() + (resendMs * (nodes.indexOf(id) + 1)) / nodes.length, resend);
       return replica;
     },
-    observe: ({ document, edits }) => ({ role: `${edits.size} edit${edits.size === 1 ? "" : "s"}`, state: document.value() }),
+    observe: ({ document, edits }) => ({
+      role: `${edits.size} edit${edits.size === 1 ? "" : "s"}`,
+      state: document.value(),
+    }),
     describe: (_, { bytes, edits }: Update) => ({
       topic: "updates",
       what: `its state, with ${edits.length} edit${edits.length === 1 ? "" : "s"}`,
@@ -99,7 +111,12 @@ function create({ note, state }: Context<Content>): Model<Replica, Content> {
           title: "The document on each replica",
           about: "Each replica sends its state after an edit, and again every five seconds.",
           head: ["replica", "likes (counter)", "cart (set)", "text"],
-          rows: nodes.map((id) => [id, String(state(id)!.likes), state(id)!.cart.join() || "empty", state(id)!.text]),
+          rows: nodes.map((id) => [
+            id,
+            String(state(id)!.likes),
+            state(id)!.cart.join() || "empty",
+            state(id)!.text,
+          ]),
         },
       ],
     }),
@@ -121,7 +138,9 @@ const stories: Story<Content>[] = [
         await d.act("like", id);
       }
       await d.until(() => d.state("ann").likes === 2);
-      d.say("Both sides show 2 likes, but they are different likes. The counter remembers which replica added what. Now cy comes back.");
+      d.say(
+        "Both sides show 2 likes, but they are different likes. The counter remembers which replica added what. Now cy comes back.",
+      );
       await d.act("heal", "cy");
       await allHave(d, ({ likes }) => likes === 4);
       d.say("All replicas show 4. They keep sending their states, but a merge never counts a like twice.");
@@ -140,10 +159,14 @@ const stories: Story<Content>[] = [
       await d.wait(1_000);
       await d.act("remove", "bob");
       await d.until(() => d.state("ann").cart.length === 0);
-      d.say("cy went offline and added milk again. Later, bob removed the milk. Which edit wins when cy comes back?");
+      d.say(
+        "cy went offline and added milk again. Later, bob removed the milk. Which edit wins when cy comes back?",
+      );
       await d.act("heal", "cy");
       await allHave(d, ({ cart }) => cart.length === 1);
-      d.say("The milk stays. A removal removes only the additions that its replica has seen, and bob had not seen the one by cy.");
+      d.say(
+        "The milk stays. A removal removes only the additions that its replica has seen, and bob had not seen the one by cy.",
+      );
     },
   },
   {
@@ -154,9 +177,13 @@ const stories: Story<Content>[] = [
       await d.wait(500);
       for (const id of nodes) await d.act("type", id);
       await d.wait(500);
-      d.say("Each replica shows its own word at once. The edits will arrive in a different order on each replica.");
-      await allHave(d, ({ text }) => text.length === "a red big old car".length);
-      d.say(`All replicas show "${d.state("ann").text}". Each character remembers its neighbors, and one rule orders the ties, so the words do not get mixed.`);
+      d.say(
+        "Each replica shows its own word at once. The edits will arrive in a different order on each replica.",
+      );
+      await allHave(d, ({ text }) => text.length === "a big new red car".length);
+      d.say(
+        `All replicas show "${d.state("ann").text}". Each character remembers its neighbors, and one rule orders the ties, so the words do not get mixed.`,
+      );
     },
   },
 ];

@@ -1,7 +1,16 @@
 import { createReplicatedMap, createRumors, type GossipChannel, type ReplicatedMap } from "@coterie/gossip";
 import { jsonCodec } from "@coterie/simulation";
 import type { Series } from "../recording.ts";
-import { type Context, type Description, type Director, type Model, names, type OneOf, type Setup, type Story } from "../run/setup.ts";
+import {
+  type Context,
+  type Description,
+  type Director,
+  type Model,
+  names,
+  type OneOf,
+  type Setup,
+  type Story,
+} from "../run/setup.ts";
 
 const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
 
@@ -35,7 +44,10 @@ function formulaOf(next: (s: number) => number): [number, number][] {
   });
 }
 
-function describeSync(_: string, { $case: type, value }: OneOf<Record<string, readonly unknown[] | undefined>>): Description {
+function describeSync(
+  _: string,
+  { $case: type, value }: OneOf<Record<string, readonly unknown[] | undefined>>,
+): Description {
   if ((value.give ?? value.entries ?? []).length > 0) return { topic: "updates", what: "sends the update" };
   return { topic: "comparisons", what: type === "request" ? "asks to compare" : "answers the comparison" };
 }
@@ -89,33 +101,50 @@ function createReplicas({ note, now, state }: Context<Version>): Model<Replica, 
     overview() {
       const all = modes.flatMap(({ nodes }) => nodes);
       const ok = all.every((id) => state(id)!.version <= latest);
-      const text = latest === 0 ? "All replicas are equal." : `${reached.size} of ${all.length} nodes have the latest version.`;
-      const about = "Solid lines show this run. Dashed lines show the formulas, for rounds in lockstep. If a share s lacks the update, the next round leaves s·e^(s−1) with push, s² with pull, and s²·e^(s−1) with both.";
+      const text =
+        latest === 0
+          ? "All replicas are equal."
+          : `${reached.size} of ${all.length} nodes have the latest version.`;
+      const about =
+        "Solid lines show this run. Dashed lines show the formulas: if a share s lacks the update, the next round leaves s·exp(s−1) with push, s² with pull, and s²·exp(s−1) with both. Real nodes are not in lockstep, so an update can make several hops in one round.";
       return {
         verdict: { ok, text: ok ? text : "A node has a version that was never written." },
-        panels: [{ kind: "chart", title: "Nodes with the update", about, rounds, series: modes.map(seriesOf) }],
+        panels: [
+          { kind: "chart", title: "Nodes with the update", about, rounds, series: modes.map(seriesOf) },
+        ],
       };
     },
   };
 }
 
-const countOf = (d: Director<Version>, nodes: readonly string[]): number => nodes.filter((id) => d.state(id).version > 0).length;
+const countOf = (d: Director<Version>, nodes: readonly string[]): number =>
+  nodes.filter((id) => d.state(id).version > 0).length;
 
 const syncStories: Story<Version>[] = [
   {
     name: "anti-entropy",
     title: "Push, pull, or both",
     async play(d) {
-      const [push, pull, both] = modes.map(({ nodes }) => () => countOf(d, nodes)) as [() => number, () => number, () => number];
+      const [push, pull, both] = modes.map(
+        ({ nodes }) =>
+          () =>
+            countOf(d, nodes),
+      ) as [() => number, () => number, () => number];
       await d.act("write");
       await d.wait(10);
-      d.say("One node of each cluster has an update. In every round, each node compares its data with a random peer. With push it gives what the peer lacks, and with pull it takes what it lacks itself.");
+      d.say(
+        "One node of each cluster has an update. In every round, each node compares its data with a random peer. With push it gives what the peer lacks, and with pull it takes what it lacks itself.",
+      );
       await d.until(() => both() === size);
       d.say(`Push-pull has reached all ${size} nodes, while push has reached ${push()} and pull ${pull()}.`);
       await d.until(() => pull() === size);
-      d.say(`Pull ends quickly: a node that lacks the update almost surely asks one that has it. Push is at ${push()}, because the last nodes must wait until a peer happens to pick them.`);
+      d.say(
+        `Pull ends quickly: a node that lacks the update almost surely asks one that has it. Push is at ${push()}, because the last nodes must wait until a peer happens to pick them.`,
+      );
       await d.until(() => push() === size);
-      d.say("Anti-entropy never stops, so it reaches every node in the end. The price is that the nodes keep comparing when there is no news.");
+      d.say(
+        "Anti-entropy never stops, so it reaches every node in the end. The price is that the nodes keep comparing when there is no news.",
+      );
     },
   },
   {
@@ -128,7 +157,9 @@ const syncStories: Story<Version>[] = [
       await d.wait(10);
       d.say("The node at the bottom of each cluster is cut off while an update spreads.");
       await d.until(() => modes.every(({ nodes }) => countOf(d, nodes) === size - 1));
-      d.say("All other nodes have the update. No node remembers which peer has missed it. Now the links heal.");
+      d.say(
+        "All other nodes have the update. No node remembers which peer has missed it. Now the links heal.",
+      );
       for (const id of away) await d.act("heal", id);
       await d.until(() => countOf(d, away) === away.length);
       d.say("The regular comparisons have found the difference and repaired it.");
@@ -192,7 +223,9 @@ function createCrowds({ note, now, state }: Context<Heard>): Model<GossipChannel
       return { tone: now.stillSpreads > 0 ? "warn" : own.size > 0 ? "lead" : undefined, state: now };
     },
     describe: (_, { rumors }: { rumors: readonly unknown[] }) =>
-      rumors.length > 0 ? { topic: "rumors", what: "tells the rumor" } : { topic: "feedback", what: "knew it already" },
+      rumors.length > 0
+        ? { topic: "rumors", what: "tells the rumor" }
+        : { topic: "feedback", what: "knew it already" },
     perform(_, rumors, id) {
       if (now() !== toldAt) [latest, toldAt] = [latest + 1, now()];
       note(id, `starts rumor ${latest}`);
@@ -200,12 +233,15 @@ function createCrowds({ note, now, state }: Context<Heard>): Model<GossipChannel
       rumors.tell(latest);
     },
     overview: () => ({
-      verdict: { ok: !twice, text: twice ? `${twice} has delivered a rumor twice.` : "No node has delivered a rumor twice." },
+      verdict: {
+        ok: !twice,
+        text: twice ? `${twice} has delivered a rumor twice.` : "No node has delivered a rumor twice.",
+      },
       panels: [
         {
           kind: "table",
           title: `Nodes that a rumor has not reached${latest > 1 ? `, mean of ${latest} rumors` : ""}`,
-          about: "The formula s = e^−(k+1)(1−s) gives the share that a rumor misses in a large cluster.",
+          about: "The formula s = exp(−(k+1)(1−s)) gives the share that a rumor misses in a large cluster.",
           head: ["", "still spreading", "not reached", "formula"],
           rows: crowds.map(({ k, nodes }) => {
             const states = nodes.map((id) => state(id)!);
@@ -224,14 +260,24 @@ const rumorStory: Story<Heard> = {
   title: "Rumors die out",
   async play(d) {
     const all = crowds.flatMap(({ nodes }) => nodes);
-    const missed = crowds.map(({ nodes }) => () => nodes.filter((id) => d.state(id).heard === 0).length);
+    const missed = crowds.map(
+      ({ nodes }) =>
+        () =>
+          nodes.filter((id) => d.state(id).heard === 0).length,
+    );
     await d.act("tell");
     await d.wait(10);
-    d.say("One node of each cluster starts a rumor. A node that spreads it (amber) calls a random peer in every round. If the peer knew it already, the node stops with probability 1/k.");
+    d.say(
+      "One node of each cluster starts a rumor. A node that spreads it (amber) calls a random peer in every round. If the peer knew it already, the node stops with probability 1/k.",
+    );
     await d.wait(4_000);
-    d.say("As more nodes know the rumor, more calls are wasted, and the callers stop (blue). A small k makes them stop sooner.");
+    d.say(
+      "As more nodes know the rumor, more calls are wasted, and the callers stop (blue). A small k makes them stop sooner.",
+    );
     await d.until(() => all.every((id) => d.state(id).stillSpreads === 0));
-    d.say(`The rumor has died out. It has missed ${missed[0]!()} of ${crowd} nodes with k = 1, ${missed[1]!()} with k = 2, and ${missed[2]!()} with k = 4. Rumors cost nothing once they end, but only anti-entropy reaches every node.`);
+    d.say(
+      `The rumor has died out. It has missed ${missed[0]!()} of ${crowd} nodes with k = 1, ${missed[1]!()} with k = 2, and ${missed[2]!()} with k = 4. Rumors cost nothing once they end, but only anti-entropy reaches every node.`,
+    );
   },
 };
 

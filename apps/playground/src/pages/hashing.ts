@@ -2,7 +2,15 @@ import { HashRing, type Placement, Rendezvous } from "@coterie/hashing";
 import type { Channel, Host } from "@coterie/host";
 import { jsonCodec } from "@coterie/simulation";
 import type { Cell, Panel } from "../recording.ts";
-import { type Context, type Director, listOf, type Model, names, type Setup, type Story } from "../run/setup.ts";
+import {
+  type Context,
+  type Director,
+  listOf,
+  type Model,
+  names,
+  type Setup,
+  type Story,
+} from "../run/setup.ts";
 
 const router = "app";
 const servers = names("s", 5);
@@ -10,7 +18,9 @@ const shownKeys = ["apple", "berry", "cherry", "fig", "grape", "lemon", "mango",
 const allKeys = names("key ", 1_000);
 const pingMs = 2_000;
 
-type Message = { readonly type: "ping" | "pong" } | { readonly type: "get"; readonly key: string; readonly by: string };
+type Message =
+  | { readonly type: "ping" | "pong" }
+  | { readonly type: "get"; readonly key: string; readonly by: string };
 
 interface Node {
   readonly channel: Channel<Message>;
@@ -31,11 +41,17 @@ interface Method {
 }
 
 const percent = (keys: readonly string[]): string => `${Math.round((100 * keys.length) / allKeys.length)} %`;
-const movedBy = ({ now, before }: Method, keys: readonly string[]): string[] => keys.filter((key) => now.owner(key) !== before.owner(key));
+const movedBy = ({ now, before }: Method, keys: readonly string[]): string[] =>
+  keys.filter((key) => now.owner(key) !== before.owner(key));
 
 function create(virtualNodes: number, { note }: Context<State>): Model<Node, State> {
   const options = { virtualNodes, arcs: 1_024 };
-  const methodOf = (name: string, place: Method["place"]): Method => ({ name, place, now: place(servers), before: place(servers) });
+  const methodOf = (name: string, place: Method["place"]): Method => ({
+    name,
+    place,
+    now: place(servers),
+    before: place(servers),
+  });
   const ring = methodOf("ring", (ids) => new HashRing(ids, options));
   const rendezvous = methodOf("rendezvous", (ids) => new Rendezvous(ids));
   const methods = [ring, rendezvous];
@@ -50,7 +66,9 @@ function create(virtualNodes: number, { note }: Context<State>): Model<Node, Sta
     members = servers.filter((id) => (id === server ? isAlive : members.includes(id)));
     for (const method of methods) {
       [method.before, method.now] = [method.now, method.place(members)];
-      if (movedBy(method, allKeys).some((key) => (isAlive ? method.now : method.before).owner(key) !== server))
+      if (
+        movedBy(method, allKeys).some((key) => (isAlive ? method.now : method.before).owner(key) !== server)
+      )
         wrong ??= `The ${method.name} has moved a key between two other servers than ${server}.`;
     }
     note(router, `${isAlive ? "adds" : "removes"} ${server}`, `${isAlive ? "+" : "−"}${server}`);
@@ -78,15 +96,24 @@ function create(virtualNodes: number, { note }: Context<State>): Model<Node, Sta
     const rankingOf = (key: string): Cell[] => {
       const [owner, ...next] = rendezvous.now.owners(key, members.length);
       const before = rendezvous.before.owner(key);
-      return [key, before === owner ? owner! : { text: `${owner}, was ${before}`, tone: "warn" }, next.join(" ")];
+      return [
+        key,
+        before === owner ? owner! : { text: `${owner}, was ${before}`, tone: "warn" },
+        next.join(" "),
+      ];
     };
-    const shareOf = ({ now }: Method, id: string): string => percent(allKeys.filter((key) => now.owner(key) === id));
+    const shareOf = ({ now }: Method, id: string): string =>
+      percent(allKeys.filter((key) => now.owner(key) === id));
     return [
       {
         kind: "table",
         title: "Shares of 1,000 keys",
         head: ["", ...servers, "moved"],
-        rows: methods.map((method) => [method.name, ...servers.map((id) => shareOf(method, id)), percent(movedBy(method, allKeys))]),
+        rows: methods.map((method) => [
+          method.name,
+          ...servers.map((id) => shareOf(method, id)),
+          percent(movedBy(method, allKeys)),
+        ]),
       },
       {
         kind: "ring",
@@ -121,36 +148,57 @@ function create(virtualNodes: number, { note }: Context<State>): Model<Node, Sta
     },
     observe: (_, id) =>
       id === router
-        ? { tone: "lead", role: "router", note: `uses ${members.length} of ${servers.length} servers`, state: { servers: members } }
+        ? {
+            tone: "lead",
+            role: "router",
+            note: `uses ${members.length} of ${servers.length} servers`,
+            state: { servers: members },
+          }
         : { role: "server", state: { requests: requests.get(id) ?? 0 } },
     describe: (_, message: Message) =>
-      message.type === "get" ? { topic: `by ${message.by}`, what: `get ${message.key}` } : { topic: "pings", what: message.type },
+      message.type === "get"
+        ? { topic: `by ${message.by}`, what: `get ${message.key}` }
+        : { topic: "pings", what: message.type },
     perform(_, { channel }) {
       const key = shownKeys[lookups++ % shownKeys.length]!;
       for (const { name, now } of methods) channel.send(now.owner(key), { type: "get", key, by: name });
-      note(router, `finds ${key} on ${listOf(methods.map(({ name, now }) => `${now.owner(key)} by ${name}`))}`, key);
+      note(
+        router,
+        `finds ${key} on ${listOf(methods.map(({ name, now }) => `${now.owner(key)} by ${name}`))}`,
+        key,
+      );
     },
     overview: () => ({
-      verdict: { ok: !wrong, text: wrong ?? "Keys have moved only from a server that left, or to a server that joined." },
+      verdict: {
+        ok: !wrong,
+        text: wrong ?? "Keys have moved only from a server that left, or to a server that joined.",
+      },
       panels: panels(),
     }),
   };
 }
 
-const untilServers = (d: Director<State>, count: number): Promise<void> => d.until(() => d.state(router).servers!.length === count);
+const untilServers = (d: Director<State>, count: number): Promise<void> =>
+  d.until(() => d.state(router).servers!.length === count);
 
 const failure: Story<State> = {
   name: "failure",
   title: "A server fails and returns",
   async play(d) {
-    d.say("The router computes the owner of a key from the list of servers alone. With one point for each server, the ring is uneven. Now s3 will crash.");
+    d.say(
+      "The router computes the owner of a key from the list of servers alone. With one point for each server, the ring is uneven. Now s3 will crash.",
+    );
     await d.wait(500);
     await d.act("crash", "s3");
     await untilServers(d, 4);
-    d.say("The router has removed s3, and only the keys of s3 have moved. On the ring, its two neighbors get all of them. With rendezvous hashing, each key goes to its second choice, so all servers share the load.");
+    d.say(
+      "The router has removed s3, and only the keys of s3 have moved. On the ring, its two neighbors get all of them. With rendezvous hashing, each key goes to its second choice, so all servers share the load.",
+    );
     await d.act("restart", "s3");
     await untilServers(d, 5);
-    d.say("s3 is back and gets exactly its old keys. With hash(key) modulo the number of servers, four of five keys would have moved each time.");
+    d.say(
+      "s3 is back and gets exactly its old keys. With hash(key) modulo the number of servers, four of five keys would have moved each time.",
+    );
   },
 };
 
@@ -158,11 +206,15 @@ const points: Story<State> = {
   name: "points",
   title: "More points even out the ring",
   async play(d) {
-    d.say("Now each server has 32 points on the ring, called virtual nodes. The shares are much closer to 20 %. Again, s3 will crash.");
+    d.say(
+      "Now each server has 32 points on the ring, called virtual nodes. The shares are much closer to 20 %. Again, s3 will crash.",
+    );
     await d.wait(500);
     await d.act("crash", "s3");
     await untilServers(d, 4);
-    d.say("The many small arcs of s3 had different neighbors, so all servers take a part. A ring needs memory for its points. Rendezvous hashing needs none, but computes one hash for each server in every lookup.");
+    d.say(
+      "The many small arcs of s3 had different neighbors, so all servers take a part. A ring needs memory for its points. Rendezvous hashing needs none, but computes one hash for each server in every lookup.",
+    );
   },
 };
 
@@ -179,4 +231,7 @@ const setupOf = (name: string, virtualNodes: number, story: Story<State>): Setup
   create: (context) => create(virtualNodes, context),
 });
 
-export const setups: readonly Setup[] = [setupOf("one-point", 1, failure), setupOf("many-points", 32, points)];
+export const setups: readonly Setup[] = [
+  setupOf("one-point", 1, failure),
+  setupOf("many-points", 32, points),
+];

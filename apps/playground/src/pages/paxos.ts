@@ -1,6 +1,15 @@
 import { createSynod, type Synod } from "@coterie/paxos";
 import type { Verdict } from "../recording.ts";
-import { type Context, type Description, type Director, type Model, names, type OneOf, type Setup, type Story } from "../run/setup.ts";
+import {
+  type Context,
+  type Description,
+  type Director,
+  type Model,
+  names,
+  type OneOf,
+  type Setup,
+  type Story,
+} from "../run/setup.ts";
 
 interface Ballot {
   readonly number: number;
@@ -24,7 +33,13 @@ interface State {
 }
 
 const nodes = names("n", 5);
-const colors: Readonly<Record<string, string>> = { n1: "red", n2: "green", n3: "gold", n4: "pink", n5: "blue" };
+const colors: Readonly<Record<string, string>> = {
+  n1: "red",
+  n2: "green",
+  n3: "gold",
+  n4: "pink",
+  n5: "blue",
+};
 
 /** Ballots are ordered by their number, and then by their node. */
 const ballotOf = ({ number, node }: Ballot): string => `${number}.${node}`;
@@ -32,7 +47,11 @@ const colorOf = (value: Uint8Array): string => JSON.parse(new TextDecoder().deco
 const proposalOf = ({ ballot, value }: Proposal) => ({ ballot: ballotOf(ballot), color: colorOf(value) });
 
 function describe(_: string, { body: { $case: type, value } }: { body: OneOf<unknown> }): Description {
-  const say = (topic: string, what: string, fields: object): Description => ({ topic, what, body: { type, ...fields } });
+  const say = (topic: string, what: string, fields: object): Description => ({
+    topic,
+    what,
+    body: { type, ...fields },
+  });
   switch (type) {
     case "prepare":
     case "refused": {
@@ -44,7 +63,10 @@ function describe(_: string, { body: { $case: type, value } }: { body: OneOf<unk
     case "promise": {
       const promise = value as { ballot: Ballot; accepted?: Proposal };
       const [ballot, accepted] = [ballotOf(promise.ballot), promise.accepted && proposalOf(promise.accepted)];
-      return say("phase 1", `promise ${ballot}${accepted ? `, has accepted ${accepted.color}` : ""}`, { ballot, accepted });
+      return say("phase 1", `promise ${ballot}${accepted ? `, has accepted ${accepted.color}` : ""}`, {
+        ballot,
+        accepted,
+      });
     }
     case "accept":
     case "accepted": {
@@ -71,7 +93,12 @@ function create({ note, state }: Context<State>): Model<Node, State> {
   }
   return {
     start: async (host) =>
-      (await createSynod<string>(host, { name: "color", acceptors: nodes, retryMs: 4_000, timeoutMs: 120_000 })) as Node,
+      (await createSynod<string>(host, {
+        name: "color",
+        acceptors: nodes,
+        retryMs: 4_000,
+        timeoutMs: 120_000,
+      })) as Node,
     observe(node, id) {
       const { promised, accepted } = node.inspect().acceptor;
       const now: State = {
@@ -101,7 +128,8 @@ function create({ note, state }: Context<State>): Model<Node, State> {
         {
           kind: "table",
           title: "What each node has on its disk",
-          about: "A ballot such as 1.n5 is a number and its proposer. Ballots are ordered by number, and then by name.",
+          about:
+            "A ballot such as 1.n5 is a number and its proposer. Ballots are ordered by number, and then by name.",
           head: ["node", "promised", "accepted", "knows as chosen"],
           rows: nodes.map((id) => {
             const { promised, accepted, chosen } = state(id)!;
@@ -125,11 +153,17 @@ const stories: Story<State>[] = [
       d.say("Every node is an acceptor, and every node may propose. n1 will propose red.");
       await d.act("propose", "n1");
       await d.untilSent(({ what }) => what.startsWith("prepare"));
-      d.say("Phase 1: n1 picks the ballot 1.n1. It asks the acceptors to promise that they will refuse all lower ballots.");
+      d.say(
+        "Phase 1: n1 picks the ballot 1.n1. It asks the acceptors to promise that they will refuse all lower ballots.",
+      );
       await d.untilSent(({ what }) => what.startsWith("accept red"));
-      d.say("Phase 2: a majority has promised, and none of them had accepted a color before. So n1 may ask them to accept its own color.");
+      d.say(
+        "Phase 2: a majority has promised, and none of them had accepted a color before. So n1 may ask them to accept its own color.",
+      );
       await allKnow(d, nodes, "red");
-      d.say("A majority has accepted red in one ballot, so red is chosen. Open n5 and propose: it will get red, too.");
+      d.say(
+        "A majority has accepted red in one ballot, so red is chosen. Open n5 and propose: it will get red, too.",
+      );
     },
   },
   {
@@ -141,9 +175,13 @@ const stories: Story<State>[] = [
       await d.wait(750);
       await d.act("propose", "n5");
       await d.untilSent(({ what }) => what.startsWith("accept red"));
-      d.say("n1 has its promises, and asks the acceptors to accept red. But the higher ballot of n5 reaches them first.");
+      d.say(
+        "n1 has its promises, and asks the acceptors to accept red. But the higher ballot of n5 reaches them first.",
+      );
       await d.untilSent(({ topic }) => topic === "refusals");
-      d.say("The acceptors have now promised the ballot of n5, so they refuse red. If n1 tried again at once, the two could outbid each other forever. So n1 waits for a random time.");
+      d.say(
+        "The acceptors have now promised the ballot of n5, so they refuse red. If n1 tried again at once, the two could outbid each other forever. So n1 waits for a random time.",
+      );
       await allKnow(d, nodes, "blue");
       d.say("n5 has finished both phases, and blue is chosen. The caller on n1 gets the answer blue, too.");
     },
@@ -157,16 +195,21 @@ const stories: Story<State>[] = [
       for (const { id, to } of await d.untilSent(({ what }) => what.startsWith("accept red")))
         if (to === "n3" || to === "n5") await d.act("drop", id);
       await d.until(() => d.state("n2").accepted && d.state("n4").accepted);
-      for (const { id } of await d.untilSent(({ what }) => what.startsWith("accepted"))) await d.act("drop", id);
+      for (const { id } of await d.untilSent(({ what }) => what.startsWith("accepted")))
+        await d.act("drop", id);
       await d.act("crash", "n1");
       await d.act("crash", "n4");
       await d.wait(700);
-      d.say("n1, n2 and n4 have accepted red. They are a majority, so red is chosen. But their reports were lost, and n1 and n4 have crashed. Now n5 proposes blue.");
+      d.say(
+        "n1, n2 and n4 have accepted red. They are a majority, so red is chosen. But their reports were lost, and n1 and n4 have crashed. Now n5 proposes blue.",
+      );
       await d.act("propose", "n5");
       await d.untilSent(({ what }) => what.endsWith("has accepted red"));
       d.say("Any two majorities share a node. Here it is n2, whose promise says that it has accepted red.");
       await d.untilSent(({ from, what }) => from === "n5" && what.startsWith("accept red"));
-      d.say("n5 cannot know whether red was chosen. So it must give up blue, and propose red in its own ballot.");
+      d.say(
+        "n5 cannot know whether red was chosen. So it must give up blue, and propose red in its own ballot.",
+      );
       await allKnow(d, ["n2", "n3", "n5"], "red");
       d.say("Red is chosen again. This rule is why a chosen value never changes.");
     },

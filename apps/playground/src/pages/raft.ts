@@ -2,7 +2,17 @@ import { checkLinearizable, createRecorder, type RegisterInput, register } from 
 import { createRaft, type Entry, type Raft } from "@coterie/raft";
 import { decodeCommand, stateMachine, values } from "@coterie/state-machine";
 import type { Panel, Verdict } from "../recording.ts";
-import { type Context, type Description, type Director, listOf, type Model, names, type OneOf, type Setup, type Story } from "../run/setup.ts";
+import {
+  type Context,
+  type Description,
+  type Director,
+  listOf,
+  type Model,
+  names,
+  type OneOf,
+  type Setup,
+  type Story,
+} from "../run/setup.ts";
 
 type Node = Raft<number, null, null, number | null>;
 
@@ -16,7 +26,7 @@ interface State {
 }
 
 const nodes = names("n", 5);
-const columns = 8;
+const columns = 7;
 /** A client gives up before a new leader is elected. Otherwise its node would send the write again, to the new leader. */
 const patience = { timeoutMs: 4_000 };
 
@@ -32,11 +42,11 @@ const machine = () =>
 
 function commandOf(data: Uint8Array): string {
   const logged = decodeCommand(data);
-  return "command" in logged ? `x=${values.decode(logged.command)}` : logged.kind;
+  return "command" in logged ? `x=${values().decode(logged.command)}` : logged.kind;
 }
 
-/** A new leader appends an empty entry, and the first entry of a group names its members. */
-const whatOf = ({ kind, data }: Entry): string => (kind === 0 ? commandOf(data) : kind === 1 ? "no-op" : "setup");
+/** The members never change here, so an entry is a command, or the empty entry that a new leader appends. */
+const whatOf = ({ kind, data }: Entry): string => (kind === 0 ? commandOf(data) : "no-op");
 
 function describe(_: string, { term, body }: { term: number; body: OneOf }): Description {
   const { $case: type, value } = body;
@@ -66,7 +76,10 @@ function describe(_: string, { term, body }: { term: number; body: OneOf }): Des
       return say("clients", `forwards ${proposals.join(", ")}`, { proposals });
     }
     default:
-      return say(type.startsWith("greeting") ? "greetings" : "clients", type.replace(/[A-Z]/g, " $&").toLowerCase());
+      return say(
+        type.startsWith("greeting") ? "greetings" : "clients",
+        type.replace(/[A-Z]/g, " $&").toLowerCase(),
+      );
   }
 }
 
@@ -82,7 +95,8 @@ function logsOf({ state }: Context<State>): Panel {
     });
     return { id, squares };
   });
-  const about = "Each term has its own color. An entry is dashed until the node knows that it is committed.";
+  const about =
+    "Each term has its own color. An entry is dashed until the node knows that it is committed. A new leader appends a no-op.";
   return { kind: "logs", title: "Logs", about, caption: `From entry ${first + 1}`, rows };
 }
 
@@ -91,8 +105,9 @@ function create(context: Context<State>): Model<Node, State> {
   const recorder = createRecorder<RegisterInput<unknown>, unknown>();
   const leaders = new Map<number, string>();
   const committed: string[] = [];
-  let [calls, written, answered] = [0, 0, 0];
+  let [calls, written, reads] = [0, 0, 0];
   let wrong: string | undefined;
+  let linearizable = true;
 
   function check(id: string, { role, term, log, commitIndex }: State): void {
     const before = context.state(id);
@@ -112,12 +127,11 @@ function create(context: Context<State>): Model<Node, State> {
   function verdict(): Verdict {
     if (wrong) return { ok: false, text: wrong };
     const safe = "No term has two leaders, and no committed entry has changed.";
-    if (answered === 0) return { ok: true, text: safe };
+    if (reads === 0) return { ok: true, text: safe };
     return linearizable
       ? { ok: true, text: `${safe} The clients' history is linearizable.` }
       : { ok: false, text: "The clients' history is not linearizable." };
   }
-  let linearizable = true;
 
   return {
     start: (host) =>
@@ -132,7 +146,10 @@ function create(context: Context<State>): Model<Node, State> {
       const { role, term, vote, leader, commitIndex, log } = node.inspect();
       const entries = Array.from({ length: log.lastIndex }, (_, i) => {
         const entry = log.entry(i + 1);
-        return { term: log.term(i + 1) ?? 0, what: entry ? whatOf(entry) : (context.state(id)?.log[i]?.what ?? "") };
+        return {
+          term: log.term(i + 1) ?? 0,
+          what: entry ? whatOf(entry) : (context.state(id)?.log[i]?.what ?? ""),
+        };
       });
       const state = { role, term, votedFor: vote, leader, commitIndex, log: entries };
       check(id, state);
@@ -142,7 +159,11 @@ function create(context: Context<State>): Model<Node, State> {
     describe,
     async perform(verb, node, id) {
       const x = verb === "write" ? ++written : undefined;
-      const call = recorder.invoke(++calls, now(), x === undefined ? { op: "read" } : { op: "write", value: x });
+      const call = recorder.invoke(
+        ++calls,
+        now(),
+        x === undefined ? { op: "read" } : { op: "write", value: x },
+      );
       const what = x === undefined ? "the read" : `the write x=${x}`;
       note(id, `receives ${what}`, x === undefined ? "read" : `x=${x}`);
       try {
@@ -152,8 +173,9 @@ function create(context: Context<State>): Model<Node, State> {
       } catch {
         return note(id, `has not confirmed ${what} in time, so the client gives up`);
       }
-      answered++;
-      linearizable = checkLinearizable(recorder.history(), register).verdict !== "illegal";
+      // Writes alone cannot contradict each other.
+      if (x === undefined) reads++;
+      if (reads > 0) linearizable = checkLinearizable(recorder.history(), register).verdict !== "illegal";
     },
     overview: () => ({ verdict: verdict(), panels: [logsOf(context)] }),
   };
@@ -181,18 +203,26 @@ const stories: Story<State>[] = [
     async play(d) {
       d.say("All five nodes are followers. Each waits for a leader, for a random time.");
       const [asked] = await d.untilSent(({ topic }) => topic === "elections");
-      d.say(`${asked!.from} has waited long enough. It first asks whether it could win (a pre-vote), and then asks for real votes.`);
+      d.say(
+        `${asked!.from} has waited long enough. It first asks whether it could win (a pre-vote), and then asks for real votes.`,
+      );
       await d.until(() => leaderAmong(d, nodes));
       const leader = leaderAmong(d, nodes)!;
-      d.say(`${leader} has the votes of a majority, so it leads term ${d.state(leader).term}. Its heartbeats keep the others from starting an election.`);
+      d.say(
+        `${leader} has the votes of a majority, so it leads term ${d.state(leader).term}. Its heartbeats keep the others from starting an election.`,
+      );
       await settled(d, nodes);
       await d.act("write", leader);
       await d.untilSent(({ what }) => what === "append x=1");
-      d.say(`A client writes x=1. ${leader} appends the entry to its log and sends it to the followers. The entry is dashed: it is not committed yet.`);
+      d.say(
+        `A client writes x=1. ${leader} appends the entry to its log and sends it to the followers. The entry is dashed: it is not committed yet.`,
+      );
       await d.until(() => d.state(leader).commitIndex === d.state(leader).log.length);
       d.say(`A majority has stored x=1, so ${leader} commits the entry and answers the client.`);
       await settled(d, nodes);
-      d.say("The followers have learned of the commit. Every future leader will have this entry, because it needs a vote from that majority.");
+      d.say(
+        "The followers have learned of the commit. Every future leader will have this entry, because it needs a vote from that majority.",
+      );
     },
   },
   {
@@ -207,7 +237,9 @@ const stories: Story<State>[] = [
       d.say(`x=1 is committed. Now the leader ${old} crashes, and its heartbeats stop.`);
       const others = nodes.filter((id) => id !== old);
       const next = await settled(d, others);
-      d.say(`The other four are still a majority. They have elected ${next}, whose log has x=1. Next, a client writes x=2.`);
+      d.say(
+        `The other four are still a majority. They have elected ${next}, whose log has x=1. Next, a client writes x=2.`,
+      );
       await d.act("write", next);
       await settled(d, others);
       await d.act("restart", old);
@@ -227,15 +259,26 @@ const stories: Story<State>[] = [
       await d.act("cut", old);
       await d.act("write", old);
       await d.wait(100);
-      d.say(`${old} is cut off, but does not know it yet. It appends a client's write, x=1. The entry reaches no other node, so it cannot be committed.`);
+      d.say(
+        `${old} is cut off, but does not know it yet. It appends a client's write, x=1. The entry reaches no other node, so it cannot be committed.`,
+      );
       const next = await settled(d, others);
       await d.act("write", next);
       await settled(d, others);
-      d.say(`${listOf(others)} have elected ${next} and committed x=2. The log of ${old} now conflicts with theirs. Next, we heal the links.`);
+      d.say(
+        `${listOf(others)} have elected ${next} and committed x=2. The log of ${old} now conflicts with theirs. Next, we heal the links.`,
+      );
       await d.act("heal", old);
       await d.until(() => !has(d.state(old), "x=1"));
       await settled(d, nodes);
-      d.say(`The leader of the later term wins: ${old} has discarded x=1. No promise is broken, because the client never got a confirmation.`);
+      d.say(
+        `The leader of the later term wins: ${old} has discarded x=1. No promise is broken, because the client never got a confirmation.`,
+      );
+      await d.act("read", old);
+      await d.wait(2_000);
+      d.say(
+        `A read on ${old} returns x=2. The checker finds an order of the calls that explains all answers: the history is linearizable.`,
+      );
     },
   },
 ];
@@ -243,6 +286,8 @@ const stories: Story<State>[] = [
 const raft: Setup<Node, State> = {
   name: "raft",
   hint: "Try to make Raft discard an entry: open the leader, cut all its links, and write to it at once. Heal its links when the others have a new leader.",
+  // With this seed, the first election has a single candidate.
+  seed: 3,
   groups: [{ nodes }],
   latencyMs: 380,
   jitterMs: 30,

@@ -14,7 +14,8 @@ const icons = {
   pause: "M4 3h3v10H4zM9 3h3v10H9z",
 };
 
-const icon = (name: keyof typeof icons): TemplateResult => html`<svg viewBox="0 0 16 16" aria-hidden="true"><path d=${icons[name]} /></svg>`;
+const icon = (name: keyof typeof icons): TemplateResult =>
+  html`<svg viewBox="0 0 16 16" aria-hidden="true"><path d=${icons[name]} /></svg>`;
 
 const iconButton = (name: keyof typeof icons, label: string, key: string, act: () => void): TemplateResult =>
   html`<button type="button" class="icon" aria-label=${label} title="${label} (${key})" @click=${act}>${icon(name)}</button>`;
@@ -22,7 +23,10 @@ const iconButton = (name: keyof typeof icons, label: string, key: string, act: (
 /** `hint` is shown if the recording has no captions. */
 export function dock({ recording, at, timeOf }: Sight, playback: Playback, hint: string): TemplateResult {
   const { captions, from, to } = recording;
-  const index = Math.max(0, captions.findLastIndex((caption) => caption.at <= at));
+  const index = Math.max(
+    0,
+    captions.findLastIndex((caption) => caption.at <= at),
+  );
   const { isPlaying } = playback;
   const label = isPlaying ? "Pause" : index < captions.length - 1 ? "Continue" : "Play";
   const chapter = ({ at }: { at: number }, i: number): TemplateResult =>

@@ -4,15 +4,21 @@ import { isInTransit, linkOf, type Message } from "../recording.ts";
 import { type Controls, isChosen, outageOf, type Sight, titleOf } from "./sight.ts";
 
 const listedMax = 12;
+const peersShownMax = 6;
 
 /** JSON with one line for each field. Parts that are short stay on one line. */
 function pretty(value: unknown, indent = ""): string {
   const flat = JSON.stringify(value, undefined, 1).replaceAll(/\n */g, " ");
-  if (typeof value !== "object" || value === null || (indent !== "" && flat.length + indent.length < 44)) return flat;
+  if (typeof value !== "object" || value === null || (indent !== "" && flat.length + indent.length < 44))
+    return flat;
   const inner = `${indent}  `;
   const isList = Array.isArray(value);
-  const lines = Object.entries(value).map(([key, part]) => `${inner}${isList ? "" : `${key}: `}${pretty(part, inner)}`);
-  return lines.length === 0 ? flat : `${isList ? "[" : "{"}\n${lines.join(",\n")}\n${indent}${isList ? "]" : "}"}`;
+  const lines = Object.entries(value).map(
+    ([key, part]) => `${inner}${isList ? "" : `${key}: `}${pretty(part, inner)}`,
+  );
+  return lines.length === 0
+    ? flat
+    : `${isList ? "[" : "{"}\n${lines.join(",\n")}\n${indent}${isList ? "]" : "}"}`;
 }
 
 /** A suite may describe its messages in any way, and long ones are cut off. */
@@ -30,7 +36,9 @@ export const button = (label: string, act: () => void, isOff = false): TemplateR
 
 function nodeActions(sight: Sight, { commands, act }: Controls, id: string): TemplateResult {
   const isDown = outageOf(sight, id) === "down";
-  const peers = sight.recording.groups.find(({ nodes }) => nodes.includes(id))!.nodes.filter((one) => one !== id);
+  const peers = sight.recording.groups
+    .find(({ nodes }) => nodes.includes(id))!
+    .nodes.filter((one) => one !== id);
   const isCut = (peer: string): boolean => sight.frame.cuts.includes(linkOf(id, peer));
   const own = commands.filter(({ nodes, isJoint }) => !isJoint && (nodes?.includes(id) ?? true));
   return html`<div class="buttons own">${own.map(({ verb, label }) => button(label, () => act(verb, id), isDown))}</div>
@@ -39,13 +47,15 @@ function nodeActions(sight: Sight, { commands, act }: Controls, id: string): Tem
       ${button("Cut all links", () => act("cut", id), peers.every(isCut))}
       ${button("Heal all links", () => act("heal", id), !peers.some(isCut))}
     </div>
-    <div class="buttons peers" role="group" aria-label="Links of ${id}">
-      <span class="quiet">Cut or heal one link:</span>
+    <details ?open=${peers.length <= peersShownMax}>
+      <summary class="quiet">Cut or heal one link</summary>
+      <div class="buttons peers">
       ${peers.map((peer) => {
         const verb = isCut(peer) ? "heal" : "cut";
         return html`<button type="button" class=${verb} aria-label="${verb} the link to ${peer}" @click=${() => act(verb, id, peer)}>${peer}</button>`;
       })}
-    </div>`;
+      </div>
+    </details>`;
 }
 
 function drawNode(sight: Sight, id: string): TemplateResult {
@@ -53,7 +63,9 @@ function drawNode(sight: Sight, id: string): TemplateResult {
   const look = frame.looks[id];
   const outage = outageOf(sight, id);
   const own = recording.marks.filter((mark) => mark.node === id && mark.at <= at).slice(-listedMax);
-  const text = look ? pretty(look.state) : own.map((mark) => `${sight.timeOf(mark.at)}  ${mark.text}`).join("\n");
+  const text = look
+    ? pretty(look.state)
+    : own.map((mark) => `${sight.timeOf(mark.at)}  ${mark.text}`).join("\n");
   return html`<h2>Node ${id} <span class="quiet">${outage ?? look?.role}</span></h2>
     ${controls ? nodeActions(sight, controls, id) : nothing}
     <h3>${look ? (outage ? "Its state before the crash" : "Its state") : "Its last events"}</h3>
@@ -101,7 +113,10 @@ export function transit(sight: Sight): TemplateResult {
 }
 
 export function events({ recording, at, timeOf }: Sight): TemplateResult {
-  const latest = recording.marks.filter((mark) => mark.at <= at).slice(-50).reverse();
+  const latest = recording.marks
+    .filter((mark) => mark.at <= at)
+    .slice(-50)
+    .reverse();
   return html`<h2>Events <span class="quiet">newest first</span></h2>
     <ol class="events" tabindex="0" aria-label="Events">
       ${latest.map(({ at, node, text }) => html`<li><time>${timeOf(at)}</time><span><b>${node}</b> ${text}</span></li>`)}

@@ -46,23 +46,28 @@ function looksOf(sight: Sight, message: Message): string {
 function drawGroup(sight: Sight, { title, nodes, shares }: Group): TemplateResult {
   const { recording, at, frame } = sight;
   const flights = recording.messages
-    .filter(({ from, sentAt, endAt, reach }) => sentAt <= at && at < endAt + (reach < 1 ? fadeMs : 0) && nodes.includes(from))
-    .map((message): Flight => ({
-      from: message.from,
-      to: message.to,
-      done: progressOf(message, at),
-      looks: looksOf(sight, message),
-      title: titleOf(message),
-      choose: () => sight.choose({ message: message.id }),
-    }));
-  return html`<figure>
+    .filter(
+      ({ from, sentAt, endAt, reach }) =>
+        sentAt <= at && at < endAt + (reach < 1 ? fadeMs : 0) && nodes.includes(from),
+    )
+    .map(
+      (message): Flight => ({
+        from: message.from,
+        to: message.to,
+        done: progressOf(message, at),
+        looks: looksOf(sight, message),
+        title: titleOf(message),
+        choose: () => sight.choose({ message: message.id }),
+      }),
+    );
+  return html`<figure class=${nodes.length === 3 ? "triangle" : ""}>
     ${title ? html`<figcaption>${title}</figcaption>` : nothing}
     ${stage({
       title: title ?? "The nodes",
       nodes: nodes.map((id, i) => nodeOf(sight, id, shares?.[i])),
       links: linksOf(sight, nodes),
       flights,
-      arrows: frame.arrows ?? [],
+      arrows: (frame.arrows ?? []).map((arrow) => ({ ...arrow, looks: "" })),
       ...(frame.ticks && { ticks: frame.ticks }),
     })}
   </figure>`;
@@ -95,7 +100,10 @@ export function history(sight: Sight, windowMs: number): TemplateResult {
     to: from + windowMs,
     at,
     rowHeight: ids.length > 8 ? 26 : ids.length > 5 ? 34 : 46,
-    lanes: ids.map((id) => ({ id, looks: sight.frame.looks[id]?.tone === "lead" && !outageOf(sight, id) ? "leader" : "" })),
+    lanes: ids.map((id) => ({
+      id,
+      looks: sight.frame.looks[id]?.tone === "lead" && !outageOf(sight, id) ? "leader" : "",
+    })),
     lines: recording.messages.filter(({ sentAt, endAt }) => sentAt < at && endAt > from).map(lineOf),
     spans: recording.spans
       .filter((span) => span.from <= at && span.to > from)

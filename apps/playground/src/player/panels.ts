@@ -12,7 +12,8 @@ const drawCell = (cell: Cell): TemplateResult =>
 function drawChart(rounds: number, series: readonly Series[]): TemplateResult {
   const x = (round: number): number => 42 + (Math.min(round, rounds) / rounds) * 308;
   const y = (share: number): number => 150 - share * 140;
-  const points = (pairs: Series["measured"]): string => pairs.map(([round, share]) => `${x(round)},${y(share)}`).join(" ");
+  const points = (pairs: Series["measured"]): string =>
+    pairs.map(([round, share]) => `${x(round)},${y(share)}`).join(" ");
   return html`<svg class="chart" viewBox="0 0 360 186" role="img" aria-label="The share of nodes with the update after each round">
       ${[0, 0.5, 1].map((share) => svg`<line x1=${x(0)} x2=${x(rounds)} y1=${y(share)} y2=${y(share)} /><text x="36" y=${y(share) + 4} text-anchor="end">${share * 100} %</text>`)}
       ${Array.from({ length: rounds + 1 }, (_, round) => svg`<text x=${x(round)} y="166" text-anchor="middle">${round}</text>`)}

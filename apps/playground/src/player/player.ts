@@ -78,7 +78,10 @@ export class Player {
     const { pace = asItIs } = this.#options;
     this.#show = show;
     this.#topics = [...new Set([...this.#topics, ...recording.messages.map(({ topic }) => topic)])];
-    this.#paced = pace({ ...recording, messages: recording.messages.filter(({ topic }) => !this.#hidden.has(topic)) });
+    this.#paced = pace({
+      ...recording,
+      messages: recording.messages.filter(({ topic }) => !this.#hidden.has(topic)),
+    });
     this.playback.load(this.#paced.recording, this.#paced.fromRun(ms));
     this.#draw();
   }
@@ -98,7 +101,9 @@ export class Player {
   #choose(choice: Choice): void {
     this.#choice = choice;
     this.playback.pause();
-    this.#element.querySelector(".inspector h2")?.scrollIntoView({ block: narrow.matches ? "center" : "nearest" });
+    this.#element
+      .querySelector(".inspector h2")
+      ?.scrollIntoView({ block: narrow.matches ? "center" : "nearest" });
   }
 
   #filter({ colourOf }: Sight): TemplateResult {
@@ -106,10 +111,12 @@ export class Player {
       if (!this.#hidden.delete(topic)) this.#hidden.add(topic);
       this.update(this.#show, this.at);
     };
+    if (this.#topics.length < 2 && this.#hidden.size === 0) return html``;
     return html`<div class="filter" role="group" aria-label=${this.#options.topics}>
-      ${this.#topics.length > 0 ? html`<span class="quiet">${this.#options.topics}</span>` : nothing}
+      <span class="quiet">${this.#options.topics}</span>
       ${this.#topics.map(
-        (topic) => html`<label class=${colourOf(topic)}><input type="checkbox" .checked=${!this.#hidden.has(topic)} @change=${() => toggle(topic)} />${topic}</label>`,
+        (topic) =>
+          html`<label class=${colourOf(topic)}><input type="checkbox" .checked=${!this.#hidden.has(topic)} @change=${() => toggle(topic)} />${topic}</label>`,
       )}
     </div>`;
   }
@@ -130,19 +137,21 @@ export class Player {
       timeOf: (at) => timeOf(toRun(at)),
     };
     const { verdict, panels } = sight.frame;
-    const [first, ...others] = panels.map((panel) => html`<section class="panel">${drawPanel?.(panel)}</section>`);
+    const [first, ...others] = panels.map(
+      (panel) => html`<section class="panel">${drawPanel?.(panel)}</section>`,
+    );
     const joint = controls?.commands.filter(({ isJoint }) => isJoint) ?? [];
     const hasDiagram = recording.groups.flatMap(({ nodes }) => nodes).length <= lanesMax;
     const faults = recording.spans.filter(({ kind, from, to }) => kind === "fault" && from <= at && at < to);
     render(
       html`${dock(sight, this.playback, hint)}
         <div class="column">
+          ${others.length > 0 ? html`<div class="pair">${others}</div>` : nothing}
           <section class="network">
             <div class="buttons own">${joint.map(({ verb, label }) => button(label, () => controls!.act(verb)))}</div>
             ${stages(sight)} ${this.#filter(sight)}
             ${faults.map(({ text }) => html`<p class="bad">Fault: ${text}</p>`)}
           </section>
-          ${others.length > 0 ? html`<div class="pair more">${others}</div>` : nothing}
           ${hasDiagram ? html`<section class="history"><h2>Time diagram <span class="quiet">time runs to the right</span></h2>${history(sight, narrow.matches ? 6_000 : 12_000)}</section>` : nothing}
           <section class="log">${events(sight)}</section>
         </div>

@@ -23,10 +23,12 @@ export interface Sight {
   timeOf(at: number): string;
 }
 
-export const isChosen = ({ choice }: Sight, { id }: Message): boolean => "message" in choice && choice.message === id;
+export const isChosen = ({ choice }: Sight, { id }: Message): boolean =>
+  "message" in choice && choice.message === id;
 
 export const titleOf = ({ from, to, what }: Message): string => `${from} → ${to}: ${what}`;
 
 /** Whether a node is down or paused. */
 export const outageOf = ({ recording, at }: Sight, id: string): string | undefined =>
-  recording.spans.find(({ node, kind, from, to }) => node === id && kind !== "fault" && from <= at && at < to)?.kind;
+  recording.spans.find(({ node, kind, from, to }) => node === id && kind !== "fault" && from <= at && at < to)
+    ?.kind;

@@ -10,7 +10,12 @@ const gapMs = 300;
  */
 export function spaced(recording: Recording): Paced {
   const { from, to, messages, marks, spans, frames } = recording;
-  const all = [from, to, ...messages.flatMap(({ sentAt, endAt }) => [sentAt, endAt]), ...[...marks, ...frames].map(({ at }) => at)];
+  const all = [
+    from,
+    to,
+    ...messages.flatMap(({ sentAt, endAt }) => [sentAt, endAt]),
+    ...[...marks, ...frames].map(({ at }) => at),
+  ];
   const times = [...new Set(all)].filter((ms) => ms >= from && ms <= to).sort((a, b) => a - b);
   const last = times.length - 1;
 

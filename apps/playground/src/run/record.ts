@@ -2,7 +2,7 @@
 import { type Action, type Link, LinkError, quote } from "../link.ts";
 import type { Caption, Recording } from "../recording.ts";
 import { Run } from "./run.ts";
-import type { Command, Director, Setup } from "./setup.ts";
+import type { Command, Director, Sent, Setup } from "./setup.ts";
 
 /** A run, and what the reader can do with it. */
 export interface Recorded {
@@ -37,10 +37,11 @@ function directorOf<State>(run: Run<unknown, State>, setup: Setup, captions: Cap
     },
     async untilSent(matches) {
       const since = run.now;
-      const found = () => run.sent.filter((message) => message.at >= since && matches(message));
-      await until(() => found().length > 0);
+      const sentSince = (at: number): Sent[] =>
+        run.sent.filter((message) => message.at >= at && matches(message));
+      await until(() => sentSince(since).length > 0);
       await wait(setup.latencyMs * 0.4);
-      return found();
+      return sentSince(run.now - setup.latencyMs);
     },
   };
 }
@@ -56,7 +57,7 @@ export async function record(setups: readonly Setup[], link: Link): Promise<Reco
   );
   if (setup === undefined) throw new LinkError(`this page has no setup ${quote(link.setup!)}`);
 
-  const seed = story?.seed ?? link.seed ?? 1;
+  const seed = link.seed ?? setup.seed ?? 1;
   const run = new Run(setup, seed);
   const captions: Caption[] = [];
   await run.advance(setup.fromMs);

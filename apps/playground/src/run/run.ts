@@ -110,7 +110,9 @@ export class Run<Node, State> {
       this.#note(undefined, `The message "${message.what}" from ${message.from} to ${message.to} is ${fate}`);
       return true;
     }
-    const peers = this.#setup.groups.find(({ nodes }) => nodes.includes(one))?.nodes.filter((id) => id !== one);
+    const peers = this.#setup.groups
+      .find(({ nodes }) => nodes.includes(one))
+      ?.nodes.filter((id) => id !== one);
     if (verb === "cut" || verb === "heal") {
       if (peers === undefined || (args.length !== 1 && !(args.length === 2 && peers.includes(other))))
         return false;
@@ -183,7 +185,9 @@ export class Run<Node, State> {
     if (this.#frames.at(-1)?.at === this.now || this.now <= this.#setup.fromMs) this.#frames.pop();
     this.#frames.push({
       ...overview,
-      verdict: failure ? { ok: false, text: `${failure.node} has failed: ${failure.error}` } : overview.verdict,
+      verdict: failure
+        ? { ok: false, text: `${failure.node} has failed: ${failure.error}` }
+        : overview.verdict,
       at: this.now,
       looks: Object.fromEntries(Array.from(this.#looks, ([id, { look }]) => [id, look])),
       cuts: [...this.#cuts.keys()],
@@ -197,7 +201,9 @@ export class Run<Node, State> {
     const { latencyMs } = this.#setup;
     const held = heldAt !== undefined && { held: [heldAt, heldAt + delayMs] as const };
     if (droppedAt === undefined)
-      return held ? { ...message, ...held, endAt: endAt < heldAt + delayMs ? endAt + delayMs : endAt } : message;
+      return held
+        ? { ...message, ...held, endAt: endAt < heldAt + delayMs ? endAt + delayMs : endAt }
+        : message;
     const reach = Math.min(0.95, (Math.min(droppedAt, heldAt ?? droppedAt) - sentAt) / latencyMs);
     return { ...message, ...held, endAt: droppedAt, reach };
   }
@@ -207,8 +213,7 @@ export class Run<Node, State> {
     const { groups, fromMs, toMs, latencyMs } = this.#setup;
     await this.advance(toMs);
     const { entries } = this.#world.trace!;
-    if (this.#frames.length === 0)
-      throw new Error(`A node did not start: ${this.#world.failures[0]?.error}`);
+    if (this.#frames.length === 0) throw new Error(`A node did not start: ${this.#world.failures[0]?.error}`);
     return {
       groups,
       from: fromMs,
@@ -216,7 +221,9 @@ export class Run<Node, State> {
       messages: messagesOf(entries, ({ text }) => JSON.parse(text!), latencyMs)
         .filter(({ endAt }) => endAt > fromMs)
         .map((message) => this.#disturbed(message)),
-      marks: [...marksOf(entries), ...this.#notes].filter(({ at }) => at >= fromMs).sort((a, b) => a.at - b.at),
+      marks: [...marksOf(entries), ...this.#notes]
+        .filter(({ at }) => at >= fromMs)
+        .sort((a, b) => a.at - b.at),
       spans: spansOf(entries),
       frames: this.#frames,
     };

@@ -57,7 +57,7 @@ export interface Director<State> {
   wait(ms: number): Promise<void>;
   /** Throws if the condition does not hold before the run ends. */
   until(holds: () => unknown): Promise<void>;
-  /** Waits until messages are sent that match, and returns them once they are well on their way. */
+  /** Waits until a message is sent that matches, and is well on its way. Returns the matching messages that are in transit then. */
   untilSent(matches: (message: Sent) => boolean): Promise<Sent[]>;
   state(id: string): State;
 }
@@ -65,7 +65,6 @@ export interface Director<State> {
 export interface Story<State> {
   readonly name: string;
   readonly title: string;
-  readonly seed?: number;
   play(director: Director<State>): Promise<void>;
 }
 
@@ -73,6 +72,8 @@ export interface Setup<Node = unknown, State = unknown> {
   readonly name: string;
   /** Tells the reader what to try without a story. */
   readonly hint: string;
+  /** The seed of the stories, and of free play unless the link has one. Default: 1. */
+  readonly seed?: number;
   readonly groups: readonly Group[];
   /** The network is slow, so that the reader can follow the messages in real time. */
   readonly latencyMs: number;

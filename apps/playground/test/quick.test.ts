@@ -1,0 +1,2 @@
+import "./links.cases.ts";
+import "./stories.cases.ts";

@@ -1,0 +1,268 @@
+// Plays each story, and compares the recording with what the captions say.
+import test, { type ExecutionContext } from "ava";
+import { catalog } from "../src/catalog.ts";
+import { residueOf } from "../src/pages/gossip.ts";
+import { frameAt, isInTransit, type Panel } from "../src/recording.ts";
+import { record } from "../src/run/record.ts";
+import { setupsOf } from "./setups.ts";
+
+/** What the reader sees at each caption, numbered from 1. */
+async function play(page: string, story: string) {
+  const { recording } = await record(await setupsOf(page), { story });
+  const seen = (number: number) => {
+    const { at, text } = recording.captions[number - 1]!;
+    const frame = frameAt(recording, at);
+    const states = (ids: string) => ids.split(" ").map((id) => frame.looks[id]!.state);
+    const rows = (index = 0) =>
+      (frame.panels[index] as Extract<Panel, { kind: "table" }>).rows.map((row) =>
+        row.map((cell) => cell.text ?? cell),
+      );
+    const sent = recording.messages.filter(({ sentAt }) => sentAt <= at);
+    const events = recording.marks.filter((mark) => mark.at <= at).map(({ node, text }) => `${node} ${text}`);
+    return {
+      ...frame,
+      text,
+      states,
+      rows,
+      sent,
+      events,
+      inTransit: sent.filter((one) => isInTransit(one, at)),
+    };
+  };
+  return Object.assign(seen, { recording });
+}
+
+type Caption = Awaited<ReturnType<typeof play>>;
+
+const logs = ({ states }: ReturnType<Caption>): string[] =>
+  states("n1 n2 n3 n4 n5")
+    .map(({ log, commitIndex }) => log.map(({ what }, i) => (i < commitIndex ? what : `(${what})`)).join(" "))
+    .sort();
+const times = <Value>(count: number, value: Value): Value[] => Array(count).fill(value);
+const steps = ({ states }: ReturnType<Caption>, ids: string): string[] =>
+  states(ids).map(({ transaction }) => transaction);
+const reached = ({ looks }: ReturnType<Caption>, prefix: string): number =>
+  Object.entries(looks).filter(
+    ([id, { state }]) => id.startsWith(prefix) && (state.version ?? state.heard) > 0,
+  ).length;
+const percents = (row: string[]): number[] => row.slice(1).map((cell) => Number.parseInt(cell, 10));
+
+const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
+  "raft election"(t, at) {
+    t.deepEqual(logs(at(4)), [...times(4, "no-op"), "no-op (x=1)"]);
+    t.is(logs(at(5)).filter((log) => log === "no-op x=1").length, 1);
+    t.deepEqual(logs(at(6)), times(5, "no-op x=1"));
+  },
+  "raft crash"(t, at) {
+    t.deepEqual(logs(at(2)), times(5, "no-op x=1"));
+    t.is(logs(at(4)).filter((log) => !log.includes("x=2")).length, 1);
+    t.deepEqual(logs(at(5)), times(5, "no-op x=1 no-op x=2"));
+  },
+  "raft discard"(t, at) {
+    t.deepEqual(logs(at(3)), ["no-op (x=1)", ...times(4, "no-op no-op x=2")]);
+    t.deepEqual(logs(at(4)), times(5, "no-op no-op x=2"));
+    const events = at(5).events.join("\n");
+    t.regex(events, /discards the uncommitted entry x=1[\s\S]*answers the read: x=2/);
+    t.notRegex(events, /confirms the write x=1/);
+    t.regex(at(5).verdict.text, /is linearizable/);
+  },
+  "paxos alone"(t, at) {
+    t.deepEqual(
+      at(2).inTransit.map(({ what }) => what),
+      times(4, "prepare 1.n1"),
+    );
+    t.deepEqual(
+      at(4)
+        .rows()
+        .map((row) => row[3]),
+      times(5, "red"),
+    );
+  },
+  "paxos compete"(t, at) {
+    t.true(at(3).inTransit.filter(({ what }) => what === "refused: has promised 1.n5").length >= 3);
+    t.true(at(4).events.includes("n1 answers its caller: blue"));
+  },
+  "paxos adopt"(t, at) {
+    t.deepEqual(
+      at(2)
+        .rows()
+        .map((row) => row[2] + row[3]),
+      ["red in 1.n1", "red in 1.n1", "", "red in 1.n1", ""],
+    );
+    t.false(at(5).sent.some(({ what }) => what.includes("blue")));
+    t.deepEqual(
+      at(5)
+        .states("n2 n3 n5")
+        .map(({ chosen }) => chosen),
+      times(3, "red"),
+    );
+  },
+  "commit blocks"(t, at) {
+    t.deepEqual(at(5).states("a1 a2 a3"), times(3, { transaction: "prepared", holdsLock: true }));
+    t.deepEqual(steps(at(4), "b1 b2 b3"), times(3, "aborted"));
+    t.deepEqual(steps(at(6), "a1 a2 a3"), times(3, "aborted"));
+  },
+  "commit guess"(t, at) {
+    t.deepEqual(steps(at(4), "a1 a2 a3 b1 b2 b3"), [...times(3, "prepared"), ...times(3, "aborted")]);
+    t.deepEqual(steps(at(5), "a1 a2 a3"), times(3, "committed"));
+  },
+  "commit partition"(t, at) {
+    t.true(at(3).verdict.ok);
+    t.deepEqual(steps(at(4), "a1 a3 b1 b3"), ["committed", "aborted", "committed", "prepared"]);
+    t.like(at(4).verdict, {
+      ok: false,
+      text: "Textbook 3PC is not atomic: a1 and a2 committed, but a3 aborted.",
+    });
+    t.deepEqual(steps(at(5), "b1 b2 b3"), times(3, "committed"));
+  },
+  "gossip anti-entropy"(t, at) {
+    t.deepEqual(
+      ["a", "b", "c"].map((prefix) => reached(at(1), prefix)),
+      [1, 1, 1],
+    );
+    t.deepEqual(
+      ["a", "b", "c"].map((prefix) => reached(at(2), prefix) === 16),
+      [false, false, true],
+    );
+    t.deepEqual(
+      ["a", "b"].map((prefix) => reached(at(3), prefix) === 16),
+      [false, true],
+    );
+    t.false(at(4).sent.some(({ body }) => body.includes("rumors")));
+  },
+  "gossip away"(t, at) {
+    t.deepEqual([reached(at(2), ""), reached(at(3), "")], [45, 48]);
+  },
+  "gossip rumors"(t, at) {
+    t.true(reached(at(3), "a") < reached(at(3), "b") && reached(at(3), "b") < reached(at(3), "c"));
+    t.deepEqual(
+      [1, 4].map((k) => Math.round(residueOf(k) * 10_000)),
+      [2_032, 70],
+    );
+  },
+  "clocks chain"(t, at) {
+    t.deepEqual(
+      at(4)
+        .rows()
+        .map((row) => row[1]),
+      ["[1,0,0]", "[1,1,0]", "[1,2,0]", "[1,2,1]"],
+    );
+    t.is(at(4).rows()[0]![2], "happened before");
+  },
+  "clocks concurrent"(t, at) {
+    t.deepEqual(at(2).rows()[0], ["ann works", "[1,0,0]", "is concurrent"]);
+    t.deepEqual(
+      at(3)
+        .rows()
+        .map((row) => row[2]),
+      [...times(5, "happened before"), "the latest"],
+    );
+    t.is(at(3).looks.bob!.role, "[2,2,2]");
+  },
+  "clocks delivery"(t, at) {
+    t.deepEqual(at(3).states("cy"), [{ shown: [], waiting: 1 }]);
+    t.deepEqual(at(4).states("cy"), [{ shown: ["post 1", "post 2"], waiting: 0 }]);
+  },
+  "crdts counter"(t, at) {
+    t.deepEqual(
+      [2, 3].map((i) =>
+        at(i)
+          .rows()
+          .map((row) => row[1]),
+      ),
+      [times(3, "2"), times(3, "4")],
+    );
+  },
+  "crdts set"(t, at) {
+    t.deepEqual(
+      [2, 3].map((i) =>
+        at(i)
+          .rows()
+          .map((row) => row[2]),
+      ),
+      [["empty", "empty", "milk"], times(3, "milk")],
+    );
+  },
+  "crdts text"(t, at) {
+    t.deepEqual(
+      at(2)
+        .rows()
+        .map((row) => row[3]),
+      ["a big car", "a new car", "a red car"],
+    );
+    t.deepEqual(
+      at(3)
+        .rows()
+        .map((row) => row[3]),
+      times(3, "a big new red car"),
+    );
+  },
+  "hashing failure"(t, at) {
+    const gainers = (method: number): number =>
+      percents(at(2).rows()[method]!)
+        .slice(0, 5)
+        .filter((share, i) => share > percents(at(1).rows()[method]!)[i]!).length;
+    t.deepEqual([gainers(0), gainers(1)], [2, 4]);
+    t.deepEqual(
+      at(3)
+        .rows()
+        .map((row) => row.slice(0, 6)),
+      at(1)
+        .rows()
+        .map((row) => row.slice(0, 6)),
+    );
+  },
+  "hashing points"(t, at) {
+    const [before, after] = [1, 2].map((i) => percents(at(i).rows()[0]!).slice(0, 5));
+    t.true(before!.every((share) => Math.abs(share - 20) <= 4));
+    t.is(after!.filter((share, i) => share > before![i]!).length, 4);
+  },
+  "chord lookup"(t, at) {
+    t.deepEqual(at(3).rows(), [["plum", "ned → roy → wes → zed", "noa"]]);
+    t.is(at(3).arrows!.length, 4);
+  },
+  "chord repair"(t, at) {
+    t.is(at(3).rows()[0]![2], "dee");
+  },
+  "chord multicast"(t, at) {
+    const arrows = at(2).arrows!;
+    const roots = arrows.filter(({ from }) => !arrows.some(({ to }) => to === from)).map(({ from }) => from);
+    t.deepEqual([...new Set(roots)], [/root is (\w+)/.exec(at(2).text)![1]]);
+    t.deepEqual(
+      at(3)
+        .rows()
+        .map((row) => row[2]),
+      times(5, "1"),
+    );
+  },
+};
+
+for (const { name: page } of catalog)
+  for (const { name: story } of (await setupsOf(page)).flatMap(({ stories }) => stories))
+    test.serial(`the story ${page} ${story} shows what its captions say`, async (t) => {
+      const at = await play(page, story);
+      claims[`${page} ${story}`]!(t, at);
+      const { frames, captions } = at.recording;
+      t.is(
+        frames.every(({ verdict }) => verdict.ok),
+        story !== "partition",
+      );
+      t.true(
+        captions.every((caption, i) => i === 0 || caption.at > captions[i - 1]!.at),
+        "the player can stop at each caption",
+      );
+    });
+
+test.serial(
+  "the participants of 2PC cannot tell the story that aborts from the story that commits",
+  async (t) => {
+    const [aborts, commits] = [(await play("commit", "blocks"))(5), (await play("commit", "guess"))(4)];
+    const heard = ({ sent }: typeof aborts): string[] =>
+      sent
+        .filter(({ to, reach }) => /^a/.test(to) && reach === 1)
+        .map(({ from, to, what }) => `${from} ${to} ${what}`)
+        .sort();
+    t.true(heard(aborts).length > 6);
+    t.deepEqual(heard(commits), heard(aborts));
+  },
+);
