@@ -34,7 +34,7 @@ const workspace = pathToFileURL(join(copy, "tools/launch/workspace.mjs"));
 const { findNode, install, runPnpm } = await import(workspace.href);
 const node = await findNode();
 const packages = [...packageFolders().values()];
-const projects = [...packages, "apps/cluster", "tools/ci", "tools/bench", "tools/bundle"];
+const projects = [...packages, "apps/cluster", "apps/playground", "tools/ci", "tools/bench", "tools/bundle"];
 await install(node, "building the packages", [
   "--prefer-offline",
   ...projects.map((path) => `--filter=./${path}`),

@@ -44,7 +44,7 @@ function change(task: () => Promise<void>): void {
 
 const showOf = ({ recording, hint, commands }: Recorded): Show => ({
   recording,
-  hint,
+  hint: recording.captions[0]?.text ?? hint,
   controls: { commands, act },
 });
 

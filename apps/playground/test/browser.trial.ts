@@ -1,11 +1,12 @@
 // Builds the playground, and uses it in Chromium.
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import test, { type ExecutionContext } from "ava";
@@ -14,6 +15,7 @@ import { buildPlayground } from "../src/build.ts";
 import { catalog } from "../src/catalog.ts";
 import { parseLink } from "../src/link.ts";
 import { record } from "../src/run/record.ts";
+import { failure } from "./failing-suite.ts";
 import { setupsOf } from "./setups.ts";
 
 const inBrowser = chromium ? test.serial : test.serial.skip;
@@ -163,4 +165,24 @@ inBrowser("a damaged link gives a message as text, and the page still works", as
   await button(page, "Work").click();
   await page.locator(".events").getByText("works: [1,0,0]").waitFor();
   t.is(await page.getByRole("alert").count(), 0);
+});
+
+inBrowser("the page of a failing simulation opens from a file, and its filter hides a channel", async (t) => {
+  const file = join(folder, "failure.html");
+  writeFileSync(file, await (await failure()).diagram());
+  const page = await open(t, pathToFileURL(file).href);
+  await page.locator(".verdict.bad").getByText("not linearizable").waitFor();
+  await page.getByRole("slider").press("End");
+  t.true((await page.locator(".diagram .message").count()) > 5);
+  await page.getByLabel("chatter").uncheck();
+  t.deepEqual(
+    (await page.locator(".diagram .message title").allTextContents()).filter((text) => !text.includes("key")),
+    [],
+  );
+
+  await page.keyboard.press("Home");
+  await stepUntil(page, /"op":"get"/);
+  await press(page, /^n\d → n\d: \{"key"/);
+  t.regex((await page.locator(".inspector pre").textContent())!, /note: "<\/script><b>bold<\/b>x{200}"/);
+  t.is(await page.getByRole("button", { name: "Drop" }).count(), 0);
 });

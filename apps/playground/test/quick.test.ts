@@ -1,2 +1,3 @@
+import "./failure.cases.ts";
 import "./links.cases.ts";
 import "./stories.cases.ts";

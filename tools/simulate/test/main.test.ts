@@ -56,7 +56,7 @@ test("a violation exits with 1, and is shrunk, printed, drawn and saved for a re
   const file = join(folder, saved);
   t.true(output.includes(`--replay ${file}`));
   t.true(JSON.parse(readFileSync(file, "utf8")).steps.length < 10);
-  t.regex(readFileSync(file.replace(".json", ".html"), "utf8"), /<canvas>/);
+  t.regex(readFileSync(file.replace(".json", ".html"), "utf8"), /<div id="player">/);
   writeFileSync(file, Buffer.from(`\uFEFF${readFileSync(file, "utf8").replaceAll("\n", "\r\n")}`, "utf16le"));
   const again = await simulate("naive", "--replay", file, "--no-shrink", "--json");
   t.is(again.code, 1);

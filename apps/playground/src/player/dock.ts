@@ -20,13 +20,10 @@ const icon = (name: keyof typeof icons): TemplateResult =>
 const iconButton = (name: keyof typeof icons, label: string, key: string, act: () => void): TemplateResult =>
   html`<button type="button" class="icon" aria-label=${label} title="${label} (${key})" @click=${act}>${icon(name)}</button>`;
 
-/** `hint` is shown if the recording has no captions. */
+/** `hint` is shown until the first caption. */
 export function dock({ recording, at, timeOf }: Sight, playback: Playback, hint: string): TemplateResult {
   const { captions, from, to } = recording;
-  const index = Math.max(
-    0,
-    captions.findLastIndex((caption) => caption.at <= at),
-  );
+  const index = captions.findLastIndex((caption) => caption.at <= at);
   const { isPlaying } = playback;
   const label = isPlaying ? "Pause" : index < captions.length - 1 ? "Continue" : "Play";
   const chapter = ({ at }: { at: number }, i: number): TemplateResult =>

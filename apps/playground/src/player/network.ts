@@ -60,7 +60,7 @@ function drawGroup(sight: Sight, { title, nodes, shares }: Group): TemplateResul
         choose: () => sight.choose({ message: message.id }),
       }),
     );
-  return html`<figure class=${nodes.length === 3 ? "triangle" : ""}>
+  return html`<figure class="${nodes.length === 3 ? "triangle" : ""} ${sight.controls ? "" : "saved"}">
     ${title ? html`<figcaption>${title}</figcaption>` : nothing}
     ${stage({
       title: title ?? "The nodes",

@@ -15,7 +15,7 @@ export interface Paced {
 
 export interface Show {
   readonly recording: Recording;
-  /** Shown in place of a caption. */
+  /** Shown where there is no caption. */
   readonly hint: string;
   readonly controls?: Controls;
 }

@@ -47,6 +47,7 @@ export function spaced(recording: Recording): Paced {
       spans: spans.map((span) => ({ ...span, from: fromRun(span.from), to: fromRun(span.to) })),
       marks: marks.map(moved),
       frames: frames.map(moved),
+      captions: recording.captions.map(moved),
     },
   };
 }

@@ -27,7 +27,7 @@ export interface Report<Call = unknown> extends Outcome<Call> {
   readonly story: string;
   /** Searches for a smaller plan with the same violation, and returns its report. Without a violation, returns this report. */
   shrink(options?: ShrinkOptions): Promise<Report<Call>>;
-  /** A space-time diagram as one self-contained HTML file. */
+  /** One self-contained HTML page, in which you can step through the run and read its messages. */
   diagram(): Promise<string>;
   /** The trace as a log that ShiViz reads. */
   shiviz(): Promise<string>;
@@ -80,7 +80,7 @@ function reportOn<Node, Call>(
       const smaller = await new Shrinker(suite, plan, outcome.violation, options).run();
       return simulate({ ...suite, plan: smaller.plan });
     },
-    diagram: async () => drawDiagram(plan, await traced()),
+    diagram: () => drawDiagram(suite, report),
     shiviz: async () => shivizLog((await traced()).trace?.entries ?? []),
   };
   return report;

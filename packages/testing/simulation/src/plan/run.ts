@@ -42,6 +42,8 @@ export interface Outcome<Call = unknown> {
 export interface RunOptions {
   /** Keeps a trace, for reports. Default: false. */
   readonly trace?: boolean;
+  /** Describes a message for the trace. Default: as the suite does. */
+  readonly describe?: Suite<unknown>["describe"];
   readonly onEvent?: (event: Event, digest: number) => void;
   /** A run with more events than this is aborted. Default: 20,000,000. */
   readonly eventsMax?: number;
@@ -97,6 +99,7 @@ class Run<Node, Call> {
     this.#plan = plan;
     this.#eventsMax = options.eventsMax ?? 20_000_000;
     this.#invariants = suite.invariants?.() ?? [];
+    const { describe = suite.describe } = options;
     this.#world = new World<Node>({
       seed: plan.seed,
       nodes: plan.nodes,
@@ -109,7 +112,7 @@ class Run<Node, Call> {
         this.#nemesis.observe(node, id);
       },
       ...(options.trace ? { trace: true } : {}),
-      ...(suite.describe ? { describe: suite.describe } : {}),
+      ...(describe ? { describe } : {}),
       ...(options.onEvent ? { onEvent: options.onEvent } : {}),
     });
     this.#nemesis = new Nemesis(

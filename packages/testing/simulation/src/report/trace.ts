@@ -78,11 +78,11 @@ export class Trace {
   }
 }
 
-/** Describes a message briefly: its JSON with the length of binary fields, truncated to 160 characters. */
-export function describeMessage(channel: string, message: unknown): string {
+/** Describes a message briefly: its JSON with the length of binary fields, truncated to `lengthMax` characters. */
+export function describeMessage(channel: string, message: unknown, lengthMax = 160): string {
   const text = JSON.stringify(message, (_, value: unknown) =>
     value instanceof Uint8Array ? `<${value.length} bytes>` : value,
   );
   const reading = `${channel} ${text}`;
-  return reading.length > 160 ? `${reading.slice(0, 157)}...` : reading;
+  return reading.length > lengthMax ? `${reading.slice(0, lengthMax - 3)}...` : reading;
 }
