@@ -93,7 +93,7 @@ async function main(name: string, options: Options): Promise<void> {
   report(name, results, reportFile, options.json);
   const found = results.filter(({ failed }) => failed !== undefined).length;
   if (options.record)
-    record(join(root, "docs/mutants.md"), {
+    record(join(out, "scores.md"), {
       package: options.simulations ? `${name}, with simulations` : name,
       files: options.files,
       mutants: results.length,
@@ -218,7 +218,7 @@ await new Command("mutate")
   .option("--sample <n>", "tries at most so many changes, spread over all files", wholeNumber, 1_000_000)
   .option("--shift <percent>", "selects other changes for the sample", wholeNumber, 0)
   .option("--jobs <n>", "processes", wholeNumber, availableParallelism())
-  .option("--record", "writes the result to the table in docs/mutants.md", false)
+  .option("--record", "writes the result to the table in out/mutate/scores.md", false)
   .addOption(
     new Option("--survivors", "tries only the changes that survived the last run").conflicts("record"),
   )

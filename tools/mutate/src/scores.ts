@@ -1,6 +1,6 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 
-/** The result for a package, as a row of the table in docs/mutants.md. */
+/** The result for a package, as a row of the table in out/mutate/scores.md. */
 export interface Score {
   readonly package: string;
   /** The pattern of the changed files. */
@@ -13,7 +13,7 @@ const row = /^\| ([\w, -]+?) +\| `([^`]+)` +\| *(\d+) +\| *(\d+) +\| *\d+ +\|$/g
 
 /** Adds a score to the table in a Markdown page, and replaces the earlier score for the same package and files. */
 export function record(page: string, score: Score): void {
-  const text = readFileSync(page, "utf8");
+  const text = existsSync(page) ? readFileSync(page, "utf8") : "";
   const keyOf = (one: Score): string => `${one.package} ${one.files}`;
   const scores = new Map<string, Score>();
   for (const [, name, files, mutants, found] of text.matchAll(row)) {

@@ -18,3 +18,9 @@ test("a new score replaces the row of the same package and files, and the text s
     "| raft | `core/**/*.ts` | 200 | 170 | 85 |",
   ]);
 });
+
+test("the first score creates the page", (t) => {
+  const page = join(mkdtempSync(join(tmpdir(), "scores-")), "scores.md");
+  record(page, { package: "raft", files: "**/*.ts", mutants: 4, found: 3 });
+  t.is(readFileSync(page, "utf8").trim().split("\n").at(-1), "| raft | `**/*.ts` | 4 | 3 | 75 |");
+});
