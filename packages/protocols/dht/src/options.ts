@@ -68,12 +68,8 @@ export interface DhtOptions<Value> {
   readonly bytesMax?: number;
 }
 
-/** Options of `createKademlia`. */
-export interface KademliaOptions<Value>
-  extends Pick<
-    DhtOptions<Value>,
-    "name" | "merge" | "siblings" | "copies" | "timeoutMs" | "keyLengthMax" | "valueBytesMax" | "bytesMax"
-  > {
+/** The options of `createKademlia` that it does not share with `createDht`. */
+export interface KademliaOwnOptions {
   /**
    * Addresses of existing nodes, or an empty list for the first node. One reachable seed is enough, and nodes can start in
    * any order.
@@ -91,6 +87,15 @@ export interface KademliaOptions<Value>
   readonly paths?: number;
   /** How often a node looks for new neighbors and hands off the values that those neighbors own. Default: 10,000. */
   readonly repairIntervalMs?: number;
+}
+
+/** Options of `createKademlia`. */
+export interface KademliaOptions<Value>
+  extends KademliaOwnOptions,
+    Pick<
+      DhtOptions<Value>,
+      "name" | "merge" | "siblings" | "copies" | "timeoutMs" | "keyLengthMax" | "valueBytesMax" | "bytesMax"
+    > {
   /** The codec for values. The default codec supports plain values. */
   readonly codec?: Codec<Value>;
   /** How long to wait for a node's reply before retrying. Default: 200. */
@@ -243,15 +248,17 @@ export const chordTable: OptionTable<ChordOptions> = {
 const isAddresses = (value: unknown): boolean =>
   Array.isArray(value) && value.every((address) => typeof address === "string");
 
-/** Defaults and limits of the options of `createKademlia`. */
-export const kademliaTable: OptionTable<KademliaOptions<unknown>> = {
+/** A table of its own, so that the page on Kademlia need not repeat the shared options. */
+export const kademliaOwnTable: OptionTable<KademliaOwnOptions> = {
   seeds: { is: [isAddresses, "be a list of addresses such as tcp://10.0.0.1:7101"] },
   contacts: { default: 20, whole: true, min: 1, max: 256 },
   parallel: { default: 3, whole: true, min: 1, max: 64 },
   paths: { default: 1, whole: true, min: 1, max: 16 },
   repairIntervalMs: { default: 10_000 },
-  ...common,
 };
+
+/** Defaults and limits of the options of `createKademlia`. */
+export const kademliaTable: OptionTable<KademliaOptions<unknown>> = { ...kademliaOwnTable, ...common };
 
 /** Defaults and limits of the options of `createMulticast`. */
 export const multicastTable: OptionTable<MulticastOptions<unknown>> = {
