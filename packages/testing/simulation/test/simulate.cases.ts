@@ -1,7 +1,9 @@
+import { createRpc } from "@coterie/transport";
 import test from "ava";
 import { suite as naive } from "../simulation/naive.suite.ts";
 import { number } from "../simulation/number.suite.ts";
 import {
+  jsonCodec,
   type Plan,
   parsePlan,
   type RegisterCall,
@@ -241,3 +243,40 @@ async function firstFailure<Node>(suite: Suite<Node, RegisterCall>, seeds: numbe
   }
   throw new Error(`no failure in ${seeds} seeds`);
 }
+
+test("a slow leader outside the healthy nodes is no violation, but one that is cut off from them is", async (t) => {
+  const ping = { name: "ping", request: jsonCodec(), response: jsonCodec() };
+  const suite = {
+    name: "fixed",
+    nodes: 3,
+    node(host) {
+      const rpc = createRpc(host);
+      rpc.serve(ping, () => null);
+      return { id: host.id, rpc };
+    },
+    isChief: ({ id }) => id === "n1",
+    converged: () => true,
+    workload: {
+      draw: () => ({ op: "ping" }),
+      perform: ({ rpc }) => rpc.call("n1", ping, null, { timeoutMs: 100 }),
+    },
+  };
+  const { plan } = await simulate({ ...suite, faults: "nothing", durationMs: 100, seed: 1 });
+  const network = { ...plan.network, delay: { minMs: 200, meanMs: 1 } };
+  const run = (seed, steps) =>
+    simulate({ ...suite, plan: { ...plan, seed, network, livenessMs: 1_000, steps } });
+  const pairs = [
+    ["n1", "n2"],
+    ["n1", "n3"],
+  ];
+  let timesOutside = 0;
+  for (let seed = 1; seed <= 8; seed++) {
+    const slow = await run(seed, []);
+    t.true(slow.ok, slow.story);
+    if (slow.virtualMs < 1_000) continue;
+    timesOutside++;
+    const cutOff = await run(seed, [{ do: "cut", atMs: 1, forMs: 60_000, shape: "one node", pairs, flapMs: 0 }]);
+    t.is(cutOff.violation?.kind, "no progress");
+  }
+  t.true(timesOutside > 0);
+});

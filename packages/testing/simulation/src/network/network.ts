@@ -159,11 +159,16 @@ export class Network {
 
   /** Ends all disturbances of the links between these machines, and gives the links another model. */
   mend(machines: readonly NodeId[], model: NetworkModel): void {
+    for (const from of machines) for (const to of machines) this.#link([from, to])?.disturbances.clear();
+    this.remodel(machines, model);
+  }
+
+  /** Gives the links between these machines another model. Their disturbances stay. */
+  remodel(machines: readonly NodeId[], model: NetworkModel): void {
     for (const from of machines)
       for (const to of machines) {
         const link = this.#link([from, to]);
         if (link === undefined) continue;
-        link.disturbances.clear();
         link.model = model;
         reckon(link);
       }

@@ -99,9 +99,13 @@ export class Nemesis {
     return step;
   }
 
-  #someChief(): NodeId | undefined {
+  #currentChiefs(): NodeId[] {
     const world = this.#world;
-    const chiefs = world.ids.filter((id) => world.node(id) !== undefined && this.#isChief(world.node(id)));
+    return world.ids.filter((id) => world.node(id) !== undefined && this.#isChief(world.node(id)));
+  }
+
+  #someChief(): NodeId | undefined {
+    const chiefs = this.#currentChiefs();
     return chiefs.length > 0 ? pick(this.#choices, chiefs) : undefined;
   }
 
@@ -245,5 +249,17 @@ export class Nemesis {
     }
     world.trace?.add({ what: "note", text: `healthy from now on: ${core.join(", ")}` });
     return core;
+  }
+
+  /**
+   * Ends the plan's latency and loss between the healthy nodes and a leader that is not one of them. Its partitions and other
+   * faults stay. Returns false if there is no such leader.
+   */
+  calmOutsideChiefs(core: readonly NodeId[]): boolean {
+    const outside = this.#currentChiefs().filter((id) => !core.includes(id));
+    if (outside.length === 0) return false;
+    this.#world.network.remodel([...core, ...outside], calmNetwork);
+    this.#world.trace?.add({ what: "note", text: `good links from now on: ${outside.join(", ")}` });
+    return true;
   }
 }

@@ -194,13 +194,12 @@ class Run<Node, Call> {
       return;
     }
     this.#healedAt = world.now;
-    const deadline = world.now + livenessMs;
     const draws = world.random.fork("probes");
     const { workload } = this.#suite;
     const probe = (index: number): Call =>
       workload.probe ?? workload.draw(draws, { client: probeClient, index });
-    this.#repeat(probeClient, core, 0, deadline, probe);
-    await world.run(deadline, () => stop() || this.#clients.succeeded(probeClient));
+    this.#repeat(probeClient, core, 0, probe);
+    await this.#until(core, () => stop() || this.#clients.succeeded(probeClient));
     if (this.#violation) return;
     const lastError = this.#clients.lastErrorOf(probeClient);
     if (!this.#clients.succeeded(probeClient))
@@ -213,6 +212,17 @@ class Run<Node, Call> {
     await this.#callFinally(core, stop);
   }
 
+  /**
+   * Gives the healthy nodes `livenessMs` to get somewhere. A leader outside them keeps its office for as long as it is heard, and
+   * they can then be only as fast as its links. So they get that time again, with good links.
+   */
+  async #until(core: readonly NodeId[], isOver: () => boolean): Promise<void> {
+    const world = this.#world;
+    await world.run(world.now + this.#plan.livenessMs, isOver);
+    if (!isOver() && this.#nemesis.calmOutsideChiefs(core))
+      await world.run(world.now + this.#plan.livenessMs, isOver);
+  }
+
   async #converge(core: readonly NodeId[], stop: () => boolean): Promise<void> {
     const world = this.#world;
     const { livenessMs } = this.#plan;
@@ -222,7 +232,7 @@ class Run<Node, Call> {
       const nodes = core.map((id) => world.node(id)).filter((node) => node !== undefined);
       return nodes.length === core.length && converged(nodes);
     };
-    await world.run(world.now + livenessMs, () => stop() || agree());
+    await this.#until(core, () => stop() || agree());
     if (!this.#violation && !agree())
       this.#violate("no convergence", `${core.join(", ")} did not agree within ${livenessMs} ms`);
   }
@@ -239,13 +249,12 @@ class Run<Node, Call> {
     await world.run(world.now + (final.afterMs ?? 0), stop);
     if (this.#violation) return;
     this.#settledAt = world.now;
-    const deadline = world.now + livenessMs;
     const calls = core
       .flatMap((node) => final.calls.map((call) => ({ node, call })))
       .map((each, i) => ({ ...each, client: firstFinal - i }));
-    for (const { client, node, call } of calls) this.#repeat(client, [node], 0, deadline, () => call);
+    for (const { client, node, call } of calls) this.#repeat(client, [node], 0, () => call);
     const unanswered = () => calls.find(({ client }) => !clients.succeeded(client));
-    await world.run(deadline, () => stop() || unanswered() === undefined);
+    await this.#until(core, () => stop() || unanswered() === undefined);
     const still = unanswered();
     if (still === undefined) return;
     this.#violate(
@@ -256,17 +265,11 @@ class Run<Node, Call> {
   }
 
   /** Makes a call every 200 ms until one succeeds, at each healthy node in turn, beginning with the `first`. */
-  #repeat(
-    client: number,
-    core: readonly NodeId[],
-    first: number,
-    deadline: number,
-    callOf: (turn: number) => Call,
-  ): void {
+  #repeat(client: number, core: readonly NodeId[], first: number, callOf: (turn: number) => Call): void {
     const world = this.#world;
     let turn = first;
     const call = (): void => {
-      if (this.#clients.succeeded(client) || world.now >= deadline) return;
+      if (this.#clients.succeeded(client)) return;
       this.#clients.call(client, core[turn % core.length]!, callOf(turn++));
       world.at(world.now + probeEveryMs, call);
     };
@@ -280,11 +283,10 @@ class Run<Node, Call> {
   async #askAgain(core: readonly NodeId[], stop: () => boolean): Promise<void> {
     const world = this.#world;
     const clients = this.#clients;
-    const deadline = world.now + this.#plan.livenessMs;
     const silent = findSilent(clients.history, this.#suite.workload, world.random.fork("silent"));
-    for (const [i, { call }] of silent.entries()) this.#repeat(firstAgain - i, core, i, deadline, () => call);
+    for (const [i, { call }] of silent.entries()) this.#repeat(firstAgain - i, core, i, () => call);
     const answered = (i: number): boolean => clients.succeeded(firstAgain - i);
-    if (silent.length > 0) await world.run(deadline, () => stop() || silent.every((_, i) => answered(i)));
+    if (silent.length > 0) await this.#until(core, () => stop() || silent.every((_, i) => answered(i)));
     const still = silent.find((_, i) => !answered(i));
     if (this.#violation || still === undefined) return;
     const said = clients.lastErrorOf(firstAgain - silent.indexOf(still));
