@@ -25,6 +25,11 @@ export async function bundle(input: string | { readonly contents: string }): Pro
   return outputFiles[0]!.text;
 }
 
+/** The packages need these symbols, which some browsers lack. esbuild's code for `using` expects these names. */
+const disposeSymbols = ["dispose", "asyncDispose"]
+  .map((name) => `Symbol.${name}??=Symbol.for("Symbol.${name}");`)
+  .join("");
+
 /** Uses the theme that the reader has chosen on the other pages of the site. */
 const theme = `try{document.documentElement.dataset.theme=localStorage.getItem("starlight-theme")??""}catch{}`;
 
@@ -69,6 +74,6 @@ export async function buildPlayground(folder: string): Promise<void> {
     const contents = `import { setups } from "./pages/${entry.name}.ts"; import { serve } from "./run/record.ts"; serve(setups);`;
     mkdirSync(join(folder, entry.name), { recursive: true });
     writeFileSync(join(folder, entry.name, "index.html"), pageOf(entry));
-    writeFileSync(join(folder, entry.name, "worker.js"), await bundle({ contents }));
+    writeFileSync(join(folder, entry.name, "worker.js"), disposeSymbols + (await bundle({ contents })));
   }
 }

@@ -62,6 +62,7 @@ test.serial("a damaged link says what is wrong", async (t) => {
     "#actions=200:propose": /"propose" is not possible/,
     "#actions=200:cut:n1:n1": /not possible/,
     "#actions=200:drop:1": /"drop 1" is not possible at 200 ms/,
+    "#actions=200:propose:n1,5000:drop:2": /"drop 2" is not possible at 5000 ms/,
     "#actions=300:crash:n1,200:crash:n2": /in the order of time/,
     "#actions=999999:crash:n1": /from 100 to 60100 ms/,
     [`#actions=${"200:crash:n1,".repeat(201)}`]: /more than 200 actions/,

@@ -199,7 +199,7 @@ interface Member {
 /** Multicast places a node at the hash of another text than Chord does, so other names are far enough apart. */
 const placeOf = (id: string): number => shareOf(`${id}/0`);
 const hosts = "cal sue liz nia jen jan ida may flo joy eva meg jon jay".split(" ");
-const group = "news";
+const group = "sports";
 
 const rootAmong = (ids: readonly string[]): string | undefined =>
   ids.find((id) => placeOf(id) >= shareOf(group)) ?? ids[0];

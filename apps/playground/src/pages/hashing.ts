@@ -14,7 +14,7 @@ import {
 
 const router = "app";
 const servers = names("s", 5);
-const shownKeys = ["apple", "berry", "cherry", "fig", "grape", "lemon", "mango", "olive", "peach", "plum"];
+const shownKeys = ["apple", "cherry", "fig", "grape", "lemon", "mango", "olive", "peach", "plum"];
 const allKeys = names("key ", 1_000);
 const pingMs = 2_000;
 

@@ -285,9 +285,9 @@ const stories: Story<State>[] = [
 
 const raft: Setup<Node, State> = {
   name: "raft",
-  hint: "Try to make Raft discard an entry: open the leader, cut all its links, and write to it at once. Heal its links when the others have a new leader.",
+  hint: "Try to make Raft discard an entry. Play until there is a leader. Open it, cut all its links, and write to it at once. Play on, and heal its links when the others have a new leader.",
   // With this seed, the first election has a single candidate.
-  seed: 3,
+  seed: 13,
   groups: [{ nodes }],
   latencyMs: 380,
   jitterMs: 30,

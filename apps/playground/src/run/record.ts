@@ -25,6 +25,8 @@ function directorOf<State>(run: Run<unknown, State>, setup: Setup, captions: Cap
   async function until(holds: () => unknown): Promise<void> {
     await run.advance(setup.toMs, () => Boolean(holds()));
     if (!holds()) throw new Error(`The story did not get beyond "${captions.at(-1)?.text}"`);
+    // A link can name only whole milliseconds.
+    await run.advance(Math.ceil(run.now));
   }
   return {
     wait,

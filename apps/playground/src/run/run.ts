@@ -5,7 +5,7 @@ import { type Frame, type Look, linkOf, type Mark, type Message, type Recording 
 import type { Model, Sent, Setup } from "./setup.ts";
 
 /** How long the action `delay` holds a message back. */
-export const delayMs = 5_000;
+const delayMs = 5_000;
 
 /** Shows bytes as text if they are text, and as hexadecimal digits otherwise. */
 function readable(_: string, value: unknown): unknown {
@@ -32,6 +32,7 @@ export class Run<Node, State> {
   /** When the reader dropped or delayed a message, by its number. */
   readonly #dropped = new Map<number, number>();
   readonly #delayed = new Map<number, number>();
+  readonly #arrived = new Set<number>();
   #entriesSeen = 0;
   #hasChanged = true;
 
@@ -55,12 +56,12 @@ export class Run<Node, State> {
         return JSON.stringify({ topic, what, body: JSON.stringify(body, readable) });
       },
     });
-    const released = new Set<number>();
+    const held = new Set<number>();
     this.#world.network.onArrival((id) => {
       if (this.#dropped.has(id)) return "fails";
-      if (!this.#delayed.has(id) || released.has(id)) return 0;
-      released.add(id);
-      return delayMs;
+      const isHeld = this.#delayed.has(id) && !held.has(id);
+      (isHeld ? held : this.#arrived).add(id);
+      return isHeld ? delayMs : 0;
     });
   }
 
@@ -104,8 +105,10 @@ export class Run<Node, State> {
     const [one = "", other = ""] = args;
     if (verb === "drop" || verb === "delay") {
       const message = this.sent.find(({ id }) => String(id) === one);
+      const times = verb === "drop" ? this.#dropped : this.#delayed;
       if (message === undefined || args.length !== 1) return false;
-      (verb === "drop" ? this.#dropped : this.#delayed).set(message.id, this.now);
+      if (this.#arrived.has(message.id) || times.has(message.id)) return false;
+      times.set(message.id, this.now);
       const fate = verb === "drop" ? "dropped" : "delayed";
       this.#note(undefined, `The message "${message.what}" from ${message.from} to ${message.to} is ${fate}`);
       return true;
