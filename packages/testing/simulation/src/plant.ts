@@ -35,6 +35,8 @@ export interface Planted {
  * date.
  */
 export function plant(bug: PlantedBug): Planted {
+  if (bug?.file === undefined || typeof bug.find !== "string" || typeof bug.replace !== "string")
+    throw new PlantError("plant takes one object: { name, what, file, find, replace, withinSeeds }");
   const url =
     bug.file instanceof URL || bug.file.startsWith("file://") ? new URL(bug.file) : pathToFileURL(bug.file);
   const source = readFileSync(url, "utf8");

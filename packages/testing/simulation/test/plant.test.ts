@@ -37,3 +37,7 @@ test("a text that does not occur exactly once is rejected, because the table is 
   t.throws(() => plant({ ...bug, file: none, replace: "" }), { code: "PLANT", message: /occurs 0 times/ });
   t.throws(() => plant({ ...bug, file: twice, replace: "" }), { code: "PLANT", message: /occurs 2 times/ });
 });
+
+test("a call with other arguments says what plant takes", (t) => {
+  t.throws(() => plant("add.ts", "n + 1", "n + 2"), { name: "PlantError", message: /takes one object/ });
+});
