@@ -34,7 +34,7 @@ function captionsOf(marks: readonly Mark[], endMs: number, ending: string): Capt
   const sentenceOf = ({ kind, node, text }: Mark): string =>
     kind === "fault"
       ? `Fault: ${text}.`
-      : `${node} ${{ invoked: "is called by", answered: "answers" }[kind] ?? "stops:"} ${shortened(text)}.`;
+      : `${node} ${{ invoked: "is called by", answered: "answers" }[kind] ?? "stops:"} ${shortened(text.trim())}.`;
   const captions = Array.from(
     Map.groupBy(told, ({ at }) => at),
     ([at, all]) => ({ at, text: all.slice(0, 3).map(sentenceOf).join(" ") }),

@@ -141,6 +141,9 @@ function create(context: Context<State>): Model<Node, State> {
         stateMachine: machine(),
         electionTimeoutMs: 5_000,
         heartbeatIntervalMs: 1_600,
+        // Each action repeats the run, and a node reads a whole segment at its start.
+        journalSegmentBytes: 1 << 18,
+        commandBytesMax: 1 << 10,
       }),
     observe(node, id) {
       const { role, term, vote, leader, commitIndex, log } = node.inspect();
