@@ -331,3 +331,16 @@ withOpenssl("files that do not fit are named, and do not replace the ones in use
   t.regex((await warned)[0].message, /a\.key cannot be used.* keeps its earlier/);
   t.deepEqual(used, []);
 });
+
+withOpenssl("a node warns if its certificate is only for servers", async (t) => {
+  const sign = authority(t);
+  const texts = [];
+  const note = ({ message }) => message.includes("lacks the usage") && texts.push(message);
+  process.on("warning", note);
+  t.teardown(() => process.off("warning", note));
+  for (const files of [sign("any"), sign("both", "serverAuth,clientAuth"), sign("web", "serverAuth")])
+    await checkCertificates(files, await readCertificates(files));
+  await until(t, () => texts.length > 0, "it warns");
+  t.is(texts.length, 1);
+  t.regex(texts[0], /web\.pem lacks the usage clientAuth,/);
+});

@@ -94,7 +94,7 @@ function meeting(founders, up, more = {}) {
     new AbortController(),
   ];
   const parts = { ...scene, origin: { disk: "a", isDecided: false }, intent, signal: stop.signal, ...more };
-  return { ...scene, stop, meet: () => outcomeOf(meetOthers(parts)) };
+  return { ...scene, stop, meet: () => outcomeOf(meetOthers(parts, () => {})) };
 }
 
 test("founding: the two equal rounds must follow each other", async (t) => {

@@ -41,6 +41,13 @@ export class Entry {
     return { key, value, revision, created, version, lease };
   }
 
+  // `console.log` would leave out the key and the value, because they are getters.
+  static {
+    Object.defineProperty(Entry.prototype, Symbol.for("nodejs.util.inspect.custom"), {
+      value: Entry.prototype.toJSON,
+    });
+  }
+
   get keyBytes(): Uint8Array {
     return fromLatin1(this.#stored.key);
   }

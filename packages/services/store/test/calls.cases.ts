@@ -1,9 +1,11 @@
 // The calls of one node: their limits, leases, the API for servers, and the id of the history.
+import { inspect } from "node:util";
 import { seededRandom, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
+import { Entry } from "../src/entry.ts";
 import { apiOf, leaseFields } from "../src/face.ts";
 import { historyId } from "../src/history-id.ts";
 import { createStore, LeaseLostError } from "../src/index.ts";
@@ -327,4 +329,9 @@ test("invalid options of a store are refused before a log is opened", async (t) 
     { members: [] },
   ])
     await t.throwsAsync(createStore({}, { ...valid, ...invalid }), { name: "StoreOptionError" });
+});
+
+test("a printed entry shows its key and value", (t) => {
+  const entry = new Entry({ key: "colour", value: "red", revision: 2, created: 2, version: 1, lease: 0 });
+  t.regex(inspect(entry), /key: 'colour',\s+value: 'red',\s+revision: 2/);
 });

@@ -10,6 +10,8 @@ import type { CertificateOptions } from "../zmq/options.ts";
 export type Pems = Readonly<Record<"cert" | "key" | "ca", string>>;
 
 const rereadMs = 5_000;
+/** The extended key usages that a node needs, because it both accepts and opens connections (RFC 5280, 4.2.1.12). */
+const usages = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" } as const;
 
 /** Throws `InvalidOptionError`. */
 export async function readCertificates(files: CertificateOptions): Promise<Pems> {
@@ -20,7 +22,14 @@ export async function readCertificates(files: CertificateOptions): Promise<Pems>
 /** Throws `InvalidOptionError`. OpenSSL's errors name no file, and it ignores an invalid authority. */
 export async function checkCertificates(files: CertificateOptions, { cert, key, ca }: Pems): Promise<void> {
   await using(files.ca, () => new X509Certificate(ca));
-  await using(files.cert, () => new X509Certificate(cert));
+  const { keyUsage } = await using(files.cert, () => new X509Certificate(cert));
+  // A certificate without the extension may be used for everything.
+  const missing = Object.entries(usages).filter(([, id]) => keyUsage?.includes(id) === false);
+  if (missing.length > 0)
+    emitWarning(
+      `${files.cert} lacks the usage ${missing.map(([name]) => name).join(" and ")}, so other nodes will refuse it. Issue it with extendedKeyUsage=serverAuth,clientAuth.`,
+      "CoterieLinkWarning",
+    );
   // An empty text would count as no key.
   await using(files.key, () => createSecureContext({ cert, key: key || "none", ca }));
 }

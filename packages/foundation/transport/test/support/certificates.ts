@@ -8,7 +8,7 @@ import type { ExecutionContext } from "ava";
 export const hasOpenssl: boolean = spawnSync("openssl", ["version"]).status === 0;
 
 /** Creates an authority in a temporary folder. The result signs a certificate with a DNS name. */
-export function authority(t: ExecutionContext): (name: string) => CertificateOptions {
+export function authority(t: ExecutionContext): (name: string, usage?: string) => CertificateOptions {
   const cwd = mkdtempSync(join(tmpdir(), "coterie-ca-"));
   t.teardown(() => rmSync(cwd, { recursive: true }));
   const create = (name: string, more = ""): CertificateOptions => {
@@ -17,9 +17,9 @@ export function authority(t: ExecutionContext): (name: string) => CertificateOpt
     return { cert: join(cwd, `${name}.pem`), key: join(cwd, `${name}.key`), ca: join(cwd, "ca.pem") };
   };
   create("ca");
-  return (name) =>
+  return (name, usage) =>
     create(
       name,
-      `-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:${name}`,
+      `-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:${name}${usage ? ` -addext extendedKeyUsage=${usage}` : ""}`,
     );
 }

@@ -68,13 +68,17 @@ export type Beginning =
  * Asks the other nodes until it is clear whether this node begins a cluster or joins one. Throws the signal's reason, and
  * `ClusterOptionError` if the cluster's data does not fit on this node.
  */
-export async function meetOthers(parts: FirstStartParts): Promise<Beginning> {
+export async function meetOthers(parts: FirstStartParts, log: (text: string) => void): Promise<Beginning> {
   const { host, membership, search, signal } = parts;
   const { founders } = parts.intent;
   const isAlone = founders.length === 1 && search === undefined;
   const { clock } = host;
   let warnAt = clock.now() + patienceMs;
   const searchUntil = clock.now() + searchMs;
+  if (isAlone && parts.hasFixedAddress)
+    log(
+      `${host.id} waits up to ${searchMs / 1_000} s for an existing cluster to call it, before it begins a new one.`,
+    );
   if (isAlone)
     await membership.ready({ signal, timeoutMs: searchMs }).catch((error: unknown) => {
       if (!(error instanceof TimeoutError)) throw error;

@@ -237,7 +237,7 @@ async function decide(
     throw new ClusterBackupError(
       "The restore of a backup into this folder was interrupted. Start the node with the backup again, or with an empty folder.",
     );
-  const step = await meetOthers(parts);
+  const step = await meetOthers(parts, (text) => log.write(text));
   const voters = step.type === "found" ? Object.keys(step.charter) : [];
   // Another cluster may have connected to this node, although this node has no seeds.
   const isTaken = voters.length === 1 && (await host.beginCluster?.()) === false;
