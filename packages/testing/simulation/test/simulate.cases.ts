@@ -252,9 +252,8 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
     node(host) {
       const rpc = createRpc(host);
       rpc.serve(ping, () => null);
-      return { id: host.id, rpc };
+      return { rpc };
     },
-    isChief: ({ id }) => id === "n1",
     converged: () => true,
     workload: {
       draw: () => ({ op: "ping" }),
@@ -275,7 +274,9 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
     t.true(slow.ok, slow.story);
     if (slow.virtualMs < 1_000) continue;
     timesOutside++;
-    const cutOff = await run(seed, [{ do: "cut", atMs: 1, forMs: 60_000, shape: "one node", pairs, flapMs: 0 }]);
+    const cutOff = await run(seed, [
+      { do: "cut", atMs: 1, forMs: 60_000, shape: "one node", pairs, flapMs: 0 },
+    ]);
     t.is(cutOff.violation?.kind, "no progress");
   }
   t.true(timesOutside > 0);

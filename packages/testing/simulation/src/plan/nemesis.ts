@@ -99,13 +99,9 @@ export class Nemesis {
     return step;
   }
 
-  #currentChiefs(): NodeId[] {
-    const world = this.#world;
-    return world.ids.filter((id) => world.node(id) !== undefined && this.#isChief(world.node(id)));
-  }
-
   #someChief(): NodeId | undefined {
-    const chiefs = this.#currentChiefs();
+    const world = this.#world;
+    const chiefs = world.ids.filter((id) => world.node(id) !== undefined && this.#isChief(world.node(id)));
     return chiefs.length > 0 ? pick(this.#choices, chiefs) : undefined;
   }
 
@@ -251,15 +247,9 @@ export class Nemesis {
     return core;
   }
 
-  /**
-   * Ends the plan's latency and loss between the healthy nodes and a leader that is not one of them. Its partitions and other
-   * faults stay. Returns false if there is no such leader.
-   */
-  calmOutsideChiefs(core: readonly NodeId[]): boolean {
-    const outside = this.#currentChiefs().filter((id) => !core.includes(id));
-    if (outside.length === 0) return false;
-    this.#world.network.remodel([...core, ...outside], calmNetwork);
-    this.#world.trace?.add({ what: "note", text: `good links from now on: ${outside.join(", ")}` });
-    return true;
+  /** Ends the plan's latency and loss on all links. Partitions and other faults stay. */
+  calmLinks(): void {
+    this.#world.network.remodel(this.#world.ids, calmNetwork);
+    this.#world.trace?.add({ what: "note", text: "good links from now on, apart from their faults" });
   }
 }

@@ -213,14 +213,15 @@ class Run<Node, Call> {
   }
 
   /**
-   * Gives the healthy nodes `livenessMs` to get somewhere. A leader outside them keeps its office for as long as it is heard, and
+   * Gives the healthy nodes `livenessMs` to get somewhere. Another node may go on leading a group for as long as it is heard, and
    * they can then be only as fast as its links. So they get that time again, with good links.
    */
   async #until(core: readonly NodeId[], isOver: () => boolean): Promise<void> {
     const world = this.#world;
     await world.run(world.now + this.#plan.livenessMs, isOver);
-    if (!isOver() && this.#nemesis.calmOutsideChiefs(core))
-      await world.run(world.now + this.#plan.livenessMs, isOver);
+    if (isOver() || world.ids.every((id) => core.includes(id) || !world.isUp(id))) return;
+    this.#nemesis.calmLinks();
+    await world.run(world.now + this.#plan.livenessMs, isOver);
   }
 
   async #converge(core: readonly NodeId[], stop: () => boolean): Promise<void> {
