@@ -38,6 +38,8 @@ export class Observer {
   readonly reported = new Set<string>();
   /** The values that the endless run has confirmed. */
   readonly fed = new Set<number>();
+  /** Whether the audit has begun to end that run. A client's value may then arrive too late. */
+  isLoopEnding = false;
   /** Whether the world has no faults, only nodes that leave, join and upgrade. No work may then be repeated. */
   isCalm = false;
   readonly #facts = new Map<string, unknown>();

@@ -132,7 +132,7 @@ export async function feedLoop(
 ): Promise<void> {
   await objects.get("loop", "loop", wait).start([]);
   await objects.call("loop", "loop", "send", ["value", value], { ...wait, id: `${value}` });
-  observer.fed.add(value);
+  if (!observer.isLoopEnding) observer.fed.add(value);
 }
 
 export async function auditJob(
@@ -170,6 +170,7 @@ export async function auditJob(
 
 export async function auditLoop(objects: Repairs, observer: Observer, wait: Wait): Promise<boolean> {
   const run = objects.get("loop", "loop", wait);
+  observer.isLoopEnding = true;
   const found = await run.inspect();
   if (found?.status === "running" && !found.events.length) await run.send("value", null);
   if (found?.status === "running" || found?.status === "blocked") return false;

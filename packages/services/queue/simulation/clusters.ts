@@ -115,7 +115,8 @@ class Model {
   /** A member that has started again learns bit by bit what it had: only those count that know of every message. */
   #lost(): string | undefined {
     const members = [...this.#latest.values()];
-    for (const { cluster, machine } of members)
+    // Earlier processes count too: one that crashes within an event may confirm a message without being looked at again.
+    for (const { cluster, machine } of this.#members.keys())
       this.#furthest.set(cluster, Math.max(this.#furthest.get(cluster) ?? 0, machine.state.lastId));
     const there = new Set<Body>();
     const counted = new Set<string>();
