@@ -70,6 +70,14 @@ export async function foundations() {
   a.open(text.slice(0, 2), jsonCodec()).send("b", "hello");
   await new Promise<void>((resolve) => systemClock({ keepAlive: true }).wake(performance.now() + 1, resolve));
   const arrays = [[], [1], [1, 0], [1, 200], [2]].map((bytes) => Uint8Array.from(bytes));
+  // Long arrays are compared in words. These differ within a word, and after the last whole word.
+  for (const [at, byte] of [
+    [0, 0],
+    [1_020, 1],
+    [1_021, 2],
+    [1_025, 1],
+  ])
+    arrays.push(new Uint8Array(1_026).fill(byte, at, at + 1));
   return {
     order: arrays.map((one) => arrays.map((other) => compareBytes(one, other))),
     joined: [...concatBytes(arrays)],

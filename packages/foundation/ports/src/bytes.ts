@@ -5,7 +5,15 @@ const NodeBuffer: typeof Buffer | undefined = globalThis.Buffer;
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   if (NodeBuffer) return NodeBuffer.compare(a, b);
   const length = Math.min(a.length, b.length);
-  for (let i = 0; i < length; i++) if (a[i] !== b[i]) return Math.sign(a[i]! - b[i]!);
+  let i = 0;
+  // A journal compares whole segments with zeros, so equal parts are skipped four bytes at a time.
+  if (length >= 1_024 && a.byteOffset % 4 === 0 && b.byteOffset % 4 === 0) {
+    const x = new Int32Array(a.buffer, a.byteOffset, length >>> 2);
+    const y = new Int32Array(b.buffer, b.byteOffset, length >>> 2);
+    while (i < x.length && x[i] === y[i]) i++;
+    i *= 4;
+  }
+  for (; i < length; i++) if (a[i] !== b[i]) return Math.sign(a[i]! - b[i]!);
   return Math.sign(a.length - b.length);
 }
 
