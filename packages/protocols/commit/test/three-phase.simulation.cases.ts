@@ -87,3 +87,26 @@ test("simulated worlds with faults, decided by a majority", async (t) => {
   const report = await simulate({ ...suite, seed: 1, durationMs: 10_000, calls: 100 });
   t.true(report.ok, report.story);
 });
+
+test("participants that compete to lead the decision finish on slow links without jitter", async (t) => {
+  const participants = ["n2", "n3", "n4"];
+  for (const minMs of [70, 150, 400]) {
+    const world = new World<Member>({
+      seed: 1,
+      nodes: 4,
+      network: { delay: { minMs, meanMs: 0.1 } },
+      start: (host) => startMember(host, { termination: "quorum", resendIntervalMs: 200 }),
+    });
+    await world.runFor(100);
+    world.on("n1", ({ coordinator }) => {
+      void coordinator.transaction((tx) =>
+        Promise.all(participants.map((id) => tx.on(storeAt(id)).put("x", 1))),
+      );
+    });
+    const inDoubt = () =>
+      participants.filter((id) => world.node(id)!.coordinator.inDoubt().length > 0).length;
+    t.true(await world.until(() => inDoubt() === 3, 5_000));
+    world.crash("n1");
+    t.true(await world.until(() => inDoubt() === 0, 60_000), `${minMs} ms`);
+  }
+});

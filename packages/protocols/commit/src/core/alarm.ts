@@ -19,10 +19,11 @@ export class Backoff {
   at: number;
   count = 0;
 
-  constructor(intervalMs: number, now: number) {
+  /** The first pause is `intervalMs`, doubled `doublings` times. */
+  constructor(intervalMs: number, now: number, doublings = 0) {
     this.#intervalMs = intervalMs;
-    this.#pauseMs = intervalMs;
-    this.at = now + intervalMs;
+    this.#pauseMs = Math.min(2 ** doublings, growthMax) * intervalMs;
+    this.at = now + this.#pauseMs;
   }
 
   /** Returns whether a retry is due, and if so, schedules the next retry. */

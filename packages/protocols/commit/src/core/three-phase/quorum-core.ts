@@ -31,6 +31,8 @@ interface Lead {
   answers: Map<NodeId, Standing>;
   /** The highest leader number that any member has reported. */
   highest: number;
+  /** How often other leaders have outbid this node. Each time, it waits twice as long, so that one of them can finish. */
+  readonly defeats: number;
   backoff: Backoff;
   /** Paxos Commit: the members wait for the participants' votes, so this leader need not ask them to prepare. */
   votesArePending: boolean;
@@ -114,7 +116,9 @@ export class QuorumCore {
   }
 
   #lead(id: TransactionId, members: readonly NodeId[], number: number, now: number): Lead {
-    const backoff = new Backoff(this.#options.resendIntervalMs, now);
+    const earlier = this.#leads.get(id);
+    const defeats = earlier === undefined ? 0 : earlier.defeats + Number(earlier.highest > earlier.number);
+    const backoff = new Backoff(this.#options.resendIntervalMs, now, defeats);
     const lead: Lead = {
       number,
       members,
@@ -122,9 +126,10 @@ export class QuorumCore {
       commit: false,
       answers: new Map(),
       highest: number,
+      defeats,
       backoff,
       votesArePending: false,
-      askers: this.#leads.get(id)?.askers ?? new Set(),
+      askers: earlier?.askers ?? new Set(),
     };
     this.#leads.set(id, lead);
     this.#alarm.by(backoff.at);
@@ -230,7 +235,7 @@ export class QuorumCore {
     lead.phase = "attempting";
     lead.commit = latest.attempt > 0 && latest.commit;
     lead.answers = new Map();
-    lead.backoff = new Backoff(this.#options.resendIntervalMs, now);
+    lead.backoff = new Backoff(this.#options.resendIntervalMs, now, lead.defeats);
     this.#alarm.by(lead.backoff.at);
     this.#ask(id, lead);
   }
