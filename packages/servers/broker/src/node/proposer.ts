@@ -9,9 +9,7 @@ export const entriesMax = 2;
 
 /** Limits of one entry. Operations that were added in the same call may exceed them. */
 const entrySize = { count: 4_096, bytes: 1_048_576 };
-/** The pause doubles with each failure. A slow log still commits the earlier copies of an entry, and more copies slow it further. */
 const retryMs = 50;
-const retryMsMax = 2_000;
 
 /** Incarnation numbers start at the host's epoch times this number. So they grow with each restart of the host. */
 const incarnationsMax = 2 ** 20;
@@ -127,15 +125,13 @@ export class Proposer {
       operations: groups.flatMap(({ operations }) => operations),
     };
     // Checks whether the entry was applied, because a very slow log may apply it after the call has timed out.
-    let pauseMs = retryMs;
     while (!signal.aborted && !this.#machine.hasApplied(entry))
       try {
         await this.#log.propose(entry, { signal });
         if (!this.#machine.hasApplied(entry)) await earlier;
       } catch (error) {
         if (error instanceof StoppedError) return;
-        if (!signal.aborted) await sleep(clock, pauseMs);
-        pauseMs = Math.min(2 * pauseMs, retryMsMax);
+        if (!signal.aborted) await sleep(clock, retryMs);
       }
     this.#drained();
   }
