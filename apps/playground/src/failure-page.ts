@@ -7,7 +7,8 @@ const run: SavedRun = JSON.parse(document.getElementById("run")!.textContent);
 const recording = recordingOf(run);
 const show = {
   recording,
-  hint: "Play or step from here. Turn off the channels that do not matter, and open a message to read it.",
+  hintAt: () =>
+    "Play or step from here. Turn off the channels that do not matter, and open a message to read it.",
 };
 const options = { topics: "Channels", timeOf: (ms: number) => `${ms.toFixed(2)} ms`, pace: spaced };
 new Player(document.getElementById("player")!, options, show).open(show, openingOf(run));

@@ -26,6 +26,10 @@ async function record(link: Link): Promise<Recorded> {
 
 let player: Player | undefined;
 let current: Recorded | undefined;
+/** For each action that the reader can undo, the run and the moment before it. */
+let undoable: (Link & { readonly at: number })[] = [];
+/** The title of the story that the reader has left by an action. */
+let leftStory: string | undefined;
 let notice = "";
 let queue = Promise.resolve();
 
@@ -42,10 +46,20 @@ function change(task: () => Promise<void>): void {
     .then(drawHead);
 }
 
-const showOf = ({ recording, hint, commands }: Recorded): Show => ({
-  recording,
-  hint: recording.captions[0]?.text ?? hint,
-  controls: { commands, act },
+function hintAt({ recording, story, actions, hint }: Recorded, ms: number): string {
+  if (story) return recording.captions[0]!.text;
+  if (actions.some(({ at }) => at > ms))
+    return "Going back in time keeps the later actions, so a dropped message is dropped again. A new action replaces them.";
+  return leftStory
+    ? `You have left the story "${leftStory}", and are now in free play. Undo your actions to return to the story.`
+    : hint;
+}
+
+const showOf = (recorded: Recorded): Show => ({
+  recording: recorded.recording,
+  topics: recorded.topics,
+  hintAt: (ms) => hintAt(recorded, ms),
+  controls: { commands: recorded.commands, act, undo: undoable.length > 0 ? undo : undefined },
 });
 
 function linkTo({ digest, story, setup, seed, actions }: Recorded, at?: number): string {
@@ -54,6 +68,8 @@ function linkTo({ digest, story, setup, seed, actions }: Recorded, at?: number):
 
 async function open(link: Link): Promise<void> {
   current = await record(link);
+  undoable = [];
+  leftStory = undefined;
   const { recording, hidden, digest } = current;
   const show = showOf(current);
   const timeOf = (ms: number): string => `${((ms - current!.recording.from) / 1_000).toFixed(1)} s`;
@@ -74,7 +90,7 @@ function choose(link: Link): void {
 /** An action replaces the future: the actions after it, and the rest of a story. */
 function act(verb: string, ...args: string[]): void {
   change(async () => {
-    const { setup, seed, recording } = current!;
+    const { story, stories, setup, seed, recording } = current!;
     const { playback } = player!;
     const [at, wasPlaying] = [Math.ceil(playback.at), playback.isPlaying];
     const actions = [...current!.actions.filter((action) => action.at <= playback.at), { at, verb, args }];
@@ -82,10 +98,26 @@ function act(verb: string, ...args: string[]): void {
     if (actions.length > actionsMax)
       throw new Error(`A run can have at most ${actionsMax} actions. Go back in time to change it.`);
     playback.pause();
+    const before = { ...(story ? { story } : { setup, seed, actions: current!.actions }), at: playback.at };
     current = await record({ setup, seed, actions });
+    undoable = [...undoable, before].slice(-actionsMax);
+    leftStory ??= stories.find(({ name }) => name === story)?.title;
     player!.update(showOf(current), at + effectMs);
     if (wasPlaying) playback.play();
     history.replaceState(null, "", linkTo(current, at + effectMs));
+  });
+}
+
+/** Returns to the run and the moment before the last action. */
+function undo(): void {
+  change(async () => {
+    const before = undoable.at(-1);
+    if (before === undefined) return;
+    player!.playback.pause();
+    current = await record(before);
+    undoable.pop();
+    player!.update(showOf(current), before.at);
+    history.replaceState(null, "", linkTo(current, Math.ceil(before.at)));
   });
 }
 
@@ -113,7 +145,7 @@ function drawHead(): void {
       ${chip("Free play", story === undefined, { setup })}
     </div>
     <div class="run">
-      <span class="quiet" title="Runs with equal digests have exactly the same events.">Seed ${seed}, digest <code id="digest">${digest}</code></span>
+      <span class="quiet">Seed ${seed} (fixes all random choices), digest <code id="digest">${digest}</code> (the run's fingerprint)</span>
       ${button("New seed", () => choose({ setup, seed: 1 + Math.floor(Math.random() * 99_999) }))}
       ${button("Copy link", share)}
     </div>`;

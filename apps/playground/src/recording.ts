@@ -18,6 +18,8 @@ export interface Message {
   readonly reach: number;
   /** The period in which the reader delayed the message. */
   readonly held?: readonly [from: number, to: number];
+  /** Whether the reader or a story dropped the message. */
+  readonly isDropped?: boolean;
 }
 
 export interface Mark {
@@ -36,11 +38,16 @@ export interface Span {
   readonly text: string;
 }
 
-export type Tone = "good" | "warn" | "bad" | "lead";
+/** For values that are themselves colors. */
+export type Color = "red" | "green" | "gold" | "pink" | "blue";
+
+export type Tone = "good" | "warn" | "bad" | "lead" | Color;
 
 /** How a node is drawn, and what the reader sees after opening it. */
 export interface Look<State = unknown> {
   readonly tone?: Tone | undefined;
+  /** Whether only the node's border has the tone. */
+  readonly isHollow?: boolean;
   readonly role?: string | undefined;
   readonly note?: string | undefined;
   readonly state: State;

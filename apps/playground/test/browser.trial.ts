@@ -150,10 +150,45 @@ inBrowser("a story plays to its next caption, where the reader opens a message a
   await press(page, "n1 → n3: prepare 1.n1");
   t.regex(await page.locator(".inspector pre").textContent(), /ballot: "1.n1"/);
   await press(page, "Drop");
-  await page.locator(".inspector").getByText("not received").waitFor();
+  await page.locator(".inspector").getByText("dropped").waitFor();
   t.is(await page.locator(".transit li").count(), 3);
   await page.getByLabel("phase 1").uncheck();
   t.is(await page.locator(".stage .dot").count(), 0);
+});
+
+inBrowser("the caption says that an action has left the story, and Undo returns to it", async (t) => {
+  const page = await open(t, `${home}/paxos/#story=alone&at=600`, 360);
+  const time = await page.locator(".transport time").textContent();
+  await button(page, "n1 → n3: prepare 1.n1").click();
+  await button(page, "Drop").click();
+  await page.getByText('You have left the story "One proposer"').waitFor();
+  await button(page, "n1 → n2: prepare 1.n1").click();
+  await button(page, "Drop").click();
+  await button(page, "n1 → n2: prepare 1.n1").waitFor({ state: "detached" });
+  await button(page, "Go to the start").click();
+  await page.getByText("a dropped message is dropped again").waitFor();
+
+  await button(page, "Undo").click();
+  await page.getByText("You have left the story").waitFor();
+  t.is(await page.locator(".transit li").count(), 3);
+  await button(page, "Undo").click();
+  await page.getByText("Phase 1: n1 picks").waitFor();
+  t.is(await page.locator(".transit li").count(), 4);
+  t.is(await page.locator(".transport time").textContent(), time);
+  t.is(new URL(page.url()).hash, "#story=alone&at=600");
+  t.is(await button(page, "Undo").count(), 0);
+});
+
+inBrowser("a click opens each of the messages that travel together", async (t) => {
+  const page = await open(t, `${home}/paxos/`);
+  await button(page, "Caption 3").click();
+  const dots = await page.locator(".dot", { hasText: "n1 → " }).all();
+  t.is(dots.length, 8);
+  for (const dot of dots) {
+    await dot.click();
+    const [, what] = (await dot.locator("title").textContent())!.split(": ");
+    t.true((await page.locator(".inspector p").textContent())!.startsWith(what!), what);
+  }
 });
 
 inBrowser("a damaged link gives a message as text, and the page still works", async (t) => {

@@ -4,6 +4,7 @@ import test from "ava";
 import { anchorsOf } from "../../../tools/ci/links.ts";
 import { catalog } from "../src/catalog.ts";
 import { type Action, formatLink, parseLink } from "../src/link.ts";
+import { apart } from "../src/player/apart.ts";
 import { stepsOf } from "../src/player/playback.ts";
 import { progressOf } from "../src/recording.ts";
 import { record } from "../src/run/record.ts";
@@ -37,9 +38,18 @@ test.serial(
       t.is(progressOf(message!, 3_000), progressOf(message!, 600));
       t.is(Math.round(message!.endAt), Math.round(verb === "drop" ? 600 : first.endAt + 5_000));
       t.is(message!.reach === 1, verb === "delay");
+      t.is(message!.isDropped ?? false, verb === "drop");
     }
   },
 );
+
+test("dots on one link keep their distance, and stay on the link", (t) => {
+  t.deepEqual(apart([0.3], 0.25), [0.3]);
+  t.deepEqual(apart([0.1, 0.9], 0.25), [0.1, 0.9]);
+  t.deepEqual(apart([0.5, 0.5], 0.25), [0.5, 0.75]);
+  t.deepEqual(apart([1, 1], 0.25), [0.75, 1]);
+  t.deepEqual(apart([0.5, 0.5, 0.5], 0.75), [0, 0.5, 1]);
+});
 
 test.serial("steps reach each arrival and each caption", async (t) => {
   const { recording } = await open("#story=compete");
@@ -83,7 +93,13 @@ for (const { name } of catalog)
           return { at, verb: pick(["crash", "restart", "restart", "cut", "heal"]), args: [pick(ids)] };
         return { at, verb: command.verb, args: command.isJoint ? [] : [pick(command.nodes ?? ids)] };
       });
-      const { frames } = (await record(setups, { setup, actions })).recording;
+      const { recording, topics } = await record(setups, { setup, actions });
+      const { frames, messages } = recording;
+      t.is(
+        messages.find(({ topic }) => !topics.includes(topic)),
+        undefined,
+        "each topic has a colour",
+      );
       // Textbook 3PC is unsafe, and a Chord ring may be wrong until it is repaired.
       const expected = /^Textbook 3PC|until the ring is repaired/;
       t.deepEqual(

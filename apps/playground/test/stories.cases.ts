@@ -63,6 +63,7 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
     t.deepEqual(logs(at(4)), times(5, "no-op no-op x=2"));
     const events = at(5).events.join("\n");
     t.regex(events, /discards the uncommitted entry x=1[\s\S]*answers the read: x=2/);
+    t.regex(events, /the client gives up, but the write may still commit/);
     t.notRegex(events, /confirms the write x=1/);
     t.regex(at(5).verdict.text, /is linearizable/);
   },

@@ -183,6 +183,7 @@ const ring: Setup<Ring, Pointers> = {
   jitterMs: 10,
   fromMs: 24_000,
   toMs: 74_000,
+  topics: ["maintenance", "lookups"],
   hidden: ["maintenance"],
   commands: [{ verb: "lookup", label: "Look up a key" }],
   stories,
@@ -301,6 +302,7 @@ const tree: Setup<Multicast<number>, Member> = {
   jitterMs: 10,
   fromMs: 100,
   toMs: 90_100,
+  topics: ["tree", "posts"],
   commands: [
     { verb: "join", label: "Join the group" },
     { verb: "post", label: "Post to the group" },

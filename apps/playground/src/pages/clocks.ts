@@ -159,6 +159,7 @@ const stampStories: Story<Counters>[] = [
 const stamps: Setup<Process, Counters> = {
   name: "stamps",
   hint: "Open a node, and let it work or send. Try to create three events that are all concurrent, and then one that comes after all three.",
+  topics: ["messages"],
   groups: [{ nodes }],
   latencyMs: 1_500,
   jitterMs: 50,
@@ -284,6 +285,7 @@ const delivery: Setup<Member, Chat> = {
   ...stamps,
   name: "delivery",
   hint: "Open a node and post. Then open a message and delay it. If you drop one, later posts wait forever, because this chat does not send posts again.",
+  topics: ["posts"],
   commands: [{ verb: "post", label: "Post" }],
   stories: [overtaken],
   create: createChat,

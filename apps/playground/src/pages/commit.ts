@@ -198,7 +198,7 @@ const blocking: Story<State>[] = [
       );
       await d.untilSent(({ from, what }) => as.includes(from) && what === "do you know the decision?");
       d.say(
-        "In 2PC, the coordinator decides alone. a1, a2 and a3 ask each other, but none of them knows what A has decided. They must keep their locks and wait: 2PC blocks.",
+        "In 2PC, the coordinator decides alone. a1, a2 and a3 ask each other, but none of them knows whether A has decided. They must keep their locks and wait: 2PC blocks.",
       );
       await d.act("restart", "A");
       await allAre(d, as, "aborted");
@@ -287,6 +287,7 @@ function setupOf(
     jitterMs: 1,
     fromMs: 100,
     toMs: 120_100,
+    topics: ["work", "votes", "decisions", "third phase", "recovery"],
     commands: [{ verb: "begin", label: "Begin a transaction", nodes: ["A", "B"], isJoint: true }],
     stories,
     create: (context) => create(sides, context),

@@ -191,6 +191,7 @@ const stories: Story<Content>[] = [
 const crdts: Setup<Replica, Content> = {
   name: "crdts",
   hint: "Open a replica and edit. Cut links, or drop and delay messages, and try to make the replicas disagree for good.",
+  topics: ["updates"],
   groups: [{ nodes }],
   latencyMs: 1_200,
   jitterMs: 100,

@@ -170,6 +170,7 @@ const syncStories: Story<Version>[] = [
 const antiEntropy: Setup<Replica, Version> = {
   name: "anti-entropy",
   hint: "Write an update, and compare the curves with their formulas. Small clusters vary a lot, so try several seeds.",
+  topics: ["comparisons", "updates"],
   groups: modes.map(({ mode, nodes }) => ({ title: mode, nodes })),
   latencyMs: 150,
   jitterMs: 5,
@@ -284,6 +285,7 @@ const rumorStory: Story<Heard> = {
 const rumors: Setup<GossipChannel<number>, Heard> = {
   name: "rumors",
   hint: "Start a rumor, and compare the share that it misses with the formula. Small clusters vary a lot, so try several seeds.",
+  topics: ["rumors", "feedback"],
   groups: crowds.map(({ k, nodes }) => ({ title: `k = ${k}`, nodes })),
   latencyMs: 200,
   jitterMs: 5,

@@ -221,6 +221,7 @@ const points: Story<State> = {
 const setupOf = (name: string, virtualNodes: number, story: Story<State>): Setup<Node, State> => ({
   name,
   hint: "Crash servers, or cut their links to the router, and watch which keys move. The router removes a server that misses two pings.",
+  topics: ["pings", "by ring", "by rendezvous"],
   groups: [{ nodes: [router, ...servers] }],
   latencyMs: 500,
   jitterMs: 30,

@@ -1,5 +1,5 @@
 import { createSynod, type Synod } from "@coterie/paxos";
-import type { Verdict } from "../recording.ts";
+import type { Color, Verdict } from "../recording.ts";
 import {
   type Context,
   type Description,
@@ -22,18 +22,18 @@ interface Proposal {
 }
 
 /** A synod also has `inspect`, for checks of invariants. */
-interface Node extends Synod<string> {
+interface Node extends Synod<Color> {
   inspect(): { readonly acceptor: { readonly promised: Ballot; readonly accepted: Proposal | undefined } };
 }
 
 interface State {
   readonly promised: string | null;
-  readonly accepted: { readonly ballot: string; readonly color: string } | null;
-  readonly chosen: string | null;
+  readonly accepted: { readonly ballot: string; readonly color: Color } | null;
+  readonly chosen: Color | null;
 }
 
 const nodes = names("n", 5);
-const colors: Readonly<Record<string, string>> = {
+const colors: Readonly<Record<string, Color>> = {
   n1: "red",
   n2: "green",
   n3: "gold",
@@ -43,7 +43,7 @@ const colors: Readonly<Record<string, string>> = {
 
 /** Ballots are ordered by their number, and then by their node. */
 const ballotOf = ({ number, node }: Ballot): string => `${number}.${node}`;
-const colorOf = (value: Uint8Array): string => JSON.parse(new TextDecoder().decode(value));
+const colorOf = (value: Uint8Array): Color => JSON.parse(new TextDecoder().decode(value));
 const proposalOf = ({ ballot, value }: Proposal) => ({ ballot: ballotOf(ballot), color: colorOf(value) });
 
 function describe(_: string, { body: { $case: type, value } }: { body: OneOf<unknown> }): Description {
@@ -93,7 +93,7 @@ function create({ note, state }: Context<State>): Model<Node, State> {
   }
   return {
     start: async (host) =>
-      (await createSynod<string>(host, {
+      (await createSynod<Color>(host, {
         name: "color",
         acceptors: nodes,
         retryMs: 4_000,
@@ -109,7 +109,8 @@ function create({ note, state }: Context<State>): Model<Node, State> {
       if (now.chosen) chosen.add(now.chosen);
       if (now.chosen && !state(id)?.chosen) note(id, `learns that ${now.chosen} is chosen`);
       return {
-        tone: now.chosen ? "good" : now.accepted ? "warn" : undefined,
+        tone: now.chosen ?? now.accepted?.color,
+        isHollow: !now.chosen,
         role: now.chosen ?? (now.accepted ? `${now.accepted.color}?` : undefined),
         note: now.promised ? `promised ${now.promised}` : undefined,
         state: now,
@@ -134,7 +135,7 @@ function create({ note, state }: Context<State>): Model<Node, State> {
           rows: nodes.map((id) => {
             const { promised, accepted, chosen } = state(id)!;
             const vote = accepted ? `${accepted.color} in ${accepted.ballot}` : "";
-            return [id, promised ?? "", vote, chosen ? { text: chosen, tone: "good" } : ""];
+            return [id, promised ?? "", vote, chosen ? { text: chosen, tone: chosen } : ""];
           }),
         },
       ],
@@ -224,6 +225,7 @@ const paxos: Setup<Node, State> = {
   jitterMs: 30,
   fromMs: 100,
   toMs: 60_100,
+  topics: ["phase 1", "phase 2", "results", "refusals"],
   commands: [{ verb: "propose", label: "Propose its color" }],
   stories,
   create,

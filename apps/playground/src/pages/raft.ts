@@ -96,7 +96,7 @@ function logsOf({ state }: Context<State>): Panel {
     return { id, squares };
   });
   const about =
-    "Each term has its own color. An entry is dashed until the node knows that it is committed. A new leader appends a no-op.";
+    "Each term has its own color. An entry is dashed until the node knows that it is committed. A new leader appends a no-op: an empty entry that lets it commit the earlier ones.";
   return { kind: "logs", title: "Logs", about, caption: `From entry ${first + 1}`, rows };
 }
 
@@ -174,7 +174,8 @@ function create(context: Context<State>): Model<Node, State> {
         call.ok(now(), answer);
         note(id, x === undefined ? `answers the read: x=${answer ?? "nothing"}` : `confirms ${what}`);
       } catch {
-        return note(id, `has not confirmed ${what} in time, so the client gives up`);
+        const outlook = x === undefined ? "" : ", but the write may still commit";
+        return note(id, `has not confirmed ${what} in time, so the client gives up${outlook}`);
       }
       // Writes alone cannot contradict each other.
       if (x === undefined) reads++;
@@ -296,6 +297,7 @@ const raft: Setup<Node, State> = {
   jitterMs: 30,
   fromMs: 4_000,
   toMs: 124_000,
+  topics: ["elections", "heartbeats", "log", "clients", "greetings"],
   hidden: ["greetings"],
   commands: [
     { verb: "write", label: "Write x" },

@@ -1,6 +1,7 @@
 // The bar at the bottom: the caption, and the controls of time.
 import { html, nothing, type TemplateResult } from "lit-html";
 import { live } from "lit-html/directives/live.js";
+import { button } from "./inspector.ts";
 import type { Playback } from "./playback.ts";
 import type { Sight } from "./sight.ts";
 
@@ -21,7 +22,11 @@ const iconButton = (name: keyof typeof icons, label: string, key: string, act: (
   html`<button type="button" class="icon" aria-label=${label} title="${label} (${key})" @click=${act}>${icon(name)}</button>`;
 
 /** `hint` is shown until the first caption. */
-export function dock({ recording, at, timeOf }: Sight, playback: Playback, hint: string): TemplateResult {
+export function dock(
+  { recording, at, controls, timeOf }: Sight,
+  playback: Playback,
+  hint: string,
+): TemplateResult {
   const { captions, from, to } = recording;
   const index = captions.findLastIndex((caption) => caption.at <= at);
   const { isPlaying } = playback;
@@ -31,6 +36,7 @@ export function dock({ recording, at, timeOf }: Sight, playback: Playback, hint:
   return html`<div class="dock">
     <div class="caption">
       <p aria-live="polite">${captions[index]?.text ?? hint}</p>
+      ${controls?.undo ? button("Undo", controls.undo) : nothing}
       ${captions.length > 0 ? html`<div class="chapters">${captions.map(chapter)}</div>` : nothing}
     </div>
     <div class="transport">

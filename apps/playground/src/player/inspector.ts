@@ -74,10 +74,10 @@ function drawNode(sight: Sight, id: string): TemplateResult {
 
 function drawMessage(sight: Sight, message: Message): TemplateResult {
   const { at, controls, timeOf } = sight;
-  const { id, from, to, what, sentAt, endAt, reach, held } = message;
+  const { id, from, to, what, sentAt, endAt, reach, held, isDropped } = message;
   const isUnderWay = isInTransit(message, at);
   const isDelayed = held !== undefined && held[0] <= at;
-  const ending = reach === 1 ? `arrived at ${timeOf(endAt)}` : "not received";
+  const ending = reach === 1 ? `arrived at ${timeOf(endAt)}` : isDropped ? "dropped" : "not received";
   const fate = at < sentAt ? "not sent yet" : isUnderWay ? (isDelayed ? "delayed" : "in transit") : ending;
   return html`<h2>Message ${from} → ${to} <span class="quiet">${fate}</span></h2>
     <p>${what} <span class="quiet">(${message.topic}, sent at ${timeOf(sentAt)})</span></p>

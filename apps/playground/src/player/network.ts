@@ -3,6 +3,7 @@ import { diagram, type Line } from "@coterie/demo/drawing/diagram.ts";
 import { type Edge, type Flight, type StageNode, stage } from "@coterie/demo/drawing/stage.ts";
 import { html, nothing, type TemplateResult } from "lit-html";
 import { type Group, linkOf, type Message, progressOf } from "../recording.ts";
+import { apart } from "./apart.ts";
 import { isChosen, outageOf, type Sight, titleOf } from "./sight.ts";
 
 /** A larger group shows only the links that are cut. */
@@ -11,7 +12,7 @@ const linkedMax = 8;
 const fadeMs = 350;
 
 function nodeOf(sight: Sight, id: string, share: number | undefined): StageNode {
-  const { tone = "", role, note } = sight.frame.looks[id] ?? {};
+  const { tone = "", isHollow, role, note } = sight.frame.looks[id] ?? {};
   const outage = outageOf(sight, id);
   const isOpen = "node" in sight.choice && sight.choice.node === id;
   return {
@@ -19,7 +20,7 @@ function nodeOf(sight: Sight, id: string, share: number | undefined): StageNode 
     share,
     role: outage ?? role,
     note: outage ? undefined : note,
-    looks: `${outage ?? `${tone} ${tone === "lead" ? "leads" : ""}`} ${isOpen ? "chosen" : ""}`,
+    looks: `${outage ?? `${tone} ${tone === "lead" ? "leads" : ""} ${isHollow ? "hollow" : ""}`} ${isOpen ? "chosen" : ""}`,
     title: [id, outage ?? role].filter(Boolean).join(", "),
     choose: () => sight.choose({ node: id }),
   };
@@ -43,30 +44,42 @@ function looksOf(sight: Sight, message: Message): string {
   return `${sight.colourOf(message.topic)} ${isLost ? "lost" : ""} ${isChosen(sight, message) ? "same" : ""}`;
 }
 
-function drawGroup(sight: Sight, { title, nodes, shares }: Group): TemplateResult {
-  const { recording, at, frame } = sight;
-  const flights = recording.messages
+/** The dots of a group. Messages that travel together are drawn one behind the other, so that the reader can open each. */
+function flightsOf(sight: Sight, nodes: readonly string[]): Flight[] {
+  const { recording, at } = sight;
+  const shown = recording.messages
     .filter(
       ({ from, sentAt, endAt, reach }) =>
         sentAt <= at && at < endAt + (reach < 1 ? fadeMs : 0) && nodes.includes(from),
     )
-    .map(
-      (message): Flight => ({
-        from: message.from,
-        to: message.to,
-        done: progressOf(message, at),
-        looks: looksOf(sight, message),
-        title: titleOf(message),
-        choose: () => sight.choose({ message: message.id }),
-      }),
-    );
+    .sort((a, b) => progressOf(a, at) - progressOf(b, at) || b.endAt - a.endAt);
+  return shown.map((message) => {
+    const { from, to } = message;
+    const together = shown.filter((other) => other.from === from && other.to === to);
+    // The links between neighbours in a large ring are short, so a dot covers more of them.
+    const distance = Math.abs(nodes.indexOf(from) - nodes.indexOf(to));
+    const isShort = nodes.length > 4 && (distance === 1 || distance === nodes.length - 1);
+    const wanted = together.map((other) => progressOf(other, at));
+    return {
+      from,
+      to,
+      done: apart(wanted, isShort ? 0.4 : 0.2)[together.indexOf(message)]!,
+      looks: `${looksOf(sight, message)} ${together.length > 1 ? "crowded" : ""}`,
+      title: titleOf(message),
+      choose: () => sight.choose({ message: message.id }),
+    };
+  });
+}
+
+function drawGroup(sight: Sight, { title, nodes, shares }: Group): TemplateResult {
+  const { frame } = sight;
   return html`<figure class="${nodes.length === 3 ? "triangle" : ""} ${sight.controls ? "" : "saved"}">
     ${title ? html`<figcaption>${title}</figcaption>` : nothing}
     ${stage({
       title: title ?? "The nodes",
       nodes: nodes.map((id, i) => nodeOf(sight, id, shares?.[i])),
       links: linksOf(sight, nodes),
-      flights,
+      flights: flightsOf(sight, nodes),
       arrows: (frame.arrows ?? []).map((arrow) => ({ ...arrow, looks: "" })),
       ...(frame.ticks && { ticks: frame.ticks }),
     })}

@@ -15,8 +15,10 @@ export interface Paced {
 
 export interface Show {
   readonly recording: Recording;
-  /** Shown where there is no caption. */
-  readonly hint: string;
+  /** All topics of the page. A topic's position selects its colour. Default: the topics of the recording. */
+  readonly topics?: readonly string[];
+  /** The text for a time of the run that has no caption. */
+  hintAt(ms: number): string;
   readonly controls?: Controls;
 }
 
@@ -43,7 +45,7 @@ export class Player {
   readonly #options: PlayerOptions;
   #show: Show;
   #paced: Paced;
-  /** A topic keeps its position, and so its colour, when the run changes. */
+  /** The topics in the filter. Each keeps its position when an action changes the run. */
   #topics: string[] = [];
   #hidden = new Set<string>();
   #choice: Choice = { node: "" };
@@ -124,7 +126,7 @@ export class Player {
   #draw(): void {
     const { recording, toRun } = this.#paced;
     const { at } = this.playback;
-    const { controls, hint } = this.#show;
+    const { controls, hintAt, topics = this.#topics } = this.#show;
     const { drawPanel, timeOf } = this.#options;
     const sight: Sight = {
       recording,
@@ -133,7 +135,7 @@ export class Player {
       frame: frameAt(recording, at),
       choice: this.#choice,
       choose: (choice) => this.#choose(choice),
-      colourOf: (topic) => `topic-${this.#topics.indexOf(topic) % colours}`,
+      colourOf: (topic) => `topic-${topics.indexOf(topic) % colours}`,
       timeOf: (at) => timeOf(toRun(at)),
     };
     const { verdict, panels } = sight.frame;
@@ -144,7 +146,7 @@ export class Player {
     const hasDiagram = recording.groups.flatMap(({ nodes }) => nodes).length <= lanesMax;
     const faults = recording.spans.filter(({ kind, from, to }) => kind === "fault" && from <= at && at < to);
     render(
-      html`${dock(sight, this.playback, hint)}
+      html`${dock(sight, this.playback, hintAt(this.at))}
         <div class="column">
           ${others.length > 0 ? html`<div class="pair">${others}</div>` : nothing}
           <section class="network">

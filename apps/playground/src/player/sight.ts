@@ -6,6 +6,8 @@ import type { Command } from "../run/setup.ts";
 export interface Controls {
   readonly commands: readonly Command[];
   act(verb: string, ...args: string[]): void;
+  /** Takes back the last action. Undefined if there is none. */
+  readonly undo: (() => void) | undefined;
 }
 
 export type Choice = { readonly node: string } | { readonly message: number };

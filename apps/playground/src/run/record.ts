@@ -13,6 +13,8 @@ export interface Recorded {
   readonly seed: number;
   readonly actions: readonly Action[];
   readonly hint: string;
+  /** The topics of all setups of the page. */
+  readonly topics: readonly string[];
   readonly hidden: readonly string[];
   readonly commands: readonly Command[];
   readonly stories: readonly { readonly name: string; readonly title: string }[];
@@ -74,6 +76,7 @@ export async function record(setups: readonly Setup[], link: Link): Promise<Reco
     seed,
     actions: run.actions,
     hint: setup.hint,
+    topics: [...new Set(setups.flatMap(({ topics }) => topics))],
     hidden: setup.hidden ?? [],
     commands: setup.commands,
     stories: stories.map(({ name, title }) => ({ name, title })),

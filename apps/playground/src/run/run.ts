@@ -208,7 +208,7 @@ export class Run<Node, State> {
         ? { ...message, ...held, endAt: endAt < heldAt + delayMs ? endAt + delayMs : endAt }
         : message;
     const reach = Math.min(0.95, (Math.min(droppedAt, heldAt ?? droppedAt) - sentAt) / latencyMs);
-    return { ...message, ...held, endAt: droppedAt, reach };
+    return { ...message, ...held, endAt: droppedAt, reach, isDropped: true };
   }
 
   /** Runs to the end. */

@@ -82,6 +82,8 @@ export interface Setup<Node = unknown, State = unknown> {
   /** The player leaves out the time before this, in which the nodes start. */
   readonly fromMs: number;
   readonly toMs: number;
+  /** All topics that `describe` returns. Their order selects their colours. */
+  readonly topics: readonly string[];
   /** Topics of messages that are hidden at first. */
   readonly hidden?: readonly string[];
   readonly commands: readonly Command[];
