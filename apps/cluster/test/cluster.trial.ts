@@ -1,5 +1,4 @@
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
 import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -20,7 +19,8 @@ async function noise(address: string): Promise<void> {
   for (const prefix of [Buffer.alloc(0), greeting]) {
     const socket = connect(Number(port), hostname).end(Buffer.concat([prefix, randomBytes(4096)]));
     socket.on("error", () => {}).resume();
-    await once(socket, "close");
+    // The node may reset the connection, and `once` would reject then.
+    await new Promise((resolve) => socket.on("close", resolve));
   }
 }
 
