@@ -230,7 +230,11 @@ export class FixedLeaderCore implements OrderingCore<FixedMessage> {
   }
 
   install(_from: NodeId, meta: SnapshotMeta): void {
-    if (meta.index <= this.#commit) return;
+    // The leader counts on the entries that this member has acknowledged, so a snapshot must not replace those after it.
+    if (meta.index <= this.#log.lastIndex) {
+      this.#commit = Math.max(this.#commit, meta.index);
+      return;
+    }
     this.#log.reset(meta);
     this.#persistence.reset(meta);
     this.#commit = meta.index;
