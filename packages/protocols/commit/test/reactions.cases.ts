@@ -161,7 +161,9 @@ test("a leader that hears of a higher number uses a higher one of its own, after
   core.advance(100);
   t.deepEqual(show(core.drain()), ["a elect 9", "b elect 9", "c elect 9"]);
   core.receive("a", message(id, standing(9)), 101);
-  core.advance(200);
+  core.advance(299);
+  t.deepEqual(core.drain(), [], "a leader that was outbid waits twice as long");
+  core.advance(300);
   t.deepEqual(show(core.drain()), ["b elect 9", "c elect 9"], "only those that have not answered");
 });
 
