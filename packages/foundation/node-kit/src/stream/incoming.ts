@@ -76,6 +76,8 @@ export class IncomingStream {
   fail(error: unknown): void {
     if (this.#done) return;
     this.#error = error;
+    // A reader that has stopped halfway never ends the stream, and the timer would keep it in memory until it fires.
+    this.#cancelWake?.();
     this.#wakeReader?.();
   }
 
