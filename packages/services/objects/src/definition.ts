@@ -69,7 +69,7 @@ export interface ObjectContext<State = unknown, ItemValue = unknown, Message = u
   readonly name: string;
   /** Change it or assign it. It is stored when the method returns. */
   state: State;
-  /** The wall clock, in milliseconds since the Unix epoch. */
+  /** The wall clock, in milliseconds since the Unix epoch. In `onAlarm`, it is never before the time of the alarm. */
   readonly now: number;
   /** Aborted when the method is abandoned: after `methodTimeoutMs`, or when the node stops. */
   readonly signal: AbortSignal;

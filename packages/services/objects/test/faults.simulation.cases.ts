@@ -46,6 +46,7 @@ async function cluster({ seed = 1, versionOf = () => 1, options = {}, network = 
           ),
       },
       onAlarm(object) {
+        gate.onAlarm?.(object);
         add(object);
         if (!gate.isOpen) throw new Error("Closed");
       },
@@ -269,4 +270,19 @@ test("an alarm does not fire by a clock that is wrong for three seconds, but by 
   jump(3_600_000);
   await world.runFor(8_000);
   t.is(runs.length, 1);
+});
+
+test("onAlarm never sees a time before its alarm, even if the clock has just jumped back", async (t) => {
+  const { world, call, gate, owner } = await cluster();
+  const times = [];
+  gate.onAlarm = (object) => {
+    times.push(object.now);
+    world.jump(owner, -90_000);
+    times.push(object.now);
+  };
+  await call(owner, "a", "ringIn", 1_000);
+  await world.runFor(2_000);
+  const [before, after] = times;
+  t.is(times.length, 2);
+  t.true(after <= before && after > before - 1_000, `${before - after} ms early`);
 });

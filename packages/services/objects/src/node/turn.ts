@@ -245,6 +245,8 @@ export class Turn {
     const turn = this;
     const { host, types } = this.#parts;
     const call: ObjectContext["call"] = (...args) => this.#call(...args);
+    // The clock may have jumped back since the alarm was found due. Its handler must not conclude that it runs early.
+    const earliest = (this.#request ? null : this.#before.alarm) ?? Number.NEGATIVE_INFINITY;
     let items: Items | undefined;
     return {
       type: this.#draft.keys.type,
@@ -263,7 +265,7 @@ export class Turn {
         turn.#state = { value };
       },
       get now() {
-        return Math.floor(host.clock.wall());
+        return Math.max(earliest, Math.floor(host.clock.wall()));
       },
       get signal() {
         turn.#abandoned ??= new AbortController();
