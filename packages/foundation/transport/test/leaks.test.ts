@@ -13,12 +13,14 @@ import { listenOnLoopback } from "./support/zmq.ts";
 
 const clock = systemClock();
 const ignore = () => {};
+// `findLeaks` can reset and stall only the sockets of node:net.
+const options = { sockets: "net", lingerMs: 0 };
 const method = (name) => ({ name, request: jsonCodec(), response: jsonCodec() });
 const [echo, hang] = [method("test/Echo"), method("test/Hang")];
 
 test.serial("peers that come and go leave nothing behind", async (t) => {
   // A node remembers four times as many peers as `peersMax`.
-  const transport = await listenOnLoopback(t, "server", { lingerMs: 0, peersMax: 10 });
+  const transport = await listenOnLoopback(t, "server", { ...options, peersMax: 10 });
   // What a lost peer has left ends after a time, which the test lets pass.
   const parts = { transport, clock: new ManualClock() };
   using rpc = createRpc(parts);
@@ -31,7 +33,7 @@ test.serial("peers that come and go leave nothing behind", async (t) => {
   rpc.serve(hang, (_, { signal }) => new Promise((_, reject) => signal.addEventListener("abort", reject)));
 
   async function peer({ name, defer }) {
-    const own = await createZmqTransport({ id: name, listen: "tcp://127.0.0.1:*", lingerMs: 0 });
+    const own = await createZmqTransport({ id: name, listen: "tcp://127.0.0.1:*", ...options });
     const calls = createRpc({ transport: own, clock });
     const subscriptions = createTopics({ transport: own, clock }, jsonCodec());
     const fetches = createStreams({ transport: own, clock });
