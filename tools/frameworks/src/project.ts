@@ -18,7 +18,13 @@ export interface Terminal {
 const patienceMs = 180_000;
 
 /** The frameworks would otherwise report to their makers. */
-const quiet = { NEXT_TELEMETRY_DISABLED: "1", PM2_DISABLE_VERSION_CHECK: "true", PM2_DISCRETE_MODE: "true" };
+const quiet = {
+  // The checks read what programs print, and nx turns colours on.
+  FORCE_COLOR: "0",
+  NEXT_TELEMETRY_DISABLED: "1",
+  PM2_DISABLE_VERSION_CHECK: "true",
+  PM2_DISCRETE_MODE: "true",
+};
 
 export class Project implements AsyncDisposable {
   readonly folder: string;
