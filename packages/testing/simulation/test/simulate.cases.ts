@@ -262,8 +262,8 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
   };
   const { plan } = await simulate({ ...suite, faults: "nothing", durationMs: 100, seed: 1 });
   const network = { ...plan.network, delay: { minMs: 200, meanMs: 1 } };
-  const run = (seed, steps) =>
-    simulate({ ...suite, plan: { ...plan, seed, network, livenessMs: 1_000, steps } });
+  const run = (seed, steps, livenessMs = 1_000) =>
+    simulate({ ...suite, plan: { ...plan, seed, network, livenessMs, steps } });
   const pairs = [
     ["n1", "n2"],
     ["n1", "n3"],
@@ -278,6 +278,10 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
       { do: "cut", atMs: 1, forMs: 60_000, shape: "one node", pairs, flapMs: 0 },
     ]);
     t.is(cutOff.violation?.kind, "no progress");
+    // The links become good after two minutes, even if the suite would wait longer.
+    const patient = await run(seed, [], 600_000);
+    t.true(patient.ok, patient.story);
+    t.is(Math.floor(patient.virtualMs / 60_000), 2);
   }
   t.true(timesOutside > 0);
 });

@@ -53,6 +53,8 @@ export interface RunOptions {
 const probeClient = 0;
 const probeEveryMs = 200;
 const callTimeoutMs = 5_000;
+/** A suite with a long `livenessMs` may have shorter deadlines of its own. Slow links must not use those up. */
+const slowLinksMsMax = 120_000;
 /** The first of the clients that repeat calls. The others have lower numbers. */
 const firstAgain = -1;
 /** The first of the clients that make the final calls. The others have lower numbers. */
@@ -214,14 +216,19 @@ class Run<Node, Call> {
 
   /**
    * Gives the healthy nodes `livenessMs` to get somewhere. Another node may go on leading a group for as long as it is heard, and
-   * they can then be only as fast as its links. So they get that time again, with good links.
+   * they can then be only as fast as its links. So the links become good after a while, and the time begins again.
    */
   async #until(core: readonly NodeId[], isOver: () => boolean): Promise<void> {
     const world = this.#world;
-    await world.run(world.now + this.#plan.livenessMs, isOver);
-    if (isOver() || world.ids.every((id) => core.includes(id) || !world.isUp(id))) return;
-    this.#nemesis.calmLinks();
-    await world.run(world.now + this.#plan.livenessMs, isOver);
+    const { livenessMs } = this.#plan;
+    let from = world.now;
+    await world.run(from + Math.min(livenessMs, slowLinksMsMax), isOver);
+    if (isOver()) return;
+    if (world.ids.some((id) => !core.includes(id) && world.isUp(id))) {
+      this.#nemesis.calmLinks();
+      from = world.now;
+    }
+    if (world.now < from + livenessMs) await world.run(from + livenessMs, isOver);
   }
 
   async #converge(core: readonly NodeId[], stop: () => boolean): Promise<void> {
