@@ -285,3 +285,34 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
   }
   t.true(timesOutside > 0);
 });
+
+test("a node that a failed sync stops after the faults have ended is restarted, but only once", async (t) => {
+  const run = async (stops) => {
+    let lives = 0;
+    const suite = {
+      name: "late",
+      nodes: 1,
+      node(host) {
+        const isBroken = lives++ < stops;
+        if (isBroken)
+          host.clock.wake(host.clock.now() + 500, () => host.fail(new Error("A sync has failed.")));
+        return { isBroken };
+      },
+      workload: {
+        draw: () => ({ op: "ping" }),
+        async perform({ isBroken }) {
+          if (isBroken) throw new Error("broken");
+        },
+      },
+    };
+    const { plan } = await simulate({ ...suite, faults: "nothing", durationMs: 100, livenessMs: 0, seed: 1 });
+    const steps = [{ do: "sync-fails", node: "n1", atMs: 10, forMs: 10 }];
+    lives = 0;
+    return simulate({ ...suite, plan: { ...plan, livenessMs: 5_000, steps } });
+  };
+  const once = await run(1);
+  t.true(once.ok, once.story);
+  t.is(once.failures.length, 1);
+  const twice = await run(2);
+  t.is(twice.violation?.kind, "no progress");
+});

@@ -13,6 +13,8 @@ export class Nemesis {
   readonly #world: World<unknown>;
   /** Nodes with a damaged disk. They may stop themselves. */
   readonly #excused = new Set<NodeId>();
+  /** Nodes on which a sync may have failed in the background. They may stop only later, when they need that file. */
+  readonly #mayStopLate = new Set<NodeId>();
   /** Nodes whose disk has lost durable data. Others cannot rely on them. */
   readonly #spoiled = new Set<NodeId>();
   /** Nodes with a restored disk that have not caught up yet. */
@@ -83,6 +85,12 @@ export class Nemesis {
   /** Whether a node was allowed to stop. */
   excuses(failure: NodeFailure): boolean {
     return failure.node !== undefined && failure.how !== "threw" && this.#excused.has(failure.node);
+  }
+
+  /** Restarts a healthy node that a failed sync of the first phase has stopped only now. It does so once for each node. */
+  onStopped({ node }: NodeFailure): void {
+    if (this.#over && node !== undefined && this.#mayStopLate.delete(node))
+      this.#after(0, () => this.#world.start(node));
   }
 
   #after(ms: number, act: () => void): void {
@@ -182,6 +190,7 @@ export class Nemesis {
       });
     } else if (step.do === "sync-fails") {
       platter.failingSyncs = 1;
+      this.#mayStopLate.add(step.node);
       this.#after(step.forMs, () => {
         platter.failingSyncs = 0;
         world.start(step.node);
@@ -234,6 +243,8 @@ export class Nemesis {
     if (sound.length < size) return undefined;
     const core = shuffle(random, sound).slice(0, size);
     world.network.mend(core, calmNetwork);
+    for (const id of this.#mayStopLate)
+      if (!core.includes(id) || !world.isUp(id)) this.#mayStopLate.delete(id);
     for (const id of core) {
       const platter = world.platter(id);
       platter.full = false;

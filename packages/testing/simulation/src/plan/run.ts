@@ -173,7 +173,8 @@ class Run<Node, Call> {
     while (this.#failuresSeen < failures.length) {
       const failure = failures[this.#failuresSeen++]!;
       const { node, how, error: cause } = failure;
-      if (!this.#nemesis.excuses(failure) && !this.#mayStop(failure))
+      if (this.#nemesis.excuses(failure)) this.#nemesis.onStopped(failure);
+      else if (!this.#mayStop(failure))
         this.#violate("node failed", `${how}: ${String(cause)}`, { node, cause });
     }
     if (events > this.#eventsMax)
