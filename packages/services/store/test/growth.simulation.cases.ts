@@ -40,6 +40,35 @@ test("a store grows from one first voter to three replicas, and nodes without a 
   t.deepEqual(world.failures, []);
 });
 
+for (const [where, after, seenByN3] of [
+  ["to nodes that it does not know", ["n4", "n5", "n6"]],
+  ["away from it", ["n1", "n2", "n4"]],
+  ["away from it against its own plan", ["n1", "n2"], ["n2", "n3"]],
+])
+  test(`a node that was down while a shard moved ${where} reads the current keys`, async (t) => {
+    const voters = ["n1", "n2", "n3"];
+    let members = voters;
+    const start = (host) =>
+      createStore(host, {
+        log: calmRaft,
+        voters,
+        replicas: after.length,
+        members: () => ((host.id === "n3" && seenByN3) || members).map((id) => ({ id })),
+      });
+    const world = new World({ seed: 3, nodes: 6, start });
+    await world.runFor(1_000);
+    await run(world, (store) => store.put("key", "old"), "n3");
+    world.crash("n3");
+    members = after;
+    await world.runFor(40_000);
+    await run(world, (store) => store.put("key", "new"), after[0]);
+    world.start("n3");
+    await world.runFor(10_000);
+    t.is((await run(world, (store) => store.get("key"), "n3")).value, "new");
+    if (!seenByN3) t.is(world.node("n3").metrics().store_groups_held, 0);
+    t.deepEqual(world.failures, []);
+  });
+
 // A first voter that has deleted its replica looks like a new node. With the first voters, it would begin a second store.
 test("a first voter that has left a shard does not begin it again", async (t) => {
   let members = ["n1"];

@@ -23,7 +23,14 @@ import { sizeOf } from "../core/versions.ts";
 import { batchBytes, type Cost, costOf, tooCostly } from "../remote/costs.ts";
 import type { Group } from "./group.ts";
 import { SharedHistory } from "./shared-history.ts";
-import { type Changeable, isChangeable, type ReportedMembers, settledAt, votersOf } from "./voters.ts";
+import {
+  type Changeable,
+  isChangeable,
+  isVoter,
+  type ReportedMembers,
+  settledAt,
+  votersOf,
+} from "./voters.ts";
 
 // Nodes without a replica of a shard follow a summary of the shard, which each command updates. They send requests for keys to
 // the shard's members. The field names of these messages are part of the protocol.
@@ -153,7 +160,7 @@ export async function serveRemoteShards(
   links: FollowChannels,
 ): Promise<Service> {
   const { log } = member;
-  const isMember = (): boolean => votersOf(log)?.includes(host.id) ?? true;
+  const isMember = (): boolean => isVoter(log, host.id);
   let known: OwnedRanges | undefined;
   const read = (before?: OwnedRanges): News => ({
     ...newsOf(member.state, membersOf(log), before),

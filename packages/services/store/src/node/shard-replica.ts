@@ -11,7 +11,7 @@ import { type Cost, costOf } from "../remote/costs.ts";
 import { Group, type GroupParts } from "./group.ts";
 import { noteLeftShard } from "./left-shards.ts";
 import { openLinks, RemoteShard, type Service, serveRemoteShards } from "./remote-shard.ts";
-import { type Changeable, hasLeft, nextToLeave, settledAt, votersOf } from "./voters.ts";
+import { type Changeable, hasLeft, isVoter, nextToLeave, settledAt, votersOf } from "./voters.ts";
 
 export interface ShardReplicaParts {
   readonly host: Host;
@@ -66,7 +66,7 @@ export class ShardReplica implements AsyncDisposable {
   // --- Local or remote ----------------------------------------------------------------------------------------------
 
   get #isMember(): boolean {
-    return this.#local !== undefined && (votersOf(this.#local)?.includes(this.#parts.host.id) ?? true);
+    return this.#local !== undefined && isVoter(this.#local, this.#parts.host.id);
   }
 
   /**
@@ -79,7 +79,9 @@ export class ShardReplica implements AsyncDisposable {
     const { log } = this;
     this.planned = planned;
     // A member that is no longer planned keeps using its replica until it is the next member to be removed.
-    const isStaying = log !== undefined && this.#isMember && nextToLeave(log, planned ?? []) !== id;
+    // Without a leader it also asks the others, because they may have removed it while it was away.
+    const isLed = log !== undefined && log.status().leader !== null;
+    const isStaying = isLed && this.#isMember && nextToLeave(log, planned ?? []) !== id;
     this.#isWanted = !planned || planned.includes(id) || isStaying;
     this.#updateMembers(planned ?? [], candidates);
     // A call that went to a replica without a vote might never be answered.

@@ -19,6 +19,12 @@ export function votersOf(log: Log): readonly NodeId[] | undefined {
   return (log.status() as Partial<ReturnType<Changeable["status"]>>).voters;
 }
 
+/** Whether this node is a voter. A node that has missed its removal still has the old members in its log. */
+export function isVoter(log: Log, id: NodeId): boolean {
+  const { voters, isRemoved } = log.status() as Partial<ReturnType<Changeable["status"]>>;
+  return !isRemoved && (voters?.includes(id) ?? true);
+}
+
 /** The log index of the latest membership change; null until it is committed, undefined if the log does not report it. */
 export function settledAt(log: Changeable): number | null | undefined {
   if (!log.inspect) return undefined;
