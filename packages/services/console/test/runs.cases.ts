@@ -50,6 +50,9 @@ test("a retry from an earlier step repeats that step, and looking wakes no run",
   const objects = await node.objects({ order }, { idleMs: 1 });
   await objects.get("order", "o1").start({ customer: "Ann" });
   await reached(node, "o1", "failed");
+  // A new store is swept and indexed once, in the background. These keys are the last writes of that work.
+  for (const key of ["$objects/swept", "$objects/runs/order/mark"])
+    await until(async () => Boolean(await objects.store.get(key)));
   await until(() => objects.metrics().objects_awake === 0);
   const { revision } = objects.store;
   const calls = objects.metrics().objects_calls;
