@@ -96,6 +96,7 @@ async function unpark({ objects, store, observer }: Member): Promise<void> {
     if (!isRun && !value.includes(`[0,${parkedAt}]`)) continue;
     const { type, name } = keysOf(objects.prefix, key);
     observer.expect(!observer.isCalm, `${type}/${name} was parked without a fault`);
+    if (isRun) observer.resumed.add(name);
     await objects.call(type, name, isRun ? "resume" : "arm", [], wait);
   }
 }

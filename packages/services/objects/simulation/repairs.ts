@@ -157,7 +157,7 @@ export async function auditJob(
     .slice(events.findLastIndex(({ type }) => type !== "chunk") + 1)
     .map((event) => "value" in event && event.value);
   // An attempt that was taken for lost may still provide the result.
-  const isLost = found.steps[0]!.lostAttempts !== undefined;
+  const isLost = found.steps[0]!.lostAttempts !== undefined || observer.resumed.has(name);
   const execution = isLost ? Number.parseInt(`${said[0]}`, 10) : found.result;
   const isRight =
     said.every((chunk, i) => chunk === `${execution}.${i}`) && (isLost || said.length === chunks);
