@@ -226,7 +226,7 @@ export class KeyIndex {
     this.#cache.use(node.id, node);
     const record = encode(node);
     this.#file.run(
-      "INSERT INTO nodes VALUES (?1, ?2) ON CONFLICT DO UPDATE SET record = ?2",
+      "INSERT INTO nodes VALUES (?, ?) ON CONFLICT DO UPDATE SET record = excluded.record",
       node.id,
       record,
     );
