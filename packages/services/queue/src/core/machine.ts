@@ -28,8 +28,8 @@ import { State } from "./state.ts";
 export class QueuesMachine {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 7: `Addition`. */
-  readonly version = 7;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 8: `Addition`. */
+  readonly version = 8;
   readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */

@@ -2,6 +2,7 @@ import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
 import type { Report } from "./history/recorder.ts";
+import { closeSession } from "./leases.ts";
 import { cancelledReason, type Message } from "./message.ts";
 import { moveMessage } from "./moves.ts";
 import type { Queue } from "./queue.ts";
@@ -50,6 +51,8 @@ type Version3 = { readonly version: 3 } & (
 export type Addition =
   | Version3
   | Report
+  /** After a restore or a recovery: continues the ids beyond `to`, and ends all sessions. Repeating it has no effect. */
+  | { readonly type: "jump"; readonly version: 8; readonly to: number }
   /** Deletes a message. A held message stays until its delivery ends, and its consumer is told. */
   | { readonly type: "cancel-message"; readonly version: 7; readonly queue: string; readonly id: number }
   /** Discards the outdated ids of queues that get no more puts. */
@@ -68,6 +71,7 @@ export type Addition =
 const additions = new Set<string>([
   "upgrade",
   "put-flows",
+  "jump",
   "shorten-delays",
   "set-aside",
   "cancel-message",
@@ -94,6 +98,8 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       return { values: [] };
     case "cancel-message":
       return cancel(state, command.queue, command.id);
+    case "jump":
+      return jump(state, command.to);
     case "report":
       return state.history.report(command);
     case "skip-downtime":
@@ -125,6 +131,15 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       });
     }
   }
+}
+
+function jump(state: State, to: number): Result {
+  if (to === state.jumpedTo) return { values: [] };
+  state.jumpedTo = to;
+  state.lastId = Math.max(state.lastId, to);
+  // A consumer that is still running remembers deliveries that the group has forgotten. Its messages are not to blame.
+  for (const session of [...state.sessions.values()]) closeSession(state, session, false);
+  return { values: [] };
 }
 
 function cancel(state: State, queue: string, id: number): Result {

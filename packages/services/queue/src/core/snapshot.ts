@@ -19,6 +19,7 @@ interface Head {
   readonly format: 1;
   readonly time: number;
   readonly lastId: number;
+  readonly jumpedTo?: number;
   readonly turn: number;
   readonly nextExpiry: number;
   readonly isUpgraded?: true;
@@ -84,6 +85,7 @@ const { framed, read } = snapshotRecords(values<StoredRecord>(), "little-endian"
 export function headsOf(state: State): StoredRecord[] {
   const { time, lastId, turn, nextExpiry, isUpgraded, hasManyJudges, lost, shapesAfter, quota } = state;
   const upgrades = {
+    ...(state.jumpedTo > 0 && { jumpedTo: state.jumpedTo }),
     ...(isUpgraded && { isUpgraded }),
     ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
     ...(quota !== undefined && { quota }),
@@ -234,6 +236,7 @@ function takeHead(state: State, head: Head): void {
   if (head.history) state.history.archive.head = head.history;
   Object.assign(state.history.clock, head.history?.clock);
   state.timers.shift = head.shift ?? noShift;
+  state.jumpedTo = head.jumpedTo ?? 0;
 }
 
 function takeSession(state: State, stored: StoredSession): void {

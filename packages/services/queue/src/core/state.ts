@@ -43,6 +43,8 @@ export class State {
   /** Whether a command of version 7 was applied. Since then, dead letters remember their parents, and postponing is no failure. */
   isVersion7 = false;
   lastId = 0;
+  /** The number to which the ids have jumped after the latest restore or recovery; 0: there was none. */
+  jumpedTo = 0;
   /** Counts all deliveries. */
   turn = 0;
   /** The size of all messages. */

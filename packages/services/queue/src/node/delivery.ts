@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { type ErrorInfo, StoppedError, type Wait, withoutContext } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
@@ -48,6 +49,11 @@ export interface Delivery<Body = unknown> {
   readonly subject: string | undefined;
   /** For a dead letter: why the message failed, and in which queue. */
   readonly death: Death | undefined;
+  /**
+   * A hash of the message's id, its body and the time of its put. A copy in a `failureQueue` has that of the failed message. Every
+   * delivery of this package has this property.
+   */
+  readonly fingerprint?: string;
   /** The error of the latest failure. */
   readonly cause?: ErrorInfo | undefined;
   /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, by `interrupt`, or with a `DeliveryCancelledError` by `cancel`. */
@@ -101,6 +107,8 @@ export type Delivered = Omit<
 > & {
   /** Only its presence matters. */
   readonly life?: object | null;
+  /** The gateways of earlier releases do not send it. */
+  readonly putAt?: number;
 };
 
 const bodies = values<unknown>();
@@ -115,6 +123,8 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly priority: number;
   readonly subject: string | undefined;
   readonly death: Death | undefined;
+  readonly #putAt: number;
+  readonly #storedBody: Delivered["body"];
   readonly #session: number;
   readonly #failures: number;
   readonly #lostAttempts: number;
@@ -153,6 +163,8 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.priority = message.priority;
     this.subject = message.subject || undefined;
     this.death = shownDeath(message.death);
+    this.#putAt = message.putAt ?? 0;
+    this.#storedBody = message.body;
     this.#session = message.session;
     this.#failures = message.failures;
     this.#lostAttempts = message.lost;
@@ -177,6 +189,12 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   get failures(): number {
     return this.#failures;
+  }
+
+  /** Programs give this value to other systems, so all releases must compute the same one. */
+  get fingerprint(): string {
+    const hash = createHash("sha256").update(`${this.death?.id ?? this.id} ${this.#putAt} `);
+    return hash.update(bytesOf(this.#storedBody)).digest("hex").slice(0, 32);
   }
 
   get lostAttempts(): number {

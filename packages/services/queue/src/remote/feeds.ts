@@ -119,7 +119,8 @@ export class Feeds implements Observer {
   ): { readonly feed: Feed; readonly held: number[] } | undefined {
     const { state } = this.#node.machine;
     const own = sessionOf(state, session, caller);
-    if (own === undefined) return undefined;
+    // A client that is ahead of the group would skip deliveries. This happens if all disks were reverted to snapshots.
+    if (own === undefined || after > state.turn) return undefined;
     this.#sessionsOf(caller).add(session);
     this.#drop(session, this.#feeds.get(session)?.caller ?? caller);
     caller.charge(own.held.size / 100);
@@ -183,7 +184,7 @@ export function sentSettings({ subjects: _, forwards: __, ...settings }: QueueSe
 
 function deliveredOf(message: Message): Delivered {
   const { id, queue, body, priority, key, subject, availableAt, attempt, failures, lost, error } = message;
-  const { session, consumer, turn, death, parent, children } = message;
+  const { session, consumer, turn, death, parent, children, putAt } = message;
   const ofMessage = {
     id,
     queue,
@@ -197,6 +198,7 @@ function deliveredOf(message: Message): Delivered {
     failures,
     lost,
     error,
+    putAt,
   };
   const { isCancelled, life } = message;
   return { ...ofMessage, session, consumer, turn, attempt, availableAt, isCancelled, life: life && {} };

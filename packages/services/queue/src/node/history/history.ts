@@ -137,20 +137,30 @@ export class HistoryReader implements History {
   read<Chunk>(id: number, options: StreamOptions = {}): AsyncIterable<StreamEvent<Chunk>> {
     checkId(id);
     warnOfUnknown("read", options, ["after", "signal"]);
-    const from = numberIn(options.after, "the cursor of an event") ?? 0;
-    return abortableStream((signal) => this.#events<Chunk>(id, from, signal), options.signal);
+    const after = positionIn(options.after);
+    return abortableStream((signal) => this.#events<Chunk>(id, after, signal), options.signal);
   }
 
-  async *#events<Chunk>(id: number, first: number, signal: AbortSignal): AsyncGenerator<StreamEvent<Chunk>> {
-    let from = first;
+  async *#events<Chunk>(
+    id: number,
+    after: Position,
+    signal: AbortSignal,
+  ): AsyncGenerator<StreamEvent<Chunk>> {
+    let { from } = after;
     let found = await this.#patiently({ type: "events", id, from }, { signal }, never);
     if (found === null || !this.#isKept(found)) throw new NoMessageError(id);
+    const prefix = found.jumpedTo ? `${found.jumpedTo}.` : "";
+    if (from > 0 && after.prefix !== prefix) {
+      // The reader may have chunks that a restore has taken back.
+      yield { type: "restart", attempt: 1, cursor: `${prefix}0` };
+      return yield* this.#events(id, { prefix, from: 0 }, signal);
+    }
     if (from > found.length) throw new OptionError(`after is not a cursor of the stream of message ${id}.`);
     while (found !== null) {
       for (const event of found.events) {
         signal.throwIfAborted();
         from = event.next;
-        yield eventOf(event);
+        yield eventOf(event, prefix);
       }
       if (from >= found.length) {
         if (found.hasEnded) return;
@@ -161,7 +171,7 @@ export class HistoryReader implements History {
       found = await this.#patiently({ type: "events", id, from }, { signal, consistency: "stale" }, never);
       // The message was deleted with its stream. Without a stream so far, it may simply not have been kept.
       if (found === null && (isBehind || (!hasEnded && length > 0)))
-        yield { type: "gap", cursor: String(from) };
+        yield { type: "gap", cursor: prefix + from };
     }
   }
 }
@@ -180,6 +190,18 @@ function timeOf(name: string, date: Date | undefined): number | undefined {
   throw new OptionError(`${name} must be a valid Date, not ${String(date)}.`);
 }
 
+/** A place in a stream. After a restore or a recovery, cursors have another prefix. */
+interface Position {
+  readonly prefix: string;
+  readonly from: number;
+}
+
+function positionIn(cursor: string | undefined): Position {
+  const [, prefix = "", rest = cursor] =
+    (typeof cursor === "string" && /^(\d{1,15}\.)(\d+)$/.exec(cursor)) || [];
+  return { prefix, from: numberIn(rest, "the cursor of an event") ?? 0 };
+}
+
 function numberIn(cursor: string | undefined, what: string): number | undefined {
   if (cursor === undefined) return undefined;
   if (typeof cursor === "string" && /^\d{1,15}$/.test(cursor)) return Number(cursor);
@@ -188,8 +210,8 @@ function numberIn(cursor: string | undefined, what: string): number | undefined 
 
 const dateOf = (time: number): Date | undefined => (time === 0 ? undefined : new Date(time));
 
-function eventOf<Chunk>({ type, value, next }: StoredEvent): StreamEvent<Chunk> {
-  const cursor = String(next);
+function eventOf<Chunk>({ type, value, next }: StoredEvent, prefix: string): StreamEvent<Chunk> {
+  const cursor = prefix + next;
   if (type === "chunk") return { type, value: codec.decode(value) as Chunk, cursor };
   return type === "restart" ? { type, attempt: codec.decode(value) as number, cursor } : { type, cursor };
 }
