@@ -7,6 +7,7 @@ import { errorText } from "../errors.ts";
 import type { Host } from "../host.ts";
 import { ORIGIN_COOKIE, WRONG_ORIGIN } from "./handshake.ts";
 import { isRebound, judgeOrigin } from "./origin.ts";
+import { declineUpgrade, offersOtherThanWebSocket, refuseUpgrade } from "./upgrade-offers.ts";
 
 /** How long a client has to name its origin cookie. */
 const CHECK_SECONDS = 15;
@@ -73,12 +74,13 @@ export class WebSocketAcceptor {
   }
 
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    if (this.#isStopped) return refuse(socket, "503 Service Unavailable");
+    if (offersOtherThanWebSocket(request)) return declineUpgrade(request, socket, head);
+    if (this.#isStopped) return refuseUpgrade(socket, "503 Service Unavailable");
     const { origins, isOpenToAll = false } = this.#settings;
     const verdict = judgeOrigin(request, origins, isOpenToAll);
     if (verdict !== "allowed" && !this.offersProtocol(request)) {
       this.#warnOfOrigin(request);
-      return refuse(socket, "403 Forbidden");
+      return refuseUpgrade(socket, "403 Forbidden");
     }
     // The cookie is a secret, so it does not come from the host's generator, which may be seeded.
     if (verdict === "unknown") this.#cookies.set(request, ORIGIN_COOKIE + randomBytes(16).toString("hex"));
@@ -93,7 +95,7 @@ export class WebSocketAcceptor {
     this.#sockets ??= this.#createServer();
     this.#sockets
       .then((sockets) => {
-        if (this.#isStopped) refuse(socket, "503 Service Unavailable");
+        if (this.#isStopped) refuseUpgrade(socket, "503 Service Unavailable");
         else sockets.handleUpgrade(request, socket, head, accept);
       })
       .catch((error: unknown) => {
@@ -155,10 +157,4 @@ export class WebSocketAcceptor {
       `A client's WebSocket arrived as a plain HTTP request. Let the proxy pass on the headers Upgrade and Connection over HTTP/1.1, and call ${this.#settings.upgradeName} for the HTTP server's event upgrade. This is reported once.`,
     );
   };
-}
-
-function refuse(socket: Duplex, status: string): void {
-  // Node has removed its own listener, so a reset by the client would end the process.
-  socket.on("error", () => {});
-  socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
 }

@@ -18,3 +18,4 @@ export {
   refusalOf,
 } from "./origin.ts";
 export { callAuthorize, Heartbeat, type Later, SILENCE_MS_MAX } from "./timeouts.ts";
+export { declineUpgrade, isOnlyUpgradeListener, offersOtherThanWebSocket } from "./upgrade-offers.ts";

@@ -1,5 +1,3 @@
-import type { IncomingMessage } from "node:http";
-import type { Duplex } from "node:stream";
 import type { Coordination } from "@coterie/coordination";
 import { remoteCoordination } from "@coterie/coordination/remote";
 import type { DocumentServer } from "@coterie/crdt-sync";
@@ -30,6 +28,7 @@ import type { Operated } from "../gateway/operator-methods.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import { forwardingHandler } from "../http/forward.ts";
 import type { HttpHandler } from "../http/handler.ts";
+import { type UpgradeHandler, upgradeHandler } from "../http/upgrade-handler.ts";
 import { type Inspector, remoteInspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import type { ServicesOptions } from "../node/services.ts";
@@ -50,6 +49,8 @@ export class ClusterClient implements ClusterHandle {
   readonly tokens: Tokens;
   readonly inspector: Inspector;
   readonly handle: HttpHandler;
+  /** A client with a URL serves no other clients, and leaves their requests to the application. */
+  readonly upgrade: UpgradeHandler = upgradeHandler((...offer) => this.#local?.upgrade(...offer) ?? false);
   readonly #link: Link;
   readonly #options: ServicesOptions;
   readonly #services: { -readonly [Name in RemoteName]?: ClusterServices[Name] } = {};
@@ -210,11 +211,6 @@ export class ClusterClient implements ClusterHandle {
 
   async *backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
     yield* remoteBackup(this.#link, this.#begin(wait).timeoutMs, wait.signal);
-  }
-
-  /** A client with a URL serves no other clients, and leaves their requests to the application. */
-  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
-    return this.#local?.upgrade(request, socket, head) ?? false;
   }
 
   /** No other process reports the metrics of a node that is shared, or in a thread. */
