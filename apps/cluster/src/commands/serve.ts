@@ -1,11 +1,18 @@
-import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
 import { errorText } from "@coterie/host";
-import { addProcessMetrics, listenOn, MetricsText } from "@coterie/service-kit/node";
-import { isLocalRequest, isLoopback } from "@coterie/service-kit/page-server";
+import {
+  addProcessMetrics,
+  ListenerCertificates,
+  listenOn,
+  MetricsText,
+  readTlsFiles,
+  surviveReloadSignal,
+} from "@coterie/service-kit/node";
+import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/service-kit/page-server";
+import { systemClock } from "@coterie/transport";
 import { pino } from "pino";
 import { aborted, note } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
@@ -35,20 +42,23 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   const { signal } = stopping;
   // npm and a terminal may both send the same Ctrl-C, so a second signal changes nothing.
   for (const name of ["SIGINT", "SIGTERM"] as const) process.on(name, () => stopping.abort());
+  surviveReloadSignal();
   const { host, port } = parseEndpoint("http", flags.http);
   const logger = flags.logFormat === "json" ? jsonLogger() : undefined;
   let cluster: ClusterHandle | undefined;
   let route: Route = (_, response) => answer(response, 503, "The node is waiting for its cluster.\n");
-  const server = serverOf(flags)
+  const tell = (level: "info" | "warn", text: string): void =>
+    void (logger ? logger[level]({ node: cluster?.host.id }, text) : note(text));
+  const certificates = new ListenerCertificates({
+    clock: systemClock({ keepAlive: false }),
+    warn: (text) => tell("warn", text),
+  });
+  const server = (await serverOf(flags, certificates))
     .on("request", (request, response) =>
       pathOf(request) === "/livez" ? answer(response, 200, "ok\n") : route(request, response),
     )
     .on("upgrade", (request, socket, head) => {
-      if (cluster?.upgrade(request, socket, head)) return;
-      const status = cluster ? "404 Not Found" : "503 Service Unavailable";
-      socket
-        .on("error", () => {})
-        .end(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`, () => socket.destroy());
+      if (!cluster?.upgrade(request, socket, head)) declineUpgrade(request, socket, head);
     });
   // The probes must answer while the node waits for the other founders.
   const address = await listenOn(server, port, host).catch((error: unknown) => {
@@ -62,10 +72,8 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     // Nodes and clients often share one file of variables, so COTERIE_URL may be set.
     cluster = await openCluster({ ...voters, url: [], exclusive: true, version, signal, logger });
     route = routesOf(cluster);
-    const node = cluster.host.id;
-    const tell = (level: "info" | "warn", text: string): void =>
-      void (logger ? logger[level]({ node }, text) : note(text));
-    tell("info", `${node} serves clients at ${url}, and the console at ${url}/console`);
+    cluster.host.measure?.("listener", () => certificates.metrics());
+    tell("info", `${cluster.host.id} serves clients at ${url}, and the console at ${url}/console`);
     if (!isLoopback(host) && !flags.tlsCert)
       tell(
         "warn",
@@ -76,6 +84,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   } catch (error) {
     if (error !== signal.reason) throw error;
   } finally {
+    certificates[Symbol.dispose]();
     server.close();
     await cluster?.close();
     server.closeAllConnections();
@@ -88,12 +97,16 @@ function jsonLogger(): Logger {
 
 const pathOf = ({ url = "" }: IncomingMessage): string => url.split("?", 1)[0]!;
 
-function serverOf({ tlsCert, tlsKey }: ServeFlags): Server {
+async function serverOf(
+  { tlsCert, tlsKey }: ServeFlags,
+  certificates: ListenerCertificates,
+): Promise<Server> {
   if (tlsCert === undefined && tlsKey === undefined) return createServer({ keepAliveTimeout });
   if (tlsCert === undefined || tlsKey === undefined)
     throw new SettingsError("--tls-cert and --tls-key go together: set both.");
   try {
-    return createSecureServer({ keepAliveTimeout, cert: readFileSync(tlsCert), key: readFileSync(tlsKey) });
+    const tls = await readTlsFiles({ cert: tlsCert, key: tlsKey }, { cert: "--tls-cert", key: "--tls-key" });
+    return certificates.secure(tls, {}, (pems) => createSecureServer({ keepAliveTimeout, ...pems }));
   } catch (error) {
     throw new SettingsError(
       `--tls-cert and --tls-key must be PEM files that belong together: ${errorText(error)}`,

@@ -2,6 +2,7 @@
 import "./acceptor.cases.ts";
 import "./bytes-codec.cases.ts";
 import "./call-table.cases.ts";
+import "./certificates.cases.ts";
 import "./context.cases.ts";
 import "./descriptions.cases.ts";
 import "./driver.cases.ts";
@@ -16,6 +17,7 @@ import "./random.cases.ts";
 import "./sqlite-locks.cases.ts";
 import "./system-clock.cases.ts";
 import "./time-limits.cases.ts";
+import "./upgrade-offers.cases.ts";
 import "./value-kind.cases.ts";
 import "./waiting.cases.ts";
 import "./waiting.model.cases.ts";

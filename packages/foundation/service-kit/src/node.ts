@@ -10,10 +10,11 @@ export {
   transfer,
 } from "./node/calls.ts";
 export { runServer, type ServerCommand, type ServerProcess } from "./node/command.ts";
-export { linkOptions, readTlsFiles } from "./node/encryption.ts";
+export { linkOptions } from "./node/encryption.ts";
 export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
 export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
 export { listenOn } from "./node/listen.ts";
+export { ListenerCertificates, type ListenerTls, readTlsFiles } from "./node/listener-certificates.ts";
 export { type NodeOptions, RunningNode } from "./node/node.ts";
 export {
   addGroupMetrics,
@@ -35,3 +36,4 @@ export {
 } from "./node/prometheus.ts";
 export { whyNotReady } from "./node/readiness.ts";
 export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";
+export { surviveReloadSignal } from "./node/reload-signal.ts";

@@ -1,17 +1,16 @@
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import tls from "node:tls";
 import { generateKeys, keysFromSecret, keysFromSecrets } from "@coterie/transport";
 import test from "ava";
-import { checkCertificates, readCertificates, watchCertificates } from "../src/tls/certificates.ts";
 import { PreSharedKey } from "../src/tls/pre-shared-key.ts";
 import { fromZ85 } from "../src/zmq/keys.ts";
 import { endpointOf } from "../src/zmtp/endpoint.ts";
 import { handshakesMax } from "../src/zmtp/pending-handshakes.ts";
 import { authority, hasOpenssl } from "./support/certificates.ts";
-import { ManualClock } from "./support/manual-clock.ts";
 import { text } from "./support/text.ts";
 import { listenOnLoopback, ownLoopback, until } from "./support/zmq.ts";
 
@@ -315,21 +314,18 @@ withOpenssl("renewed files are used without a restart", async (t) => {
   await talk(t, a, await node(t, "b", { certificates: renewed, reconnectMsMax: 200 }));
 });
 
-withOpenssl("files that do not fit are named, and do not replace the ones in use", async (t) => {
+withOpenssl("a node refuses a key that does not fit, and exports when its certificate expires", async (t) => {
   const sign = authority(t);
-  const [files, other] = [sign("a"), sign("b")];
-  const pems = await readCertificates(files);
-  for (const name of ["cert", "key", "ca"])
-    await t.throwsAsync(checkCertificates(files, { ...pems, [name]: "" }), {
-      message: (text) => text.startsWith(files[name]),
-    });
-  const [clock, used] = [new ManualClock(), []];
-  t.teardown(watchCertificates(files, pems, clock, (one) => used.push(one)));
-  writeFileSync(files.key, readFileSync(other.key));
-  const warned = once(process, "warning");
-  clock.pass(5_000);
-  t.regex((await warned)[0].message, /a\.key cannot be used.* keeps its earlier/);
-  t.deepEqual(used, []);
+  const certificates = sign("a");
+  await t.throwsAsync(node(t, "a", { certificates: { ...certificates, key: sign("b").key } }), {
+    code: "ERR_INVALID_OPTION",
+    message: /b\.key cannot be used/,
+  });
+  const { validTo } = new X509Certificate(readFileSync(certificates.ca));
+  t.like((await node(t, "a", { certificates })).metrics(), {
+    certificateExpiryTimestampSeconds: Date.parse(validTo) / 1_000,
+    certificateExpiring: 0,
+  });
 });
 
 withOpenssl("a node warns if its certificate is only for servers", async (t) => {
@@ -339,7 +335,7 @@ withOpenssl("a node warns if its certificate is only for servers", async (t) => 
   process.on("warning", note);
   t.teardown(() => process.off("warning", note));
   for (const files of [sign("any"), sign("both", "serverAuth,clientAuth"), sign("web", "serverAuth")])
-    await checkCertificates(files, await readCertificates(files));
+    await node(t, "a", { certificates: files });
   await until(t, () => texts.length > 0, "it warns");
   t.is(texts.length, 1);
   t.regex(texts[0], /web\.pem lacks the usage clientAuth,/);

@@ -1,6 +1,7 @@
 import { type Chosen, chooseOptions, type NodeId, type OptionTable } from "@coterie/host";
 import type { ReplicatedLog } from "@coterie/log-engine";
 import type * as kit from "@coterie/service-kit";
+import type { ListenerTls } from "@coterie/service-kit/node";
 import type { Entry } from "./core/entries.ts";
 import { BrokerOptionError } from "./errors.ts";
 import type { Format } from "./node/formats.ts";
@@ -13,9 +14,7 @@ export type BrokerLogOptions = kit.GroupOptions<Entry, null, null, null>;
 export type OpenLog = kit.OpenLog<Entry, null, null, null>;
 
 /** Certificate and private key for TLS, each in PEM. */
-export interface TlsOptions {
-  readonly cert: string | Buffer;
-  readonly key: string | Buffer;
+export interface TlsOptions extends ListenerTls {
   /** The CA for client certificates. If set, clients must have a certificate. With EXTERNAL, its subject is the username. */
   readonly clientCa?: string | Buffer;
 }

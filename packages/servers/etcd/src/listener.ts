@@ -1,6 +1,7 @@
 import { createServer as createHttpServer, type RequestListener } from "node:http";
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
+import type { ListenerCertificates } from "@coterie/service-kit/node";
 import type { Call } from "./grpc/call.ts";
 import { Connection } from "./grpc/connection.ts";
 import type { TlsOptions } from "./options.ts";
@@ -28,6 +29,7 @@ export async function listen(
   serve: ((call: Call) => void) | null,
   plain: RequestListener,
   { address, port, tls, requestBytesMax }: ListenOptions,
+  certificates: ListenerCertificates,
 ): Promise<Listener> {
   const http = createHttpServer(plain);
   const open = new Set<Socket>();
@@ -60,7 +62,7 @@ export async function listen(
   const listener =
     tls === null
       ? createServer({ noDelay: true }, accept)
-      : createSecureListener(tls, serve !== null, accept);
+      : createSecureListener(certificates, tls, serve !== null, accept);
   await new Promise<void>((resolve, reject) => {
     listener.once("error", reject);
     listener.listen(port, address, resolve);
@@ -80,17 +82,18 @@ export async function listen(
   };
 }
 
-function createSecureListener(tls: TlsOptions, hasGrpc: boolean, accept: (socket: Socket) => void) {
-  const { cert, key, clientCa, ciphers, minVersion, maxVersion } = tls;
+function createSecureListener(
+  certificates: ListenerCertificates,
+  tls: TlsOptions,
+  hasGrpc: boolean,
+  accept: (socket: Socket) => void,
+) {
+  const { clientCa, ciphers, minVersion, maxVersion } = tls;
   // The first protocol that the client offers too is chosen. gRPC offers only h2. Other clients offer both, and need HTTP/1.
   const ALPNProtocols = hasGrpc ? ["http/1.1", "h2"] : ["http/1.1"];
-  const ofClients = clientCa === undefined ? {} : { ca: clientCa, requestCert: true };
-  return createTlsServer(
-    { cert, key, ciphers, minVersion, maxVersion, ALPNProtocols, ...ofClients },
-    (socket) => {
-      socket.setNoDelay(true);
-      accept(socket);
-    },
+  const options = { ciphers, minVersion, maxVersion, ALPNProtocols, requestCert: clientCa !== undefined };
+  return certificates.secure(tls, options, (all) =>
+    createTlsServer(all, (socket) => accept(socket.setNoDelay(true))),
   );
 }
 

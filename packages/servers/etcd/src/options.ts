@@ -1,9 +1,8 @@
 import type { OptionTable } from "@coterie/host";
+import type { ListenerTls } from "@coterie/service-kit/node";
 
 /** Certificate and private key for TLS, each in PEM. */
-export interface TlsOptions {
-  readonly cert: string | Buffer;
-  readonly key: string | Buffer;
+export interface TlsOptions extends ListenerTls {
   /** The CA for client certificates. If set, every client needs a certificate, and its common name is the user. */
   readonly clientCa?: string | Buffer;
   /** As in `node:tls`. */

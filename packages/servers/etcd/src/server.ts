@@ -1,6 +1,7 @@
 import type { RequestListener } from "node:http";
 import { networkInterfaces } from "node:os";
 import { chooseOptions, type Host } from "@coterie/host";
+import { ListenerCertificates } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import { Calls } from "./calls.ts";
 import { EtcdOptionError } from "./errors.ts";
@@ -65,7 +66,8 @@ export async function openServer(
   members.isDown = probes.isDown;
   members.joinRefusal = settings.joinRefusal;
   const sampler = new LogSampler(backend);
-  const tasks: Disposable[] = [members, probes, sampler];
+  const certificates = new ListenerCertificates(host);
+  const tasks: Disposable[] = [members, probes, sampler, certificates];
   if (settings.quotaBytes !== null) tasks.push(keepQuota(backend, settings.quotaBytes));
   if (compaction !== null) tasks.push(compactRegularly(backend, compaction));
 
@@ -92,10 +94,10 @@ export async function openServer(
     const more = settings.listeners.map((one) => ({ ...one, tls: one.tls ?? null, requestBytesMax }));
     // Liveness probes succeed while the server prepares.
     for (const at of more.filter(({ isForMetrics }) => isForMetrics))
-      forMetrics.push(await listen(null, monitoringHandler(sources, ["/metrics", "/"]), at));
+      forMetrics.push(await listen(null, monitoringHandler(sources, ["/metrics", "/"]), at, certificates));
     await prepare(backend);
     for (const at of [settings, ...more.filter(({ isForMetrics }) => !isForMetrics)])
-      listeners.push(await listen(calls.serve, plain, at));
+      listeners.push(await listen(calls.serve, plain, at, certificates));
     sources.health.isStarted = true;
   } catch (error) {
     await close();

@@ -1,6 +1,7 @@
 import type { Host, NodeId } from "@coterie/host";
 import { type Chosen, chooseOptions, type OptionTable } from "@coterie/host";
 import type { FollowedLog, LogOptions } from "@coterie/log-engine";
+import type { ListenerTls } from "@coterie/service-kit/node";
 import type { StateMachine } from "@coterie/state-machine";
 import type { Command, Result } from "./core/commands.ts";
 import { ZooKeeperOptionError } from "./errors.ts";
@@ -24,9 +25,7 @@ export interface ZooKeeperPort {
 }
 
 /** The port for clients with TLS. Certificates and keys are in PEM. */
-export interface ZooKeeperTlsOptions extends ZooKeeperPort {
-  readonly cert: string | Buffer;
-  readonly key: string | Buffer;
+export interface ZooKeeperTlsOptions extends ZooKeeperPort, ListenerTls {
   /** The CAs of client certificates. The subject of a client's certificate is its identity in the scheme `x509`. */
   readonly clientCa?: string | Buffer;
   /** With `clientCa`: `want` also admits clients without a certificate. Default: `need`. */

@@ -127,7 +127,7 @@ test("stores in PEM and PKCS12 give the same keys, and other stores get advice",
   const secure = (...lines) => optionsOf(["secureClientPort=2281", ...lines]);
   const pem = await secure(...stores("server.pem", "ca.pem"));
   t.like(pem, { plain: false, tls: { port: 2_281, address: "0.0.0.0", clientAuth: "need" } });
-  t.deepEqual((await secure(...stores())).tls, pem.tls);
+  t.deepEqual({ ...(await secure(...stores())).tls, source: pem.tls.source }, pem.tls);
   const suites = "ssl.ciphersuites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_256_CBC_SHA";
   t.like((await secure(...stores(), suites)).tls, {
     ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256:AES256-SHA",

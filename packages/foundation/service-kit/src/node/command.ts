@@ -5,6 +5,7 @@ import type { Disk } from "@coterie/storage";
 import { InsecureAddressError } from "@coterie/transport";
 import { type NodeOptions, RunningNode } from "./node.ts";
 import { inStoppedNode, recoverNode } from "./recovery.ts";
+import { surviveReloadSignal } from "./reload-signal.ts";
 
 const insecureAdvice =
   "Other machines can reach the port for the links between servers. Encrypt the links with --secret-file FILE, or set --insecure on a trusted network.";
@@ -49,6 +50,7 @@ export async function runServer(command: ServerCommand, args: readonly string[])
       process.exit();
     };
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void stop());
+    surviveReloadSignal();
     const options = { host, group, replicated, recovery: `run ${name} recover` };
     const started = RunningNode.start(options, (node) => {
       current = node;

@@ -1,6 +1,5 @@
 import { constants } from "node:crypto";
 import type { NetConnectOpts, Socket } from "node:net";
-import { resolve } from "node:path";
 import {
   type ConnectionOptions,
   connect,
@@ -11,17 +10,12 @@ import {
   type Server,
   type TLSSocket,
 } from "node:tls";
-import type { Cancel, Clock } from "@coterie/ports";
+import type { CertificateWatch, Pems } from "@coterie/node-kit/certificates";
+import type { Clock } from "@coterie/ports";
 import type { RefusedPeers } from "../refused-peers.ts";
 import { fromZ85, sharedKeysOf } from "../zmq/keys.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
-import {
-  certificateProblem,
-  checkCertificates,
-  type Pems,
-  readCertificates,
-  watchCertificates,
-} from "./certificates.ts";
+import { certificateProblem, watchCertificates } from "./certificates.ts";
 import { PreSharedKey } from "./pre-shared-key.ts";
 
 /** Connects, and calls `proven` when the peer has proven that it is a member. Otherwise the socket closes. */
@@ -52,19 +46,14 @@ export class TlsLinks {
   readonly #waiting = new WeakMap<Socket, Accepted>();
   /** The first identity that each client has named, and its key. */
   readonly #offers = new WeakMap<TLSSocket, { identity: string; psk: Buffer | undefined }>();
-  #stopWatching: Cancel | undefined;
+  #certificates: CertificateWatch | undefined;
 
   /** Throws `InvalidOptionError` if the certificates cannot be used. */
   static async open(settings: ZmqSettings, refused: RefusedPeers, clock: Clock): Promise<TlsLinks> {
     const links = new TlsLinks(settings, refused);
     if (settings.certificates === undefined) return links;
-    const { cert, key, ca } = settings.certificates;
-    // The process may change its working directory before it reads the files again.
-    const files = { cert: resolve(cert), key: resolve(key), ca: resolve(ca) };
-    const pems = await readCertificates(files);
-    await checkCertificates(files, pems);
-    links.#use(pems);
-    links.#stopWatching = watchCertificates(files, pems, clock, (renewed) => links.#use(renewed));
+    links.#certificates = await watchCertificates(settings.certificates, clock, (pems) => links.#use(pems));
+    links.#use(links.#certificates.pems);
     return links;
   }
 
@@ -99,8 +88,12 @@ export class TlsLinks {
     return [dialer({ secureContext }, isMember), ...withKeys];
   }
 
+  metrics(): Readonly<Record<string, number>> {
+    return this.#certificates?.metrics() ?? {};
+  }
+
   close(): void {
-    this.#stopWatching?.();
+    this.#certificates?.[Symbol.dispose]();
   }
 
   #use(pems: Pems): void {

@@ -16,6 +16,8 @@ export interface Sockets {
   reply(route: string, frame: Buffer): Promise<boolean>;
   /** Whether the peer of a connection has shown a valid certificate. */
   isCertified?(route: string): boolean;
+  /** The gauges of the certificates, if there are any. */
+  metrics?(): Readonly<Record<string, number>>;
   /** Opens a DEALER. Never calls `user` before it returns. Throws if there are no resources for a socket. */
   connect(address: string, options: DealerOptions, user: ConnectionUser): Connection;
   /**

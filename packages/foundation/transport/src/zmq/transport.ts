@@ -199,6 +199,7 @@ export class ZmqTransport implements Transport, MessageSender {
       links: this.#linksOpen,
       outboxBytes,
       outboxRecords,
+      ...this.#links.sockets.metrics?.(),
     });
   }
 

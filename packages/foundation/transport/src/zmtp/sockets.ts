@@ -40,6 +40,7 @@ export async function openNetSockets(
     },
     reply: async (route, frame) => router.reply(route, frame),
     isCertified: (route) => router.isCertified(route),
+    metrics: () => tls?.metrics() ?? {},
     connect(to, options, user) {
       const connection = new NetConnection(to, attempts(to, options), settings, clock, user);
       const { ended } = connection;

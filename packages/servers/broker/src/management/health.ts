@@ -1,4 +1,3 @@
-import { X509Certificate } from "node:crypto";
 import type { Server } from "../node/server.ts";
 import { badRequest } from "./http-error.ts";
 import { nodeName, ok, type Reply, type Request, type Route, splitAddress } from "./route.ts";
@@ -55,12 +54,14 @@ function protocolListener({ listeners, params }: Request): Reply {
 function certificateExpiration({ server, params }: Request): Reply {
   if (!/^\d+$/.test(params.name) || !Object.hasOwn(unitDays, params.kind))
     badRequest(`Give a number and one of ${Object.keys(unitDays).join(", ")}.`);
-  const { tls } = server.settings;
-  if (tls === null) return passed();
-  const { validTo } = new X509Certificate(tls.cert);
+  const seconds = server.certificates.metrics().certificateExpiryTimestampSeconds;
+  if (seconds === undefined) return passed();
+  // The date as OpenSSL writes it.
+  const [, day, month, year, time] = new Date(seconds * 1_000).toUTCString().split(" ");
+  const validTo = `${month} ${day!.replace(/^0/, " ")} ${time} ${year} GMT`;
   const until = server.clock.wall() + Number(params.name) * unitDays[params.kind]! * 86_400_000;
   const expired = [{ node: nodeName(server.id), protocol: "amqp/ssl", certfile_expires_on: [validTo] }];
-  return Date.parse(validTo) > until ? passed() : failed("Certificates expiring", { expired });
+  return seconds * 1_000 > until ? passed() : failed("Certificates expiring", { expired });
 }
 
 const ready = ({ server }: Request): Promise<Reply> => readiness(server);

@@ -60,7 +60,11 @@ export async function serveManagement(broker: Broker, options: ManagementOptions
   };
   const { port, address, onWarning } = chooseOptions("serveManagement", options, table, BrokerOptionError);
   const http =
-    tls === null ? createServer(timeouts) : createSecureServer({ ...timeouts, ...secureOptions(tls) });
+    tls === null
+      ? createServer(timeouts)
+      : broker.certificates.secure(tls, { ...timeouts, ...secureOptions(tls) }, (all) =>
+          createSecureServer(all),
+        );
   http.maxConnections = connectionsMax;
   http.keepAliveTimeout = keepAliveMs;
   http.setTimeout(2 * keepAliveMs);

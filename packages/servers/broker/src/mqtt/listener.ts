@@ -5,7 +5,7 @@ import type { MqttOptions } from "../options.ts";
 import { MqttConnection } from "./mqtt-connection.ts";
 
 export function startMqtt(server: Server, options: Required<MqttOptions>): Promise<Listener> {
-  return listen(options, (socket) => {
+  return listen(options, server.certificates, (socket) => {
     if (server.isCrowded) socket.destroy();
     else server.add(new MqttConnection(server, socket, options.sessionSecondsMax));
   });

@@ -10,7 +10,12 @@ import {
 } from "@coterie/host";
 import type { ConsensusStatus } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-kit";
-import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/service-kit/node";
+import {
+  addServerMetrics,
+  ListenerCertificates,
+  type MetricsText,
+  whyNotReady,
+} from "@coterie/service-kit/node";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
@@ -57,6 +62,7 @@ const logBytes = 33_554_432;
 export class Server implements BrokerHandle, ClientOutput {
   readonly settings: Chosen<BrokerOptions>;
   readonly clock: Clock;
+  readonly certificates: ListenerCertificates;
   readonly #host: Host;
   readonly #overflow: DiskOverflow | TemporaryOverflow;
   readonly machine: MemoryMachine | DiskMachine;
@@ -91,6 +97,7 @@ export class Server implements BrokerHandle, ClientOutput {
   constructor(host: Host, settings: Chosen<BrokerOptions>, overflow: DiskOverflow | TemporaryOverflow) {
     this.#host = host;
     this.clock = host.clock;
+    this.certificates = new ListenerCertificates(host);
     this.settings = settings;
     this.#overflow = overflow;
     this.machine =
@@ -114,7 +121,7 @@ export class Server implements BrokerHandle, ClientOutput {
         );
       // A single node replays its whole log before it accepts clients.
       if (this.#isAlone) await this.#raiseRules();
-      this.#listeners.set("amqp", await listen(this.settings, admit));
+      this.#listeners.set("amqp", await listen(this.settings, this.certificates, admit));
     } catch (error) {
       await this[Symbol.asyncDispose]();
       throw error;
@@ -482,6 +489,7 @@ export class Server implements BrokerHandle, ClientOutput {
   async #close(): Promise<void> {
     this.#cancelTick();
     this.#removeMetrics();
+    this.certificates[Symbol.dispose]();
     this.membership?.[Symbol.dispose]();
     const stopping = [...this.#listeners.values()].map((listener) => listener[Symbol.asyncDispose]());
     await Promise.all([this.#closeConnections(), ...stopping]);

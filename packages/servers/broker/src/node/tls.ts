@@ -5,9 +5,8 @@ import type { TlsOptions } from "../options.ts";
 /** How long a TLS handshake may take. */
 const handshakeTimeout = 10_000;
 
-export function secureOptions({ cert, key, clientCa }: TlsOptions): ServerOptions {
-  const ofClients = clientCa === undefined ? {} : { ca: clientCa, requestCert: true };
-  return { cert, key, handshakeTimeout, ...ofClients };
+export function secureOptions({ clientCa }: TlsOptions): ServerOptions {
+  return { handshakeTimeout, requestCert: clientCa !== undefined };
 }
 
 /** The subject of the client's valid certificate as RabbitMQ writes it (`CN=app,O=Example`), and its common name. */

@@ -23,7 +23,13 @@ async function listen(server: Server, host: Host): Promise<void> {
   const { listeners } = server;
   const { plain, port, address, tls, admin, prometheus } = server.settings;
   const onClient: Admit = (socket, subject) => admit(server, socket, subject);
-  if (tls) await listeners.open("tls", tlsListener(tls, onClient), tls.port, tls.address ?? address);
+  if (tls)
+    await listeners.open(
+      "tls",
+      tlsListener(tls, listeners.certificates, onClient),
+      tls.port,
+      tls.address ?? address,
+    );
   if (plain) await listeners.open("plain", plainListener(onClient), port, address);
   if (prometheus)
     await listeners.open(

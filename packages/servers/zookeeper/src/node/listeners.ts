@@ -2,6 +2,8 @@ import { once } from "node:events";
 import { Server as HttpServer } from "node:http";
 import { type AddressInfo, createServer, type Socket, type Server as TcpServer } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
+import type { Host } from "@coterie/host";
+import { ListenerCertificates } from "@coterie/service-kit/node";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperTlsOptions } from "../options.ts";
 import { subjectOf } from "../tls/subject.ts";
@@ -17,6 +19,11 @@ export const handshakeMs = 10_000;
 /** The open ports of a server. */
 export class Listeners {
   readonly #open: Map<Name, TcpServer> = new Map();
+  readonly certificates: ListenerCertificates;
+
+  constructor(host: Host) {
+    this.certificates = new ListenerCertificates(host);
+  }
 
   async open(name: Name, listener: TcpServer, port: number, address: string): Promise<void> {
     await once(listener.listen(port, address), "listening");
@@ -30,6 +37,7 @@ export class Listeners {
   }
 
   close(): void {
+    this.certificates[Symbol.dispose]();
     for (const listener of this.#open.values()) {
       listener.close();
       if (listener instanceof HttpServer) listener.closeAllConnections();
@@ -40,17 +48,28 @@ export class Listeners {
 export const plainListener = (admit: Admit): TcpServer => createServer((socket) => admit(socket));
 
 /** Throws `ZooKeeperOptionError`. */
-export function tlsListener(options: ZooKeeperTlsOptions, admit: Admit): TcpServer {
-  const { port: _port, address: _address, clientCa, clientAuth = "need", ...context } = options;
+export function tlsListener(
+  options: ZooKeeperTlsOptions,
+  certificates: ListenerCertificates,
+  admit: Admit,
+): TcpServer {
+  const {
+    port: _port,
+    address: _address,
+    source: _source,
+    clientCa,
+    clientAuth = "need",
+    ...context
+  } = options;
   const requestCert = clientCa !== undefined;
   try {
-    const listener = createTlsServer({
+    const settings = {
       ...context,
-      ...(requestCert && { ca: clientCa }),
       requestCert,
       rejectUnauthorized: requestCert && clientAuth !== "want",
       handshakeTimeout: handshakeMs,
-    });
+    };
+    const listener = certificates.secure(options, settings, (all) => createTlsServer(all));
     listener.on("tlsClientError", (_error, socket) => socket.destroy());
     return listener.on("secureConnection", (socket) => {
       const certificate = requestCert ? socket.getPeerX509Certificate() : undefined;
@@ -60,10 +79,7 @@ export function tlsListener(options: ZooKeeperTlsOptions, admit: Admit): TcpServ
       else socket.destroy();
     });
   } catch (cause) {
-    throw new ZooKeeperOptionError(
-      `tls cannot be used: ${(cause as Error).message}. Use a certificate and its private key, both in PEM.`,
-      { cause },
-    );
+    throw new ZooKeeperOptionError(`tls cannot be used: ${(cause as Error).message}`, { cause });
   }
 }
 

@@ -84,7 +84,7 @@ export class Server implements ZooKeeper, Listener {
   readonly watches: Watches = new Watches();
   readonly connections: Set<ClientConnection> = new Set();
   readonly counters = { sent: 0, received: 0, authFailed: 0 };
-  readonly listeners: Listeners = new Listeners();
+  readonly listeners: Listeners;
   readonly latency: Latency = new Latency();
   readonly #host: Host;
   readonly #machine: ZooKeeperMachine;
@@ -110,6 +110,7 @@ export class Server implements ZooKeeper, Listener {
 
   constructor(host: Host, settings: Chosen<ZooKeeperOptions>) {
     this.#host = host;
+    this.listeners = new Listeners(host);
     this.settings = settings;
     this.#namePrefix = `${host.id}/${host.epoch}.${processIdOf(nextOpening(host, "zookeeper"))}`;
     this.startedAt = this.#leaderSeenAt = this.#sweptAt = host.clock.now();

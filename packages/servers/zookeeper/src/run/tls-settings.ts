@@ -9,11 +9,41 @@ import type { Machine } from "./sources.ts";
 /** The first bytes of Java's own formats, JKS and JCEKS. */
 const javaFormats = ["feedfeed", "cececece"];
 
+type Tls = Omit<ZooKeeperTlsOptions, "port" | "address">;
+
 /** Reads the keys `ssl.*`, and the stores that they name. */
-export async function tlsOf(
+export async function tlsOf(properties: Properties, machine: Machine): Promise<Tls> {
+  let opened = await openStores(properties, machine);
+  const [own = "", ca] = ["keyStore", "trustStore"].map((name) => properties.text(`ssl.${name}.location`));
+  const source: Tls["source"] = {
+    names: { cert: own, key: own, ca },
+    async read() {
+      // Decrypting a store blocks the thread, so only a change is worth it.
+      const areSame = await Promise.all(
+        Array.from(opened.files, async ([file, bytes]) => bytes.equals(await machine.read(file))),
+      );
+      if (areSame.includes(false)) opened = await openStores(properties, machine);
+      const { cert, key, clientCa } = opened.tls;
+      return { cert, key, ca: clientCa };
+    },
+  };
+  return { ...opened.tls, source };
+}
+
+async function openStores(
   properties: Properties,
   machine: Machine,
-): Promise<Omit<ZooKeeperTlsOptions, "port" | "address">> {
+): Promise<{ readonly tls: Tls; readonly files: ReadonlyMap<string, Buffer> }> {
+  const files = new Map<string, Buffer>();
+  const read = async (file: string): Promise<Buffer> => {
+    const bytes = await machine.read(file);
+    files.set(file, bytes);
+    return bytes;
+  };
+  return { tls: await readTls(properties, { ...machine, read }), files };
+}
+
+async function readTls(properties: Properties, machine: Machine): Promise<Tls> {
   const own = await storeOf("ssl.keyStore", properties, machine);
   if (own === undefined) throw properties.error("secureClientPort", "needs ssl.keyStore.location.");
   const [key] = own.keys;
@@ -65,8 +95,9 @@ async function storeOf(name: string, properties: Properties, machine: Machine): 
 }
 
 function readPem(text: string, passphrase: string): Store {
+  // A block that is cut off matches too, so that it causes an error.
   const blocks = (label: string): string[] =>
-    text.match(new RegExp(`-----BEGIN ${label}-----[^]*?-----END ${label}-----`, "g")) ?? [];
+    text.match(new RegExp(`-----BEGIN ${label}-----[^]*?(-----END ${label}-----|$)`, "g")) ?? [];
   return {
     keys: blocks("[A-Z ]*PRIVATE KEY").map((key) => createPrivateKey({ key, passphrase })),
     certificates: blocks("CERTIFICATE").map((block) => new X509Certificate(block)),
