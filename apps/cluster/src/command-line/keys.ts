@@ -46,14 +46,17 @@ export function keyCommands(program: Command): void {
       (await import("../commands/many-keys.ts")).list(clientOf(nodes, { token }), prefix, json),
     );
 
-  clusterCommand(program, "txn", "change several keys atomically; --if, --put and --delete can be repeated")
+  clusterCommand(program, "txn", "change several keys atomically")
     .option(
       "--if <key=revision>",
-      "only if the key has this revision; 0: only if it does not exist",
+      "only if the key has this revision; 0: only if it does not exist; can be repeated",
       pairs(revisionOrNone),
     )
-    .option("--put <key=value>", "write a key", pairs(String))
-    .option("--delete <key>", "remove a key", (key, earlier: readonly string[] = []) => [...earlier, key])
+    .option("--put <key=value>", "write a key; can be repeated", pairs(String))
+    .option("--delete <key>", "remove a key; can be repeated", (key, earlier: readonly string[] = []) => [
+      ...earlier,
+      key,
+    ])
     .option(...jsonOption)
     .action(async ({ nodes, token, json, ...changes }) =>
       (await import("../commands/many-keys.ts")).txn(clientOf(nodes, { token }), changes, json),

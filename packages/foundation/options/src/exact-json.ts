@@ -1,0 +1,60 @@
+import { OptionError } from "./errors.ts";
+
+type Reviver = (key: string, value: unknown, context?: { readonly source?: string }) => unknown;
+
+/**
+ * Like `JSON.parse`, but throws `OptionError` instead of rounding a number or dropping a repeated key. A reviver gets the digits
+ * of each number, and then decides about the numbers itself. Throws `SyntaxError` if the text is not JSON.
+ */
+export function parseExactJson(text: string, reviver?: Reviver): unknown {
+  const value: unknown = JSON.parse(text, reviver);
+  // The text is valid, so the pattern can skip all other tokens.
+  const tokens = /["{}:]|-?\d[\d.eE+-]*/g;
+  const keysOfOpenObjects: Set<string>[] = [];
+  let quoted = "";
+  for (let match = tokens.exec(text); match; match = tokens.exec(text)) {
+    const [token] = match;
+    if (token === '"') {
+      tokens.lastIndex = endOfString(text, match.index);
+      quoted = text.slice(match.index, tokens.lastIndex);
+    } else if (token === "{") keysOfOpenObjects.push(new Set());
+    else if (token === "}") keysOfOpenObjects.pop();
+    else if (token === ":") addKey(keysOfOpenObjects.at(-1)!, quoted);
+    else if (!reviver && !keepsDigits(token))
+      throw new OptionError(
+        `JavaScript would change the number ${token.slice(0, 60)} to ${Number(token)}. Send it as a string, in quotes.`,
+      );
+  }
+  return value;
+}
+
+function endOfString(text: string, start: number): number {
+  let at = start + 1;
+  while (text[at] !== '"') at += text[at] === "\\" ? 2 : 1;
+  return at + 1;
+}
+
+function addKey(keys: Set<string>, quoted: string): void {
+  const key: string = quoted.includes("\\") ? JSON.parse(quoted) : quoted.slice(1, -1);
+  if (keys.has(key))
+    throw new OptionError(`An object has the key ${quoted.slice(0, 60)} twice. Send each key once.`);
+  keys.add(key);
+}
+
+/** The digits of a number, without its exponent and without the zeros at both ends. */
+function significantDigits(number: string): string {
+  return /[1-9](?:\d*[1-9])?/.exec(number.replace(/e.*/i, "").replace(".", ""))?.[0] ?? "";
+}
+
+/** Whether the number that JavaScript reads from this text can be printed with the same digits. */
+function keepsDigits(written: string): boolean {
+  if (written.length <= 15 && !/e/i.test(written)) return true;
+  const [number, digits] = [Number(written), significantDigits(written)];
+  if (digits === significantDigits(String(number))) return true;
+  if (/^-?\d+$/.test(written) || digits.length > 100) return false;
+  // Other languages print a float with more digits than it needs, as in 0.10000000000000001. They may round a final 5 down.
+  return (
+    digits === significantDigits(number.toPrecision(digits.length)) ||
+    `${digits}5` === significantDigits(number.toPrecision(100))
+  );
+}
