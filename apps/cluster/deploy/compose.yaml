@@ -15,6 +15,7 @@ x-node: &node
   <<: *image
   command: [node]
   read_only: true
+  tmpfs: ["/tmp:mode=1777"]
   restart: unless-stopped
   # Longer than a node needs to hand over its leadership and to stop.
   stop_grace_period: 20s

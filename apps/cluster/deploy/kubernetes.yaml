@@ -138,10 +138,12 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: keys, mountPath: /keys, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
       volumes:
         - name: keys
           # 288 is 0440: the node refuses keys that other users can read.
           secret: { secretName: coterie-keys, defaultMode: 288 }
+        - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -33,6 +33,14 @@ test.serial(
       await coterie("verify-backup", url, "--at", time),
       `restored ${time} for a trial: 1 keys, 0 messages, services: store`,
     );
+    await t.throwsAsync(coterie("verify-backup", url, "--at", "2020-01-01T00:00:00Z"), {
+      message: /are intact/,
+    });
+    t.regex(lines.pop(), /Choose a later time/);
+    const usual = tmpdir();
+    process.env.TMPDIR = join(root, "missing");
+    const trial = coterie("verify-backup", url).finally(() => Object.assign(process.env, { TMPDIR: usual }));
+    await t.throwsAsync(trial, { message: /are intact.*TMPDIR.*ENOENT/ });
     rmSync(join(url, "parts", readdirSync(join(url, "parts"))[0]), { recursive: true });
     await t.throwsAsync(coterie("verify-backup", url), { message: "The backup has a gap or damage." });
     t.regex(lines[0], /000000 is missing/);

@@ -99,3 +99,12 @@ for (const [server, parse] of Object.entries(parsers)) {
     }
   });
 }
+
+test("a container with a read-only root has a temporary folder", (t) => {
+  const servers = Object.keys(parsers).map((name) => `packages/servers/${name}`);
+  for (const folder of ["apps/cluster", "packages/services/cluster", ...servers]) {
+    const read = (name) => readFileSync(join(root, folder, "deploy", name), "utf8");
+    t.regex(read("compose.yaml"), /tmpfs: \["\/tmp\b/, folder);
+    t.regex(read("kubernetes.yaml"), /name: tmp, mountPath: \/tmp .*name: tmp, emptyDir/s, folder);
+  }
+});

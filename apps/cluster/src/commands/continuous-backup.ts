@@ -18,7 +18,7 @@ export async function showRanges({ url, json, signal }: Flags): Promise<void> {
   say(json ? JSON.stringify(ranges) : lines.join("\n"));
 }
 
-/** Checks a continuous backup with a trial restore. Throws if the backup has a gap or damage. */
+/** Checks a continuous backup with a trial restore. Throws if the backup has a gap or damage, or if the trial fails. */
 export async function verify({ url, at, json, signal }: Flags & { readonly at?: string }): Promise<void> {
   const report = await verifyBackup({ url, at, signal });
   const { problems, restored } = report;
@@ -30,5 +30,7 @@ export async function verify({ url, at, json, signal }: Flags & { readonly at?: 
         `restored ${timeText(restored.time)} for a trial: ${restored.keys} keys, ${restored.messages} messages, services: ${restored.services.join(", ") || "none"}`,
       );
   }
+  if (!restored && problems.length === 1)
+    throw new Error("The backup's objects are intact, but the trial restore has failed.");
   if (problems.length > 0) throw new Error("The backup has a gap or damage.");
 }

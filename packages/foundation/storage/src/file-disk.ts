@@ -15,6 +15,10 @@ import { checkPath } from "./path.ts";
  */
 const inlineBytesMax = 128 * 1024;
 
+/** What macOS, Windows, file systems and file servers put into other programs' folders. */
+const systemFile =
+  /^(\._.+|\.DS_Store|\.AppleDouble|Thumbs\.db|desktop\.ini|lost\+found|\.nfs[\da-f]+|@eaDir)$/;
+
 const remedies: Readonly<Record<DiskFault, string>> = {
   "read-only": "The file system is mounted read-only: mount it for writing, or give another folder.",
   access: "This user lacks the permission: change the owner of the folder, or its permissions.",
@@ -214,7 +218,7 @@ class RealDisk implements Disk {
     const at = this.#locate(folder);
     return attempt(this.#watch, `list of ${folder}`, at, async () => {
       try {
-        return (await withDescriptor(() => readdir(at))).sort();
+        return (await withDescriptor(() => readdir(at))).filter((name) => !systemFile.test(name)).sort();
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
         throw error;
@@ -276,7 +280,7 @@ export interface FileDiskOptions {
 /**
  * A disk that stores its files below `root`. The first call of `createFolder` creates `root` if necessary. Symbolic links are
  * followed. Syncs are `fdatasync` and run on the thread pool: with several busy disks in one process, consider a larger
- * `UV_THREADPOOL_SIZE`.
+ * `UV_THREADPOOL_SIZE`. `list` leaves out the operating system's own files, such as `.DS_Store` and `._NAME`.
  */
 export function fileDisk(root: string, { onStall }: FileDiskOptions = {}): Disk {
   return new RealDisk(resolve(root), onStall);

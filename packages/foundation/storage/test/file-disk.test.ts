@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
-import { fileDisk, isDamage, lockFolder } from "../src/index.ts";
+import { fileDisk, isDamage, lockFolder, openJournal } from "../src/index.ts";
 import { canMount, ownMounts } from "./support/namespaces.ts";
 
 async function folder(use: (root: string) => Promise<unknown>): Promise<void> {
@@ -320,5 +320,21 @@ test.serial("where files cannot be locked, a folder opens all the same, and no t
       await (await lockFolder(root))[Symbol.asyncDispose]();
       t.deepEqual(await readdir(join(root, "host")), ["lock"]);
     }
+  }),
+);
+
+test.serial("other programs' files are no damage to a journal", (t) =>
+  folder(async (root) => {
+    const disk = fileDisk(root);
+    const reopen = async () =>
+      (await openJournal(disk, { folder: "log", replay() {} }))[Symbol.asyncDispose]();
+    await reopen();
+    const own = await disk.list("log");
+    const segment = own.find((name) => name.endsWith(".journal"));
+    for (const name of [`._${segment}`, ".DS_Store", "Thumbs.db"])
+      await writeFile(join(root, "log", name), "x");
+    t.deepEqual(await disk.list("log"), own);
+    await writeFile(join(root, "log", `Copy of ${segment}`), "x");
+    await t.notThrowsAsync(reopen);
   }),
 );

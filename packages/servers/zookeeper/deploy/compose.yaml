@@ -13,6 +13,7 @@ x-member: &member
     dockerfile: tools/deploy/Dockerfile
     args: { SERVER: zookeeper }
   read_only: true
+  tmpfs: ["/tmp:mode=1777"]
   cap_drop: [ALL]
   restart: unless-stopped
   stop_grace_period: 20s

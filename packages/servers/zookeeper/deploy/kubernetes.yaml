@@ -142,11 +142,13 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
             - { name: secrets, mountPath: /secrets, readOnly: true }
       volumes:
         - name: secrets
           # 288 is the mode 0440.
           secret: { secretName: coterie-zookeeper, defaultMode: 288 }
+        - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata:
         name: data

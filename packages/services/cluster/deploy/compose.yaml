@@ -13,6 +13,8 @@ x-image: &image
     context: ../../../..
     dockerfile: apps/cluster/deploy/Dockerfile
   read_only: true
+  # `coterie verify-backup` restores into /tmp. Mount a volume there if the data does not fit into memory.
+  tmpfs: ["/tmp:mode=1777"]
   cap_drop: [ALL]
   restart: unless-stopped
   stop_grace_period: 20s

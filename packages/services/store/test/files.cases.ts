@@ -236,6 +236,43 @@ test.skipIf(process.platform === "win32")(
   },
 );
 
+test("an unknown error, a refused write and a file that cannot be opened are no damage", async (t) => {
+  const folder = await folderFor(t);
+  for (const [use, message] of [
+    [(file) => file.get("SELECT ?", 1, 2), /out of range/],
+    [(file) => file.get("SELECT ?", Symbol()), /cannot be bound/],
+    [(file) => file.get("SELECT of_a_later_version()"), /no such function/],
+    [(file) => file.exec("PRAGMA query_only = ON; CREATE TABLE rows (value)"), /readonly.*permission/],
+  ]) {
+    const file = await SqliteFile.open(join(folder, "state"), fileErrors);
+    file.onDamage = () => t.fail();
+    const error = t.throws(() => use(file), { code: "DISK_FAILED", message });
+    t.throws(() => file.get("SELECT 1"), { is: error });
+    file.close();
+  }
+  await t.throwsAsync(SqliteFile.open(folder, fileErrors), { code: "DISK_FAILED", message: /permission/ });
+});
+
+test("a changed header or schema is damage, although SQLite has no code for it", async (t) => {
+  const folder = await folderFor(t);
+  await (await opened(join(folder, "good"), put("a"))).close();
+  const good = readFileSync(join(folder, "good"));
+  for (const offset of [18, 47, good.indexOf("record")]) {
+    const path = join(folder, `${offset}`);
+    writeFileSync(path, good.with(offset, 120));
+    const machine = new DiskMachine(path, stateLimits, 0);
+    const use = async () => {
+      await machine.open();
+      machine.apply(put("b"), at);
+      await machine.store(new Map());
+      await machine.sync();
+      return [...machine.verify()];
+    };
+    await t.throwsAsync(use, corrupt, `byte ${offset}`);
+    await machine.close();
+  }
+});
+
 test("a full disk is no damage", async (t) => {
   const file = await SqliteFile.open(join(await folderFor(t), "state"), fileErrors);
   file.exec("CREATE TABLE rows (value BLOB); PRAGMA max_page_count = 3");

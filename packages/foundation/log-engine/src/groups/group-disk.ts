@@ -1,4 +1,5 @@
 import type { Disk, DiskFile } from "@coterie/storage";
+import { isFileNotFound } from "@coterie/storage/errors";
 import { emptyFolder } from "../journal/empty-folder.ts";
 import type { Protocol } from "../protocol.ts";
 
@@ -14,7 +15,11 @@ export function groupsFolder({ name }: Pick<Protocol, "name">): string {
 export async function discardGroups(disk: Disk, protocol: Pick<Protocol, "name">): Promise<void> {
   const root = groupsFolder(protocol);
   const groups = await disk.list(`${root}/${protocol.name}`);
-  for (const group of groups) await emptyFolder(disk, `${root}/${protocol.name}/${group}`, "snapshots");
+  for (const group of groups)
+    await emptyFolder(disk, `${root}/${protocol.name}/${group}`, "snapshots").catch((error: unknown) => {
+      // The name belongs to another program's file.
+      if (!isFileNotFound(error)) throw error;
+    });
   await emptyFolder(disk, root, "journal");
 }
 

@@ -4,7 +4,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { StoppedError } from "@coterie/host";
-import { DiskError, DiskFullError } from "@coterie/storage/errors";
+import { diskErrorOf, keepsTransaction, provesDamage, type SqliteError } from "./sqlite-errors.ts";
 
 /** A string in which each character stands for one byte. */
 export type Bytes = string;
@@ -25,14 +25,6 @@ export interface FileErrors {
 
 type Value = number | Uint8Array | string;
 export type Row = Readonly<Record<string, unknown>>;
-
-/** SQLite's result codes that say nothing about the file's content: PERM, BUSY, LOCKED, NOMEM, IOERR, FULL, CANTOPEN, TOOBIG. */
-const environmentCodes = [3, 5, 6, 7, 10, 13, 14, 18];
-/** The codes after which SQLite may roll back a transaction: NOMEM, IOERR, FULL. */
-const rollbackCodes = [7, 10, 13];
-const fullCode = 13;
-/** The extended codes of IOERR for a part of a file that cannot be read: READ, SHORT_READ, DATA, CORRUPTFS. */
-const unreadableCodes = [266, 522, 8_202, 8_458];
 
 /** A caller has read a state that is being replaced, or whose service has been closed. */
 class FileClosedError extends StoppedError {}
@@ -149,28 +141,15 @@ export class SqliteFile {
     return statement;
   }
 
-  /** A service's statements do not fail on an intact file, unless the machine is the cause. */
-  #explain(error: unknown): unknown {
-    const { errcode = 0, message } = error as { readonly errcode?: number; readonly message: string };
-    const isOfMachine = environmentCodes.includes(errcode & 0xff) && !unreadableCodes.includes(errcode);
-    if (error === this.#failure) return error;
-    if (isOfMachine)
-      return rollbackCodes.includes(errcode & 0xff) ? this.#stop(error as Error, errcode) : error;
-    if (this.#isClosed)
-      return this.#failure ?? new FileClosedError(`${this.path} has been closed.`, { cause: error });
-    return this.damaged(`SQLite reports "${message}"`, error);
-  }
-
-  /** SQLite may have rolled back the open transaction, even in a read. Further statements would see and store a wrong state. */
-  #stop(cause: Error, errcode: number): Error {
-    this.#failure ??=
-      errcode === fullCode
-        ? new DiskFullError(
-            `The disk is full, so ${this.path} cannot grow. No acknowledged write is lost. Free some space, and start the node again.`,
-            { cause },
-          )
-        : new DiskError(`SQLite could not use ${this.path}: ${cause.message}`, { cause });
-    return this.#failure;
+  #explain(thrown: unknown): Error {
+    const error = thrown as SqliteError;
+    if (this.#failure) return this.#failure;
+    if (this.#isClosed) return new FileClosedError(`${this.path} has been closed.`, { cause: error });
+    if (provesDamage(error, this.path)) return this.damaged(`SQLite reports "${error.message}"`, error);
+    const failure = diskErrorOf(error, this.path);
+    // Further statements would see and store a wrong state.
+    if (!keepsTransaction(error)) this.#failure = failure;
+    return failure;
   }
 
   get(sql: string, ...values: Value[]): Row | undefined {
@@ -224,8 +203,12 @@ function connect(Database: typeof DatabaseSync, path: string): DatabaseSync {
   try {
     return new Database(locationsOf(path)[0]);
   } catch {
-    // Windows has no such VFS, and Node.js accepts URIs only from 22.15 on.
+    // Windows has no such VFS.
+  }
+  try {
     return new Database(path);
+  } catch (error) {
+    throw diskErrorOf(error as SqliteError, path);
   }
 }
 
@@ -238,7 +221,7 @@ async function databaseClass(errors: FileErrors): Promise<typeof DatabaseSync> {
   try {
     return (await import("node:sqlite")).DatabaseSync;
   } catch (cause) {
-    const error = new errors.Option("folder needs node:sqlite, which Node.js has from 22.13 on.");
+    const error = new errors.Option("folder needs node:sqlite, which this runtime lacks or has turned off.");
     error.cause = cause;
     throw error;
   }

@@ -28,6 +28,7 @@ export function endOf(segment: Segment): number {
 }
 
 const suffix = ".journal";
+const segmentPattern = /^\d{16}\.journal$/;
 /** The name of a segment that is not complete yet. */
 const draftName = "next.draft";
 /** Zeros are written in several steps, so that the syncs of records need not wait for all of them. */
@@ -93,7 +94,7 @@ export async function findSegments(disk: Disk, folder: string, identity: string)
 
 /** The paths of the complete segments among the names of a folder. */
 export function segmentPaths(folder: string, names: readonly string[]): string[] {
-  return names.filter((name) => name.endsWith(suffix)).map((name) => inside(folder, name));
+  return names.filter((name) => segmentPattern.test(name)).map((name) => inside(folder, name));
 }
 
 export async function inspectSegment(disk: Disk, path: string, identity: string): Promise<Segment> {

@@ -45,7 +45,7 @@ export interface StoreOptions extends Partial<Omit<StoreLogOptions, "stateMachin
    */
   readonly colocatesLeaders?: boolean;
   /**
-   * The folder for the state. Use this option if the state is too large for memory. Requires Node.js 22.13. Set the option on
+   * The folder for the state. Use this option if the state is too large for memory. Set the option on
    * nodes without a vote too: these nodes then keep no copy of the store, and send their requests to members.
    */
   readonly folder?: string;

@@ -1,0 +1,65 @@
+// Tells what an error of node:sqlite says about a file. The codes are listed at https://sqlite.org/rescode.html.
+import { closeSync, openSync, readSync } from "node:fs";
+import { DiskError, DiskFullError } from "@coterie/storage/errors";
+
+export interface SqliteError extends Error {
+  readonly code?: string;
+  /** The extended result code. Its lowest byte is the primary code. */
+  readonly errcode?: number;
+}
+
+const [genericCode, readOnlyCode, fullCode] = [1, 8, 13];
+/** CORRUPT and NOTADB. Also CONSTRAINT, because only an outdated page can contain a row that a service inserts as new. */
+const damageCodes = [11, 26, 19];
+/** The extended codes of IOERR for a part of a file that cannot be read: READ, SHORT_READ, DATA, CORRUPTFS. */
+const unreadableCodes = [266, 522, 8_202, 8_458];
+/** PERM, READONLY, CANTOPEN. */
+const accessCodes = [3, readOnlyCode, 14];
+/** PERM, BUSY, LOCKED, CANTOPEN, TOOBIG. */
+const harmlessCodes = [3, 5, 6, 14, 18];
+/** A changed header or schema has no code of its own. */
+const changedSchema =
+  /^(unsupported file format|no such (table|column)|table \S+ has (no column|\d+ columns)|ON CONFLICT clause does not match)/;
+
+/** Whether the error shows that the file's content is wrong. An unknown error does not. */
+export function provesDamage({ code, errcode = 0, message }: SqliteError, path: string): boolean {
+  if (errcode === genericCode) return changedSchema.test(message);
+  if (errcode === readOnlyCode) return headerForbidsWrites(path);
+  // The services store only safe integers.
+  if (code === "ERR_OUT_OF_RANGE") return /too large to be represented/.test(message);
+  return damageCodes.includes(errcode & 0xff) || unreadableCodes.includes(errcode);
+}
+
+/** Byte 18 is the write version, which is 1 or 2. Reading it releases SQLite's lock, so the connection must stop afterwards. */
+function headerForbidsWrites(path: string): boolean {
+  const version = new Uint8Array(1);
+  let fd: number | undefined;
+  try {
+    fd = openSync(path, "r");
+    readSync(fd, version, 0, 1, 18);
+    return version[0]! > 2;
+  } catch {
+    return false;
+  } finally {
+    if (fd !== undefined) closeSync(fd);
+  }
+}
+
+/** After all other errors, SQLite may have rolled back the open transaction, even in a read. */
+export function keepsTransaction({ errcode = 0 }: SqliteError): boolean {
+  return harmlessCodes.includes(errcode & 0xff);
+}
+
+/** Describes an error that is no damage. */
+export function diskErrorOf(cause: SqliteError, path: string): DiskError {
+  const code = (cause.errcode ?? 0) & 0xff;
+  if (code === fullCode)
+    return new DiskFullError(
+      `The disk is full, so ${path} cannot grow. No acknowledged write is lost. Free some space, and start the node again.`,
+      { cause },
+    );
+  const advice = accessCodes.includes(code)
+    ? ". Check that this user has the permission to write to the folder and its files, and can open more files (ulimit -n)."
+    : "";
+  return new DiskError(`SQLite could not use ${path}: ${cause.message}${advice}`, { cause });
+}
