@@ -3,6 +3,7 @@
 import { execSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { commandStart } from "../../tools/bundle/command.ts";
 import { root } from "../../tools/launch/projects.mjs";
 import { publishedPackages } from "../../tools/release/packages.ts";
 
@@ -26,10 +27,10 @@ execSync("tsc -p tsconfig.json", { cwd: import.meta.dirname, stdio: "inherit" })
 const page = join(root, "apps/cluster/src/lab/page");
 for (const name of readdirSync(page, { recursive: true, encoding: "utf8" }))
   if (/\.(css|html|svg)$/.test(name)) cpSync(join(page, name), join(dist, "cli/lab/page", name));
-const first = ["node-version.js", "disposable-stack.js"];
-for (const name of first) cpSync(join(import.meta.dirname, "src", name), join(dist, "cli", name));
+cpSync(join(import.meta.dirname, "src/disposable-stack.js"), join(dist, "cli/disposable-stack.js"));
 // The workspace's `#!` line runs the TypeScript sources. The package's `#!` line must run the compiled files.
 const main = join(dist, "cli/main.js");
-const start = ["#!/usr/bin/env node", ...first.map((name) => `import "./${name}";`)].join("\n");
-writeFileSync(main, readFileSync(main, "utf8").replace(/^#!.*/, start));
+const program = readFileSync(main, "utf8").replace(/^#!.*/, 'import "./disposable-stack.js";');
+writeFileSync(join(dist, "cli/main.program.js"), program);
+writeFileSync(main, commandStart('await import("./main.program.js");'));
 chmodSync(main, 0o755);

@@ -5,10 +5,11 @@
 //
 // A package's `exports` name the bundles under the condition `node`. Bundlers for browsers still get the files of tsc, one for
 // each source file, so that they can leave out the files that a page does not use.
-import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
 import { build, type Plugin } from "rolldown";
 import { packageFolders, root } from "../launch/projects.mjs";
+import { commandStart } from "./command.ts";
 import { lazyBuiltins } from "./lazy-builtins.ts";
 
 interface Target {
@@ -22,6 +23,8 @@ interface Manifest {
 }
 
 const suffix = ".bundle.js";
+/** Ends the name of the bundle that a command loads once it has checked the version of Node.js. */
+const program = ".program";
 
 /** The source file of each bundle, by the bundle's name. The source of a command `dist/a.b.bundle.js` is `src/a/b.ts`. */
 function entriesOf(folder: string): Record<string, string> {
@@ -36,7 +39,7 @@ function entriesOf(folder: string): Record<string, string> {
   for (const name of Object.values(bin)
     .filter((file) => file.endsWith(suffix))
     .map(nameOf))
-    entries[name] = join(folder, "src", `${name.replaceAll(".", "/")}.ts`);
+    entries[name + program] = join(folder, "src", `${name.replaceAll(".", "/")}.ts`);
   return entries;
 }
 
@@ -89,6 +92,10 @@ export async function bundle(folder: string): Promise<void> {
   const written = new Set(output.map(({ fileName }) => fileName));
   for (const name of readdirSync(dir))
     if (name.includes(suffix) && !written.has(name)) rmSync(join(dir, name));
+  for (const name of Object.keys(input).filter((name) => name.endsWith(program))) {
+    const start = commandStart(`await import("./${name}${suffix}");`);
+    writeFileSync(join(dir, name.slice(0, -program.length) + suffix), start, { mode: 0o755 });
+  }
 }
 
 if (import.meta.main) {

@@ -1,4 +1,4 @@
-import type { Manifest } from "./packages.ts";
+import { type Manifest, supportedNode } from "./packages.ts";
 
 /** What `files` must list in every package. Pictures are in `docs`. Packing copies LICENSE from the workspace's root. */
 const documents = ["docs", "README.md", "CHANGELOG.md", "LICENSE"];
@@ -15,6 +15,7 @@ export function metadataProblems(manifest: Manifest): string[] {
   if (keywords.length < 3 || !keywords.includes("coterie"))
     problems.push('list at least three keywords, including "coterie"');
   if (license !== "MIT") problems.push('the license must be "MIT"');
+  if (manifest.engines?.node !== supportedNode) problems.push(`engines.node must be "${supportedNode}"`);
   for (const file of documents) if (!files.includes(file)) problems.push(`add "${file}" to files`);
   if (publishConfig?.access !== "public") problems.push('publishConfig.access must be "public"');
   for (const field of derived)

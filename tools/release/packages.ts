@@ -76,3 +76,7 @@ export function closure(name: string, packages: readonly Package[]): string[] {
   reached.delete(name);
   return [...reached].sort();
 }
+
+/** The `engines.node` of every package. The early releases of 23 are older than 22.15. */
+export const supportedNode = ">=22.15 <23 || >=23.11";
+export const oldestNode = "22.15.0";

@@ -37,15 +37,24 @@ export async function pack(of: Package, into: string, options: FinishOptions): P
   return tarball;
 }
 
-async function main(into: string): Promise<void> {
-  const repository = await configuredRepository();
-  const packages = await publishedPackages(workspace);
-  await build(packages);
+/** Replaces the tarballs in a folder with those of these built packages. */
+export async function packTogether(
+  packages: readonly Package[],
+  into: string,
+  repository: Repository | undefined,
+): Promise<void> {
   await mkdir(into, { recursive: true });
   for (const name of await readdir(into)) if (/^coterie-.*\.tgz$/.test(name)) await rm(join(into, name));
   // No registry has the packages yet, so each tarball depends on the others by path. npm resolves it relative to the tarball.
   const ranges = new Map(packages.map(({ manifest }) => [manifest.name, `file:${tarballName(manifest)}`]));
   await inParallel(packages, async (p) => void (await pack(p, into, { repository, ranges })));
+}
+
+async function main(into: string): Promise<void> {
+  const repository = await configuredRepository();
+  const packages = await publishedPackages(workspace);
+  await build(packages);
+  await packTogether(packages, into, repository);
   const example = packages.find((p) => p.manifest.name === "coterie")!;
   console.log(`pack: ${packages.length} packages in ${into}; for instance:`);
   console.log(`  npm install ${join(into, tarballName(example.manifest))}`);

@@ -3,6 +3,7 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
+import { commandStart } from "../../../tools/bundle/command.ts";
 
 const dist = join(import.meta.dirname, "dist");
 
@@ -19,9 +20,7 @@ await build({
 });
 
 // A separate file, so that Node's compile cache covers the bundle.
-const start = `#!/usr/bin/env node
-require("node:module").enableCompileCache?.();
-require("./bundle/main.cjs");
-`;
+const start = commandStart(`require("node:module").enableCompileCache?.();
+require("./bundle/main.cjs");`);
 await writeFile(join(dist, "coterie-zookeeper.cjs"), start);
 await chmod(join(dist, "coterie-zookeeper.cjs"), 0o755);

@@ -9,6 +9,7 @@ import { build } from "esbuild";
 import { packageFolders, root } from "../../launch/projects.mjs";
 import { bundle } from "../main.ts";
 import "./client.cases.ts";
+import "./command.cases.ts";
 
 const entry = (name: string) => ({ node: `./dist/${name}.bundle.js`, default: `./dist/${name}.js` });
 
@@ -73,12 +74,13 @@ test("a module finds files next to its own file, and `using` needs no other pack
 });
 
 test("a command is bundled, old chunks are removed, and the files of tsc stay", async (t) => {
-  const { folder } = await bundled(t, {
+  const { folder, print } = await bundled(t, {
     "src/run/main.ts": "#!/usr/bin/env node\nconsole.log(1 as number);",
     "dist/old-12345678.bundle.js": "",
     "dist/index.js": "",
   });
-  t.regex(readFileSync(join(folder, "dist/run.main.bundle.js"), "utf8"), /^#!.*console\.log\(1\)/s);
+  t.regex(readFileSync(join(folder, "dist/run.main.bundle.js"), "utf8"), /^#!.*install Node/s);
+  t.is(await print(`import "./dist/run.main.bundle.js"`), "1");
   const files = await readdir(join(folder, "dist"));
   t.true(files.includes("index.js"));
   t.false(files.includes("old-12345678.bundle.js"));

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import {
+  checkNode,
   fieldsOfError,
   type Host,
   isNodeId,
@@ -102,6 +103,7 @@ function checkOptions(options: HostOptions): void {
  * the disk. If it throws, nothing stays open.
  */
 export async function createHost(options: HostOptions): Promise<Host> {
+  checkNode();
   const log = openLog(options?.logger, { node: options?.id });
   try {
     checkOptions(options);

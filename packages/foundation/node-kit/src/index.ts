@@ -19,6 +19,7 @@ export type { Host } from "./host.ts";
 export { findJsonLoss, type JsonLossOptions } from "./json-loss.ts";
 export { fieldsOfError, type Log, type LogFields, type Logger, type LogLevel, openLog } from "./log.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";
+export { checkNode } from "./node-version.ts";
 export { nextOpening, type Opening } from "./opening.ts";
 export { processIdOf } from "./process-id.ts";
 export { type Random, seededRandom } from "./random.ts";

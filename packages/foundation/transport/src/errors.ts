@@ -16,6 +16,7 @@ export {
   TransportError,
   UnencodableMessageError,
   UnreachableError,
+  UnsupportedNodeError,
 } from "@coterie/node-kit/rpc";
 
 /**
@@ -54,18 +55,6 @@ export class AddressInUseError extends TransportError {
   readonly code = "ERR_ADDRESS_IN_USE";
   constructor(address: string, options?: ErrorOptions) {
     super(`${address} is in use: stop the process that listens there, or choose another address`, options);
-  }
-}
-
-/**
- * This version of Node.js is too old.
- * - May have happened: no
- * - What to do: Install the Node.js version named in the message, or a later one.
- */
-export class UnsupportedNodeError extends TransportError {
-  readonly code = "ERR_UNSUPPORTED_NODE";
-  constructor(version: string, majorLeast: number) {
-    super(`this is Node.js ${version}, and ${majorLeast} or later is required: install it and start again`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cp, mkdtemp, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost, systemClock } from "@coterie/host";
@@ -291,4 +291,15 @@ test("the command reports findings, verifies receipts, and exits with 1 on findi
   });
   const witness = verifierOf(createKey("witness.example", "cosignature"));
   t.is(run("verify", receipt, entry, "--log", scene.log, "--witness", witness).status, 1);
+});
+
+test("neither the files of macOS nor a folder that cannot be listed are findings", async (t) => {
+  const scene = await Scene.make(t);
+  const journal = join(scene.folder, "journal");
+  await writeFile(join(journal, "._0000000000000000.journal"), "x");
+  t.deepEqual(await scene.findings(), []);
+  // Not even root can list a link to itself.
+  await rm(journal, { recursive: true });
+  await symlink(journal, journal);
+  await t.throwsAsync(scene.findings(), { code: "DISK_FAILED" });
 });

@@ -48,10 +48,20 @@ function isBusy(error: unknown): boolean {
   );
 }
 
-/** False in versions of Node before 22.16, which do not tell. */
 function isInTransaction(database: SqliteDatabase): boolean {
   const { isTransaction, inTransaction } = database as { isTransaction?: boolean; inTransaction?: boolean };
-  return isTransaction ?? inTransaction ?? false;
+  return isTransaction ?? inTransaction ?? refusesSetting(database);
+}
+
+/** Node.js 22.15 has no `isTransaction`. SQLite refuses this setting within a transaction, even if the value stays the same. */
+function refusesSetting(database: SqliteDatabase): boolean {
+  try {
+    const [level] = Object.values(database.prepare("PRAGMA synchronous").all()[0] as object);
+    database.exec(`PRAGMA synchronous = ${level}`);
+    return false;
+  } catch (error) {
+    return /inside a transaction/.test((error as Error).message);
+  }
 }
 
 /** Waits for the locks of other connections. Does not join a transaction that the application begins during the wait. */

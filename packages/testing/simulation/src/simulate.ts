@@ -1,3 +1,4 @@
+import { checkNode } from "@coterie/node-kit";
 import { drawPlan } from "./plan/draw.ts";
 import type { Plan } from "./plan/plan.ts";
 import { type Outcome, runPlan } from "./plan/run.ts";
@@ -42,6 +43,7 @@ export interface Report<Call = unknown> extends Outcome<Call> {
 export async function simulate<Node, Call>(
   options: Suite<Node, Call> & SimulateOptions<Call>,
 ): Promise<Report<Call>> {
+  checkNode();
   const plan = options.plan ?? drawPlan(options, options.seed ?? 0);
   if (!hasChecks(options))
     globalThis.process?.emitWarning?.(`simulate: ${options.name}: ${noChecks}`, {

@@ -213,3 +213,15 @@ export type RemoteCode =
    * - What to do: Push the task again only if it is idempotent.
    */
   | "ERR_TASK_LOST";
+
+/**
+ * This version of Node.js is too old.
+ * - May have happened: no
+ * - What to do: Install the Node.js version named in the message, or a later one.
+ */
+export class UnsupportedNodeError extends TransportError {
+  readonly code = "ERR_UNSUPPORTED_NODE";
+  constructor(version: string, least: number | string) {
+    super(`Coterie does not run on Node.js ${version}: install Node.js ${least} or later.`);
+  }
+}

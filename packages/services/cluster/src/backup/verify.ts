@@ -1,7 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { errorText, systemClock, type Wait, withTimeLimit } from "@coterie/host";
+import { checkNode, errorText, systemClock, type Wait, withTimeLimit } from "@coterie/host";
+import { SnapshotFormatError } from "@coterie/state-machine";
+import { ClusterBackupError } from "../errors.ts";
 import { openNode } from "../node/open-node.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { Archive, BucketError } from "./archive.ts";
@@ -52,7 +54,8 @@ export async function listBackup(options: BackupLocation & Wait = {}): Promise<r
 
 /**
  * Reads and checks every object of a continuous backup, and restores it into a temporary folder. Writes nothing to the backup.
- * Throws `ClusterOptionError`, the signal's reason, and `ClusterBackupError` if the backup cannot be read at all.
+ * Throws `ClusterOptionError`, the signal's reason, and `ClusterBackupError` if the backup cannot be read at all, or if this
+ * machine cannot run the trial.
  */
 export async function verifyBackup(options: VerifyOptions = {}): Promise<BackupReport> {
   return limited(options, (signal) => verify(options, signal));
@@ -71,14 +74,27 @@ async function verify(options: VerifyOptions, signal: AbortSignal): Promise<Back
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof BucketError) throw error;
+    if (problems.length === 0 && !isOfBackup(error))
+      throw new ClusterBackupError(
+        `The backup's objects are intact, but the trial restore could not run in the temporary folder ${tmpdir()} (TMPDIR): ${errorText(error)}`,
+        { cause: error },
+      );
     return { problems: [...problems, `The trial restore has failed: ${errorText(error)}`] };
   }
+}
+
+/** Whether the backup's content has made the trial fail, and not this machine. */
+function isOfBackup(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  if (error instanceof SnapshotFormatError) return true;
+  return error.cause === undefined ? isDamage(error) : isOfBackup(error.cause);
 }
 
 function limited<Value>(
   { signal, timeoutMs = 2 ** 40 }: Wait,
   work: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Value> {
+  checkNode();
   return withTimeLimit(systemClock(), timeoutMs, (late) =>
     work(signal ? AbortSignal.any([signal, late]) : late),
   );

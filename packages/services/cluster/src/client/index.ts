@@ -1,6 +1,7 @@
 // All that `@coterie/client` exports. Its build fails if this file reaches the code of a node.
+
 import type { Coordination } from "@coterie/coordination";
-import { type Host, openLog, type Wait, warnOfUnknown } from "@coterie/host";
+import { checkNode, type Host, openLog, type Wait, warnOfUnknown } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
@@ -76,6 +77,7 @@ const optionNames: Readonly<Record<keyof ConnectOptions, true>> = {
  * `TimeoutError`, or the signal's reason. If it throws, nothing stays open.
  */
 export async function connect(options: ConnectOptions = {}): Promise<Client> {
+  checkNode();
   // A URL in place of the options would be ignored, and COTERIE_URL may name another cluster.
   if (typeof options !== "object" || options === null || options instanceof URL || Array.isArray(options))
     throw new ClusterOptionError(

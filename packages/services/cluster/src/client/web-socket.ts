@@ -1,5 +1,6 @@
 import { randomInt } from "node:crypto";
-import type { Duplex } from "node:stream";
+import type { Socket } from "node:net";
+import { emitWarning } from "@coterie/host";
 import { AccessDeniedError, type Carrier } from "@coterie/service-kit/remote";
 import type { WebSocket } from "ws";
 
@@ -44,6 +45,10 @@ export function webSocketDialer(
   urls: readonly URL[],
   token: string | undefined,
 ): (signal: AbortSignal) => Promise<Carrier> {
+  if (/^1\.[0-3]\./.test(process.versions.bun ?? ""))
+    emitWarning(
+      `On Bun ${process.versions.bun}, a client runs until you close it, and reports a wrong token as a timeout. Install Bun 1.5 or later.`,
+    );
   // Many clients with the same list spread over its nodes.
   let next = randomInt(urls.length);
   return async (signal) => {
@@ -61,8 +66,12 @@ export function webSocketDialer(
     signal.addEventListener("abort", () => socket.terminate());
     return new Promise((resolve, reject) => {
       // The link keeps the process running for as long as it has work.
-      socket.once("upgrade", (response) => (response.socket as Duplex & { unref(): void }).unref());
-      socket.once("open", () => resolve(carrier));
+      socket.once("upgrade", (response) => response.socket?.unref());
+      socket.once("open", () => {
+        // Bun replaces `ws` with its own module, whose response has no socket.
+        if (process.versions.bun) (socket as { _socket?: Socket })._socket?.unref?.();
+        resolve(carrier);
+      });
       socket.once("error", (error: NodeJS.ErrnoException) =>
         reject(new Error(`${url.origin}: ${error.message || error.code}`)),
       );

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type Disk, warnOfUnknown } from "@coterie/node-kit";
+import { checkNode, type Disk, warnOfUnknown } from "@coterie/node-kit";
 import { type Checkpoint, readCheckpoint } from "../core/checkpoint.ts";
 import { isSame, leafHash } from "../core/hashes.ts";
 import { readKeyHistory } from "../core/key-history.ts";
@@ -41,6 +41,7 @@ const triesMax = 5;
  * another log.
  */
 export async function auditLedger(folder: string, options: AuditOptions = {}): Promise<Audit> {
+  checkNode();
   if (typeof folder !== "string" || !existsSync(folder))
     throw new LedgerOptionError(`The folder ${folder} does not exist.`);
   warnOfUnknown("auditLedger", options, ["log", "receipts"]);
@@ -60,7 +61,11 @@ export async function auditLedger(folder: string, options: AuditOptions = {}): P
 }
 
 async function verifierIn(folder: string): Promise<string> {
-  const secret = await readFile(join(folder, "key"), "utf8").catch(() => undefined);
+  const secret = await readFile(join(folder, "key"), "utf8").catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === "ENOENT" || cause.code === "ENOTDIR") return undefined;
+    const advice = "Pass the log's verifier key as option log.";
+    throw new LedgerOptionError(`The key cannot be read: ${cause.message}. ${advice}`, { cause });
+  });
   if (secret === undefined)
     throw new LedgerOptionError(`There is no key in ${folder}. Pass the log's verifier key as option log.`);
   return verifierOf(secret.trim());

@@ -1,7 +1,7 @@
-import { type FileHandle, open, readdir } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import type { Disk, DiskFile } from "@coterie/node-kit";
-import { DiskError, FileNotFoundError } from "@coterie/storage";
+import { DiskError, FileNotFoundError, fileDisk } from "@coterie/storage";
 
 /** Opens a folder for reading only, so that an audit needs no write permission and can run next to the ledger. */
 export function readOnlyDisk(root: string): Disk {
@@ -12,12 +12,13 @@ export function readOnlyDisk(root: string): Disk {
     async open(path) {
       return readOnlyFile(path, await open(join(root, path), "r").catch(missing(path)), refuse);
     },
-    async list(folder) {
-      const names = await readdir(join(root, folder))
-        .catch(missing(folder))
-        .catch(() => []);
-      return names.sort();
-    },
+    list: (folder) =>
+      fileDisk(root)
+        .list(folder)
+        .catch((error: unknown) => {
+          if (error instanceof FileNotFoundError) return [];
+          throw error;
+        }),
     createFolder: refuse,
     rename: refuse,
     remove: refuse,

@@ -2,7 +2,7 @@ import { existsSync, fsync } from "node:fs";
 import { open, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { chooseOptions, systemClock } from "@coterie/node-kit";
+import { checkNode, chooseOptions, systemClock } from "@coterie/node-kit";
 import { fileDisk, lockFolder } from "@coterie/storage";
 import { createKey } from "../core/keys.ts";
 import { LedgerDamagedError, LedgerOptionError } from "../errors.ts";
@@ -20,6 +20,7 @@ const segmentBytes = 2 ** 23;
  * `LedgerOptionError`, `LedgerDamagedError` if the folder does not match what was signed, `FolderInUseError`, and disk errors.
  */
 export async function createLedger(folder: string, options: LedgerOptions): Promise<Ledger> {
+  checkNode();
   if (typeof folder !== "string" || folder === "")
     throw new LedgerOptionError(`The first argument must be a folder, not ${JSON.stringify(folder)}.`);
   const { key, previousKeys, ...chosen } = chooseOptions(

@@ -20,14 +20,14 @@ export interface LedgerEnvironment extends Omit<LedgerParts, "merkleLog" | "writ
 /** The journal has the entries that are not in the public files yet. */
 export const journalFolder = "journal";
 
-export const hasSegment = (names: readonly string[]): boolean =>
-  names.some((name) => name.endsWith(".journal"));
+const isSegment = (name: string): boolean => /^\d{16}\.journal$/.test(name);
+export const hasSegment = (names: readonly string[]): boolean => names.some(isSegment);
 
 /** Opens or creates the ledger on a disk: verifies the public files against the signed root, and replays the journal. */
 export async function openLedger(parts: LedgerEnvironment): Promise<Ledger> {
   const { disk, settings } = parts;
   const files = new PublicFiles(disk);
-  if ((await files.readCheckpoint()) === undefined && (await disk.list(journalFolder)).length > 0)
+  if ((await files.readCheckpoint()) === undefined && hasSegment(await disk.list(journalFolder)))
     throw new LedgerDamagedError("The folder has a journal but no checkpoint. Restore public/checkpoint.");
   const { merkleLog, signed } = await openMerkleLog(files, parts);
   if (settings.sync && merkleLog.size > 0 && !hasSegment(await disk.list(journalFolder)))

@@ -1,0 +1,16 @@
+import { UnsupportedNodeError } from "./rpc/errors.ts";
+
+/**
+ * Throws `UnsupportedNodeError` if `engines` in package.json excludes this Node.js. Package managers only warn about it, and it
+ * fails later in obscure ways. Browsers, Bun and Deno pass.
+ */
+export function checkNode(
+  versions: Readonly<Record<string, string | undefined>> = globalThis.process?.versions ?? {},
+): void {
+  const { node, bun, deno } = versions;
+  if (!node || bun || deno) return;
+  const [major = 0, minor = 0] = node.split(".").map(Number);
+  if (major < 22 || (major === 22 && minor < 15)) throw new UnsupportedNodeError(node, "22.15");
+  // These releases are older than 22.15.
+  if (major === 23 && minor < 11) throw new UnsupportedNodeError(node, "24");
+}
