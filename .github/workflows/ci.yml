@@ -26,7 +26,8 @@ jobs:
           node-version: 24
       - run: .ci/run
 
-  # The tests always use the workspace's own Node 24. This job runs the built packages on the Node that it sets up.
+  # .ci/run tries the tarballs on Node 22.15.0, 24.0.0 and the newest, and on Bun and Deno. This job adds the latest releases of
+  # 22 and 24, and the other operating systems.
   platforms:
     strategy:
       fail-fast: false

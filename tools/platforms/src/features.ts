@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { folderLock, oneProcess, threeProcesses } from "./cluster.ts";
+import { client, gossipExample, jobExample } from "./first-steps.ts";
 import { broker, etcd, zookeeper } from "./servers.ts";
 import type { Testbed } from "./testbed.ts";
 
@@ -40,6 +41,9 @@ export const features: Readonly<Record<string, Check>> = {
   "Three processes, with a secret": (testbed) => threeProcesses(testbed, secret),
   "Three processes, with a secret and `COTERIE_SOCKETS=net`": (testbed) =>
     threeProcesses(testbed, { ...secret, COTERIE_SOCKETS: "net" }),
+  "README: a job, and a restart": jobExample,
+  "README: gossip and hashing": gossipExample,
+  "Client of `coterie serve`": client,
   "One process": (testbed) => oneProcess(testbed, {}),
   "Store on disk": (testbed) => oneProcess(testbed, { STORE_FOLDER: "data/store" }),
   "`coterie start`": commandLine,

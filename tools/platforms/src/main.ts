@@ -3,16 +3,20 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { oldestNode } from "../../release/packages.ts";
 import { type Check, features } from "./features.ts";
+import { refusal } from "./first-steps.ts";
 import { buildPackages, createProject } from "./project.ts";
 import { runtimeNamed } from "./runtimes.ts";
 import { Testbed } from "./testbed.ts";
 
+const promised = [`node${oldestNode}`, "node24.0.0", "newest", "bun", "deno"];
+
 const usage = `npm run platforms -- [RUNTIME...] [--only TEXT] [--folder FOLDER] [--no-build]
 
-RUNTIME     node22, node24 or an exact version such as node22.2.0, bun or deno, all installed from npm; current, the Node
+RUNTIME     node22, an exact version such as node22.15.0, newest, bun or deno, all installed from npm; current, the Node
             that runs npm; wine, Node 22 for Windows under the installed Wine; or the path of a program that takes Node's
-            arguments. Default: node22 node24 bun deno
+            arguments. Default: ${promised.join(" ")}, and a check that Node 20 is refused
 --only      runs only the checks whose names contain TEXT
 --folder    installs into FOLDER and keeps it, with the output of every process
 --no-build  uses the packages as they were last built`;
@@ -82,19 +86,22 @@ function table(columns: readonly (readonly string[])[]): string {
   return padded[0]!.map((_, row) => `| ${padded.map((column) => column[row]).join(" | ")} |`).join("\n");
 }
 
-const runtimes = (positionals.length > 0 ? positionals : ["node22", "node24", "bun", "deno"]).map(
-  runtimeNamed,
-);
+const runtimes = (positionals.length > 0 ? positionals : promised).map(runtimeNamed);
+const tooOld = positionals.length > 0 ? [] : [runtimeNamed("node20")];
 const project = values.folder ? resolve(values.folder) : mkdtempSync(join(tmpdir(), "coterie-platforms-"));
 try {
   if (!values["no-build"]) buildPackages();
-  createProject(project, runtimes);
+  await createProject(project, [...runtimes, ...tooOld]);
   const columns: string[][] = [];
   for (const { command } of runtimes)
     columns.push(await tryRuntime(command(join(project, "node_modules")), project));
   if (!interruption.signal.aborted)
     console.log(table([["Check", ...checks.map(([name]) => name)], ...columns]));
   process.exitCode = columns.flat().includes("no") ? 1 : 0;
+  for (const { name, command } of tooOld) {
+    const testbed = new Testbed(command(join(project, "node_modules")), project);
+    if (!(await passes(`${name} is refused`, refusal, testbed))) process.exitCode = 1;
+  }
 } finally {
   if (!values.folder) rmSync(project, { recursive: true, force: true, maxRetries: 5 });
 }

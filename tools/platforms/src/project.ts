@@ -1,12 +1,12 @@
-// Builds the packages and installs them into a folder, with the layout that npm gives a user's project.
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+// Builds the packages and installs their tarballs into a folder.
+import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sync as spawnSync } from "cross-spawn";
 import { packageFolders, root } from "../../launch/projects.mjs";
+import { publishedPackages } from "../../release/packages.ts";
+import { packTogether, tarballName } from "../../release/tarballs.ts";
+import { writeExamples } from "./first-steps.ts";
 import type { Runtime } from "./runtimes.ts";
-
-const manifestOf = (folder: string): { name: string; dependencies?: Record<string, string> } =>
-  JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
 
 function run(cwd: string, command: string, ...args: string[]): void {
   const { status, error, stdout, stderr } = spawnSync(command, args, {
@@ -28,25 +28,23 @@ export function buildPackages(): void {
   run(join(root, "packages/coterie"), process.execPath, "build.ts");
 }
 
-export function createProject(folder: string, runtimes: readonly Runtime[]): void {
-  // The root's package.json lists the libraries that the built packages need.
+export async function createProject(folder: string, runtimes: readonly Runtime[]): Promise<void> {
+  const packages = await publishedPackages(root);
+  await packTogether(packages, join(folder, "tarballs"), undefined);
+  // npm would keep the packages of an earlier run, because they have the same versions.
+  for (const name of ["@coterie", "coterie", ".package-lock.json", "../package-lock.json"])
+    rmSync(join(folder, "node_modules", name), { recursive: true, force: true });
   const dependencies = {
-    ...manifestOf(root).dependencies,
+    ...Object.fromEntries(
+      packages.map(({ manifest }) => [manifest.name, `file:tarballs/${tarballName(manifest)}`]),
+    ),
     ...Object.fromEntries(runtimes.flatMap(({ dependency }) => (dependency ? [dependency] : []))),
   };
-  mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, dependencies }));
   const flags = ["--ignore-scripts", "--no-bin-links", "--no-audit", "--no-fund", "--prefer-offline"];
   // npm installs a package for another operating system only by force.
   if (runtimes.some(({ name }) => name === "wine")) flags.push("--force");
   run(folder, "npm", "install", "--prefix", folder, ...flags);
-  for (const path of packageFolders().values()) {
-    const from = join(root, path);
-    const to = join(folder, "node_modules", manifestOf(from).name);
-    rmSync(to, { recursive: true, force: true });
-    const filter = (path: string): boolean => !/\.(map|d\.ts|tsbuildinfo)$/.test(path);
-    for (const name of ["package.json", "dist"])
-      cpSync(join(from, name), join(to, name), { recursive: true, filter });
-  }
   cpSync(join(import.meta.dirname, "../programs"), join(folder, "programs"), { recursive: true });
+  writeExamples(join(folder, "programs"));
 }

@@ -27,12 +27,13 @@ function nodePackage(): string {
 }
 
 /**
- * `bun`, `deno`, `node22` or `node22.2.0` are installed from npm. `wine` is Node for Windows under Wine, and `current` is the Node
+ * `bun`, `deno`, `newest`, `node22` or `node22.15.0` are installed from npm. `wine` is Node for Windows under Wine, and `current` is the Node
  * that runs npm. Any other name is the path of a program that takes Node's arguments.
  */
 export function runtimeNamed(name: string): Runtime {
   const version = /^node(\d+(?:\.\d+){0,2})$/.exec(name)?.[1];
   if (version !== undefined) return fromNpm(name, `${nodePackage()}@${version}`, "bin/node");
+  if (name === "newest") return fromNpm(name, `${nodePackage()}@latest`, "bin/node");
   if (name === "bun") {
     const system = `${platform === "win32" ? "windows" : platform}-${arch === "arm64" ? "aarch64" : arch}`;
     return fromNpm(name, `@oven/bun-${system}@1.5.0`, "bin/bun");
