@@ -12,7 +12,7 @@ export async function laggingNodes(before = () => undefined) {
   const options = { timeoutMs: 2_000, lockTimeoutMs: 6_000, leaseMs: 3_000, clockDriftMax: 0.1 };
   const [a, b] = ["a", "b"].map((id) => {
     const host = { id, clock, warn: (text) => warnings.push(text) };
-    const names = ["granted", "changed", "awaited", "revoked"];
+    const names = ["granted", "changed", "awaited", "revoked", "applied"];
     const listener = Object.fromEntries(names.map((name) => [name, (told) => node.listener[name](told)]));
     const member = log.open(host, coordinationMachine(listener, clock.now));
     const node = new CoordinationNode(host, member, new LocalLongPoll(member, clock), options);

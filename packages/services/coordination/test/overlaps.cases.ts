@@ -1,10 +1,12 @@
 // Changes that arrive while a node waits for an answer, and answers of more than one page.
+
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { TimeoutError } from "@coterie/host";
 import test from "ava";
 import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
+import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
 import { passBarrier } from "../src/node/barrier.ts";
 import { Caches } from "../src/node/caches.ts";
@@ -79,15 +81,18 @@ test("a cache is current only once it has caught up in a session that lives, and
 /** The files of a member that applies commands at once. `onRead` runs after a query has its answer. */
 function member() {
   const [machine, clock] = [
-    coordinationMachine({ granted() {}, changed() {}, awaited() {} }),
+    coordinationMachine({
+      granted() {},
+      changed() {},
+      awaited() {},
+      applied: (state) => longPoll.observer.applied(state),
+    }),
     new ManualClock(),
   ];
   let index = 0;
   const log = {
     async propose(command) {
-      const result = machine.apply(command, { index: ++index, time: 0 });
-      longPoll.onChange();
-      return result;
+      return machine.apply(command, { index: ++index, time: 0 });
     },
     async read(query) {
       const answer = machine.query(query);
@@ -220,4 +225,21 @@ test("after any failed writes and lost sessions, a service has the address that 
     equal(stored, told);
   });
   t.deepEqual(situations.missed, []);
+});
+
+test("changes of other files neither wake a watch nor leave it behind", async (t) => {
+  const parts = member();
+  const { files, log } = parts;
+  await files.write("/quiet/a", "");
+  const changes = files.watch("/quiet")[Symbol.asyncIterator]();
+  const first = changes.next();
+  await tick();
+  let reads = 0;
+  parts.onRead = () => void reads++;
+  const write = (path) => log.propose({ type: "write", path, content: "", session: null });
+  for (let i = 0; i < 2 * limits.changesMax; i++) await write("/quieter");
+  t.is(reads, 0);
+  t.true((await log.read({ type: "changes", path: "/none", after: 0 })).forgotten > 2);
+  await Promise.all(["/quiet/b", "/quieter", "/quiet/c"].map(write));
+  t.deepEqual([(await first).value.path, (await changes.next()).value.path], ["/quiet/b", "/quiet/c"]);
 });

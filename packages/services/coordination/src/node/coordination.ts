@@ -33,6 +33,7 @@ import type { LongPoll } from "./long-poll.ts";
 import { type Names, ServiceNames } from "./names.ts";
 import { Overview, type SessionsOptions } from "./overview.ts";
 import { FileRights, type Rights } from "./rights.ts";
+import type { Observer } from "./topics.ts";
 
 /** The lock that protects the work. */
 export interface Holding {
@@ -100,12 +101,6 @@ export interface ClientSession extends SessionDemand {
   isFinal(error: unknown): boolean;
 }
 
-/** What a gateway learns from the node's state machine. */
-export interface Observer extends Partial<Omit<Listener, "changed">> {
-  /** The service has stopped on this node. */
-  readonly stopped?: () => void;
-}
-
 const warningLengthMax = 8_000;
 
 export class CoordinationNode implements Coordination {
@@ -138,6 +133,7 @@ export class CoordinationNode implements Coordination {
   ) {
     this.#followers = followers;
     this.#longPoll = longPoll;
+    if (longPoll.observer) this.#observers.add(longPoll.observer);
     const { clock } = host;
     const { timeoutMs, leaseMs, clockDriftMax } = options;
     this.log = log;
@@ -199,12 +195,10 @@ export class CoordinationNode implements Coordination {
   readonly listener: Listener = {
     granted: (grant) => {
       this.#locker.onGrant(grant);
-      this.#longPoll.onChange();
       for (const observer of this.#observers) observer.granted?.(grant);
     },
     changed: (revision) => {
       this.#caches.revision = revision;
-      this.#longPoll.onChange();
     },
     awaited: (session) => {
       this.#caches.onAwaited(session);

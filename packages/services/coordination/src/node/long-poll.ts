@@ -1,7 +1,7 @@
 import type { Clock } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
 import type { Answer, Question } from "../core/machine.ts";
 import type { CoordinationLog } from "../options.ts";
+import { type Observer, Topics } from "./topics.ts";
 
 export interface Until {
   readonly signal?: AbortSignal | undefined;
@@ -13,33 +13,42 @@ export interface Until {
 export interface LongPoll {
   /** Resolves with the answer to a query. If nothing has changed, first waits for a change or the deadline. */
   poll(query: Question, until: Until): Promise<Answer>;
-  /** Must be called when the state may have changed. */
-  onChange(): void;
+  /** Must get the events of this node's state machine. A client has none. */
+  readonly observer?: Observer;
   /** Ends all waits: there will be no more changes. */
   stop(error: Error): void;
 }
 
 /** Reads this node's own copy of the state. */
-export class LocalLongPoll extends ChangeWaiter implements LongPoll {
+export class LocalLongPoll implements LongPoll {
+  readonly observer: Topics;
   readonly #log: CoordinationLog;
+  #error: Error | undefined;
 
   constructor(log: CoordinationLog, clock: Clock) {
-    super(clock);
+    this.observer = new Topics(clock);
     this.#log = log;
   }
 
   async poll(query: Question, { signal, deadline }: Until): Promise<Answer> {
-    signal?.throwIfAborted();
-    this.check();
-    const { count } = this;
+    this.#check(signal);
+    using interest = this.observer.interestIn(query);
     // A watch sees every change in this member's copy of the state, so reading this copy is sufficient.
     const answer = await this.#log.read(query, { consistency: "stale" });
-    if (isUnchanged(query, answer)) {
-      await this.next([signal], deadline, count);
-      signal?.throwIfAborted();
-      this.check();
-    }
-    return answer;
+    if (!isUnchanged(query, answer)) return answer;
+    await interest.woken(signal, deadline);
+    this.#check(signal);
+    return interest.skipOthers(answer);
+  }
+
+  stop(error: Error): void {
+    this.#error ??= error;
+    this.observer.stopped();
+  }
+
+  #check(signal: AbortSignal | undefined): void {
+    signal?.throwIfAborted();
+    if (this.#error) throw this.#error;
   }
 }
 

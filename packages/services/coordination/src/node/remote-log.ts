@@ -56,9 +56,6 @@ export class RemoteLog implements CoordinationLog, LongPoll {
     return this.#ask({ query, isFresh: false, waits: true }, until);
   }
 
-  /** Does nothing, because members watch for changes. */
-  onChange(): void {}
-
   /** Does nothing, because the client's own calls fail when it is closed. */
   stop(): void {}
 

@@ -157,9 +157,6 @@ export class ClientLog implements CoordinationLog, LongPoll {
     }
   }
 
-  /** Does nothing, because the gateway watches for changes. */
-  onChange(): void {}
-
   stop(error: Error): void {
     this.#failure ??= error;
     this.#forgetSession();

@@ -1,96 +1,48 @@
 import { type Clock, StoppedError } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
-import { changedSince } from "../core/history.ts";
 import { limits } from "../core/limits.ts";
-import type { Grant } from "../core/locks.ts";
 import type { Answer, Query } from "../core/machine.ts";
-import { withFolders } from "../core/path.ts";
 import type { State } from "../core/state.ts";
-import type { Observer } from "../node/coordination.ts";
 import { continueAfter, isUnchanged } from "../node/long-poll.ts";
+import { Topics } from "../node/topics.ts";
 import type { CoordinationLog } from "../options.ts";
 
-/** What a poll waits for: news of a session, changes in a folder, or caches that catch up. */
-type Topic = number | string | typeof caches;
-const caches: unique symbol = Symbol("caches");
-
-/** The polls of a gateway's clients. A command wakes only the polls that it concerns. */
-export class Polls implements Observer {
+/** The polls of a gateway's clients. */
+export class Polls extends Topics {
   readonly #log: CoordinationLog;
-  readonly #clock: Clock;
-  readonly #topics: Map<Topic, { readonly waiter: ChangeWaiter; polls: number }> = new Map();
-  /** The revision up to which the watches were woken. Unknown at first. */
-  #revision = -1;
-  /** The changes since all watches were last woken. */
-  #changes = 0;
-  #settled = 0;
+  /** The revision at which all watches were last woken. */
+  #progress = 0;
   #isStopped = false;
 
   constructor(log: CoordinationLog, clock: Clock) {
+    super(clock);
     this.#log = log;
-    this.#clock = clock;
   }
 
   /** Resolves with the answer to a query once it has something new. */
   async answer(query: Query, signal: AbortSignal): Promise<Answer> {
-    const key = query.type === "news" ? query.session : query.type === "changes" ? query.path : caches;
-    const topic = this.#topics.get(key) ?? { waiter: new ChangeWaiter(this.#clock), polls: 0 };
-    this.#topics.set(key, topic);
-    topic.polls++;
-    try {
-      for (let next = query, isLast = false; ; ) {
-        signal.throwIfAborted();
-        if (this.#isStopped) throw new StoppedError("The coordination service has stopped on this node.");
-        const { count } = topic.waiter;
-        const answer = await this.#log.read(next, { consistency: "stale" });
-        if (isLast || !isUnchanged(next, answer) || isDue(query, answer)) return answer;
-        next = continueAfter(next, answer);
-        await topic.waiter.next([signal], undefined, count);
-        // The client's rate bounds only its calls. So only a session's one poll for news may wait again.
-        isLast = query.type !== "news" || topic.polls > 1;
-      }
-    } finally {
-      if (--topic.polls === 0) this.#topics.delete(key);
+    for (let next = query, isLast = false; ; ) {
+      signal.throwIfAborted();
+      if (this.#isStopped) throw new StoppedError("The coordination service has stopped on this node.");
+      using interest = this.interestIn(query);
+      const answer = await this.#log.read(next, { consistency: "stale" });
+      if (isLast || !isUnchanged(next, answer) || isDue(query, answer)) return answer;
+      await interest.woken(signal);
+      next = continueAfter(next, interest.skipOthers(answer));
+      // The client's rate bounds only its calls. So only a session's one poll for news may wait again.
+      isLast = query.type !== "news" || interest.isShared();
     }
   }
 
-  /** Lets the polls of a topic read the state again. */
-  wake(topic: Topic): void {
-    this.#topics.get(topic)?.waiter.onChange();
+  override applied(state: State): void {
+    super.applied(state);
+    if (state.revision - this.#progress < progressStep()) return;
+    this.#progress = state.revision;
+    this.wakeWatches();
   }
 
-  granted({ session }: Grant): void {
-    this.wake(session);
-  }
-
-  awaited(session: number): void {
-    this.wake(session);
-  }
-
-  revoked(session: number): void {
-    this.wake(session);
-  }
-
-  /** Compares revisions, and so also finds the changes that have come with a snapshot. */
-  applied(state: State): void {
-    const after = this.#revision;
-    if (this.#settled !== state.settled || after !== state.revision) this.wake(caches);
-    this.#settled = state.settled;
-    this.#revision = state.revision;
-    if (this.#topics.size === 0 || after === state.revision) return;
-    const paths = after < state.forgotten ? undefined : changedSince(state, after).map(({ path }) => path);
-    this.#changes += paths?.length ?? 0;
-    if (paths !== undefined && this.#changes < progressStep())
-      for (const folder of withFolders(paths)) this.wake(folder);
-    else {
-      this.#changes = 0;
-      for (const key of this.#topics.keys()) if (typeof key === "string") this.wake(key);
-    }
-  }
-
-  stopped(): void {
+  override stopped(): void {
     this.#isStopped = true;
-    for (const key of this.#topics.keys()) this.wake(key);
+    super.stopped();
   }
 }
 
