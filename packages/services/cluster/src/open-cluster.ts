@@ -5,6 +5,7 @@ import { type ClusterOptions, informing, optionNames } from "./cluster-options.t
 import { ClusterOptionError } from "./errors.ts";
 import { folderKey } from "./local/handles.ts";
 import { replaceOnReload } from "./local/reload.ts";
+import { reloadScope } from "./local/reload-scope.ts";
 import { openFolder } from "./local/share-folder.ts";
 import { settingsOf } from "./settings.ts";
 
@@ -50,13 +51,17 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   // The logger also gets the warnings from before there is a node or a client.
   const log = openLog(options?.logger);
   try {
-    return await openHandle(options, informing(options, log));
+    return await openHandle(options, informing(options, log), reloadScope(openCluster));
   } finally {
     log.close();
   }
 }
 
-async function openHandle(options: ClusterOptions, inform: (line: string) => void): Promise<ClusterHandle> {
+async function openHandle(
+  options: ClusterOptions,
+  inform: (line: string) => void,
+  scope: string | undefined,
+): Promise<ClusterHandle> {
   warnOfUnknown("openCluster", options, optionNames);
   checkRole(options);
   // A test that asks for a node in memory must not reach the cluster of its environment.
@@ -71,8 +76,8 @@ async function openHandle(options: ClusterOptions, inform: (line: string) => voi
       : options.inMemory || options.exclusive
         ? undefined
         : folderKey(settingsOf(options).directory);
-  if (key !== undefined)
-    replaceOnReload(handle, { key, log: inform, openAnother: (signal) => open({ signal }) });
+  if (key !== undefined && scope !== undefined)
+    replaceOnReload(handle, { key: key + scope, log: inform, openAnother: (signal) => open({ signal }) });
   return handle;
 }
 

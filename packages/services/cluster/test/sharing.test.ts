@@ -1,11 +1,12 @@
 // Several handles on one folder. They are in one process here, but use the same socket as the processes of sharing.trial.ts.
 import { EventEmitter, once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, statSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 import { lockFolder } from "@coterie/host";
 import { leastLoaded } from "@coterie/tasks";
 import test from "ava";
@@ -362,3 +363,30 @@ test.serial("a later handle replaces the definitions of objects, until it closes
   await reloaded.close();
   t.is(await first.get("counter", "a").add(), "old: 4");
 });
+
+for (const [mode, secondFile, isReplaced] of [
+  ["production", "a.mjs?again", false],
+  ["", "b.mjs", false],
+  ["", "a.mjs?edited", true],
+  ["development", "b.mjs", true],
+])
+  test.serial(
+    `with NODE_ENV="${mode}", ${secondFile} ${isReplaced ? "replaces" : "keeps"} the schedule of a.mjs`,
+    async (t) => {
+      const [{ directory }, before] = [folder(t), process.env.NODE_ENV];
+      t.teardown(() => Object.assign(process.env, { NODE_ENV: before }));
+      process.env.NODE_ENV = mode;
+      const scheduleIn = async (file, input) => {
+        const url = new URL(file, pathToFileURL(directory));
+        writeFileSync(url, `export const ${input} = (open, options) => open(options);`);
+        const cluster = await (await import(url))[input](openCluster, { directory, log() {} });
+        t.teardown(() => cluster.close());
+        const tasks = await cluster.tasks();
+        await tasks.every("report", "0 8 1 1 *", input).stored;
+        return tasks;
+      };
+      const first = await scheduleIn("a.mjs", "europe");
+      await scheduleIn(secondFile, "asia");
+      t.is(first.schedules().length, isReplaced ? 0 : 1);
+    },
+  );
