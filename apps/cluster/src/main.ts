@@ -24,7 +24,11 @@ Begin with coterie start for the demo, or with coterie serve for a node that you
 );
 program.hook("preSubcommand", async (_, command) => {
   // Most client commands have no variables, and start faster without this module.
-  if (command.options.some(({ envVar = "" }) => process.env[envVar]))
+  if (
+    [command, ...command.commands].some(({ options }) =>
+      options.some(({ envVar = "" }) => envVar in process.env),
+    )
+  )
     (await import("./command-line/variables.ts")).tidyVariables(command, process.env);
 });
 startCommand(program);

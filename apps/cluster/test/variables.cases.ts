@@ -24,3 +24,14 @@ test.serial("variables that a node does not read cause a warning", async (t) => 
     /COTERIE_SEED\. Did you mean COTERIE_SEEDS\?.*COTERIE_DATA\. Use COTERIE_DIRECTORY/,
   );
 });
+
+test("an empty variable counts as unset, also in a subcommand, and false turns no switch on", (t) => {
+  const parent = new Command().addOption(new Option("--join [list]").env("JOIN"));
+  parent.addOption(new Option("--no-locks").env("NO_LOCKS"));
+  parent.command("add").addOption(new Option("--url <url>").env("URL"));
+  for (const empty of ["", " ", '""']) {
+    const variables = { URL: empty, JOIN: empty, NO_LOCKS: "false" };
+    tidyVariables(parent, variables);
+    t.deepEqual(variables, { JOIN: "" });
+  }
+});

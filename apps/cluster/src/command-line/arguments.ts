@@ -42,6 +42,8 @@ export function pairs<Value>(read: (text: string) => Value) {
   return (text: string, earlier: Readonly<Record<string, Value>> = {}): Readonly<Record<string, Value>> => {
     const [, key, value] = /^(.+?)=(.*)$/s.exec(text) ?? [];
     if (key === undefined) throw new InvalidArgumentError("Give KEY=VALUE.");
+    if (Object.hasOwn(earlier, key) && earlier[key] !== read(value!))
+      throw new InvalidArgumentError(`Give the key ${key} only once.`);
     return { ...earlier, [key]: read(value!) };
   };
 }

@@ -54,7 +54,7 @@ export function clusterCommands(program: Command): void {
     .command("verify-backup")
     .description("check all of a continuous backup, and restore it into a temporary folder")
     .argument(...urlArgument)
-    .option("--at <time>", "the time to restore, such as 2027-01-31T14:05:00Z; default: the latest")
+    .option("--at <time>", "the time to restore, such as 2026-01-31T14:05:00Z; default: the latest")
     .option(...jsonOption)
     .action(async (url, options) => (await continuous()).verify({ ...options, url, signal: interrupted() }));
 

@@ -1,15 +1,14 @@
+import { parseDuration } from "@coterie/options";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { whole } from "./arguments.ts";
 import { jsonOption } from "./options.ts";
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
 /** Parses a duration with its unit, and returns milliseconds. */
 function duration(text: string): number {
-  const [, number, unit = "ms"] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text) ?? [];
-  if (number === undefined)
+  const ms = text === "0" ? 0 : parseDuration(text);
+  if (ms === undefined)
     throw new InvalidArgumentError("Give a number with a unit: 500ms, 30s, 5m, 2h or 90d.");
-  return Math.round(Number(number) * unitsMs[unit]!);
+  return ms;
 }
 
 /** The token is only read from the environment, because other users can see a command's arguments. */

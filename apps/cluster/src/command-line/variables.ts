@@ -1,4 +1,4 @@
-import { plainValue, warnOfSetting, warnOfUnknownVariables } from "@coterie/host";
+import { parseSwitch, plainValue, warnOfSetting, warnOfUnknownVariables } from "@coterie/host";
 import type { Command } from "commander";
 
 type Variables = Record<string, string | undefined>;
@@ -17,11 +17,22 @@ const ofOpenCluster = {
 
 const variablesOf = ({ options }: Command): string[] => options.flatMap(({ envVar }) => envVar ?? []);
 
-/** Removes quotes and comments from the command's variables, because `docker run --env-file` keeps them. */
+/**
+ * Removes quotes and comments from the variables of a command and its subcommands, because `docker run --env-file` keeps them.
+ * Removes empty variables, because Compose and Helm write them for settings without a value.
+ */
 export function tidyVariables(command: Command, variables: Variables): void {
-  for (const name of variablesOf(command)) {
-    const value = variables[name];
-    if (value !== undefined && !literal.includes(name)) variables[name] = plainValue(value);
+  for (const { envVar: name = "", negate, optional } of [command, ...command.commands].flatMap(
+    ({ options }) => options,
+  )) {
+    const given = variables[name];
+    if (given === undefined) continue;
+    const value = literal.includes(name) ? given : plainValue(given);
+    // An empty COTERIE_JOIN means --join without a list.
+    const isEmpty = value.trim() === "" && !optional;
+    // Commander takes any value of a switch's variable for true.
+    if (isEmpty || (negate && parseSwitch(value) === false)) delete variables[name];
+    else variables[name] = value;
   }
 }
 
@@ -29,6 +40,10 @@ export function tidyVariables(command: Command, variables: Variables): void {
 export function warnOfVariables(command: Command, variables: Variables): void {
   const known = variablesOf(command).map((name) => name.slice("COTERIE_".length));
   warnOfUnknownVariables("coterie node", variables, known);
+  if (variables.COTERIE_JOIN === "")
+    warnOfSetting(
+      "COTERIE_JOIN is empty, so this node joins a running cluster. To begin a cluster, remove the variable.",
+    );
   for (const [name, meant] of Object.entries(ofOpenCluster))
     if (variables[name])
       warnOfSetting(`coterie node ignores the environment variable ${name}. Use ${meant}.`);

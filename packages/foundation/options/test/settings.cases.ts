@@ -1,6 +1,8 @@
 import test from "ava";
 import {
   decodeTextFile,
+  parseDuration,
+  parseTime,
   plainValue,
   splitList,
   unexpandedVariable,
@@ -94,4 +96,35 @@ test("the variables of other packages, other programs, Kubernetes and Docker get
     warningsOf({ ...env, COTERIE_BROKER_PORT: "tcp://10.0.0.1:5672", COTERIE_NAME: "/web/coterie" }),
     [],
   );
+});
+
+test("a duration needs a known unit for each number", (t) => {
+  for (const text of ["90m", "1.5h", "1h30m", " 1 Hour 30 min ", "5400s"])
+    t.is(parseDuration(text), 5_400_000, text);
+  for (const text of ["", "90", "1h30", "-1h", "1,5h", "6M", "1 month", "h"])
+    t.is(parseDuration(text), undefined, text);
+});
+
+test("a time needs a zone, and a date that exists", (t) => {
+  const ends = [
+    "T14:05Z",
+    "t14:05:00.000123z",
+    " 14:05:00 UTC",
+    " 14:05:00+00",
+    " 15:05:00 +0100 CET",
+    " 19:35+05:30",
+    " 9:05 GMT-5",
+    " 02:05 PM Z",
+  ];
+  for (const end of ends) t.is(parseTime(`2024-02-29${end}`), Date.UTC(2024, 1, 29, 14, 5), end);
+  for (const end of [
+    "02-29T14:05Z",
+    "13-01T14:05Z",
+    "01-31T25:05Z",
+    "01-31T14:05",
+    "01-31 14:05 CST",
+    "01-31 14:05+25",
+    "01-31",
+  ])
+    t.is(parseTime(`2025-${end}`), undefined, end);
 });

@@ -6,6 +6,7 @@ import {
   plainValue,
   splitList,
   unexpandedVariable,
+  unquote,
   warnOfSetting,
   warnOfUnknownVariables,
   withoutContext,
@@ -122,8 +123,11 @@ const variables = [
 ] as const;
 type Variable = (typeof variables)[number];
 
-const literalIn = (env: Environment, name: Variable): string | undefined =>
-  env[`COTERIE_${name}`]?.trim() || undefined;
+/** `docker run --env-file` keeps the quotes of an empty value. An existing cluster or folder may have them as its name. */
+function literalIn(env: Environment, name: Variable): string | undefined {
+  const text = env[`COTERIE_${name}`]?.trim() ?? "";
+  return (name === "CLUSTER" || name === "DATA" ? text : unquote(text)) === "" ? undefined : text;
+}
 
 type GivenSettings = {
   readonly [Name in

@@ -107,7 +107,7 @@ test("the settings of a backup come from options and variables, and mistakes are
     ...{
       AWS_ACCESS_KEY_ID: "id",
       AWS_SECRET_ACCESS_KEY: "secret",
-      COTERIE_RESTORE_AT: "2027-01-31T15:05+01:00",
+      COTERIE_RESTORE_AT: "2025-01-31T15:05+01:00",
     },
   };
   t.like(backupSettings(undefined, env), { bucket: { url: "s3://shop/eu/1" }, key, retentionMs: 7_200_000 });
@@ -115,7 +115,7 @@ test("the settings of a backup come from options and variables, and mistakes are
   t.is(backupSettings(undefined, {}), undefined);
   t.like(restoreSettings("s3://old", {}, env), {
     bucket: { url: "s3://old" },
-    at: Date.UTC(2027, 0, 31, 14, 5),
+    at: Date.UTC(2025, 0, 31, 14, 5),
   });
   const mistakes = [
     [{ COTERIE_BACKUP_KEY: "" }, /needs a key/],
@@ -124,7 +124,7 @@ test("the settings of a backup come from options and variables, and mistakes are
     [{ AWS_ENDPOINT_URL: "localhost:9000" }, /endpoint/],
     [{ COTERIE_BACKUP_URL: "https://shop.example/backup" }, /s3:\/\/BUCKET/],
     [{ COTERIE_BACKUP_URL: "s3://shop/../other" }, /s3:\/\/BUCKET/],
-    [{ COTERIE_BACKUP_RETENTION_MS: "7d" }, /retentionMs/],
+    [{ COTERIE_BACKUP_RETENTION_MS: "7 moons" }, /retentionMs/],
     [{ COTERIE_BACKUP_RETENTION_MS: "7" }, /retentionMs/],
   ] as const;
   for (const [more, message] of mistakes)

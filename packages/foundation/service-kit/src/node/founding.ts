@@ -1,4 +1,4 @@
-import { type Cancel, type Host, OptionError, plainValue } from "@coterie/host";
+import { type Cancel, type Host, OptionError, parseSwitch, plainValue } from "@coterie/host";
 import type { Group } from "./groups.ts";
 
 const checkEveryMs = 100;
@@ -8,9 +8,10 @@ const warnEveryMs = 60_000;
 /** Whether the operator has allowed a majority of the founders to begin a cluster. Throws `OptionError`. */
 export function beginsWithMajority(): boolean {
   const value = plainValue(process.env["COTERIE_BEGIN_WITH_MAJORITY"] ?? "");
-  if (!/^(true|false|1|0|)$/i.test(value))
+  const isAllowed = parseSwitch(value || "false");
+  if (isAllowed === undefined)
     throw new OptionError(`COTERIE_BEGIN_WITH_MAJORITY must be true or false, not ${JSON.stringify(value)}.`);
-  return /^(true|1)$/i.test(value);
+  return isAllowed;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/options";
+import { parseSwitch, plainValue, warnOfUnknown } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import type { ReceiverErrorListener } from "../channels.ts";
@@ -156,7 +156,7 @@ function integer(name: string, value: number, min: number, max: number): number 
 }
 
 function socketsOf({ sockets }: ZmqTransportOptions): ZmqSettings["sockets"] {
-  const value = sockets ?? (process.env.COTERIE_SOCKETS || "auto");
+  const value = sockets ?? (plainValue(process.env.COTERIE_SOCKETS ?? "") || "auto");
   if (value === "auto" || value === "net" || value === "libzmq") return value;
   const name = sockets === undefined ? "COTERIE_SOCKETS" : "sockets";
   throw new InvalidOptionError(`${name} is "${value}": use "auto", "net" or "libzmq"`);
@@ -166,8 +166,9 @@ function curveOf({ curve }: ZmqTransportOptions): boolean {
   if (typeof curve === "boolean") return curve;
   if (curve !== undefined)
     throw new InvalidOptionError(`curve is ${JSON.stringify(curve)}: use true or false`);
-  const value = process.env.COTERIE_CURVE?.trim() || "on";
-  if (value === "on" || value === "off") return value === "on";
+  const value = plainValue(process.env.COTERIE_CURVE ?? "") || "on";
+  const isOn = parseSwitch(value);
+  if (isOn !== undefined) return isOn;
   throw new InvalidOptionError(`COTERIE_CURVE is "${value}": use "on" or "off"`);
 }
 

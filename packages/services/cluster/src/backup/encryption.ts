@@ -1,4 +1,5 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
+import { plainValue, unquote } from "@coterie/host";
 import { ClusterBackupError } from "../errors.ts";
 import { newerBackup } from "./backup-file.ts";
 
@@ -13,23 +14,45 @@ const nonce = Buffer.alloc(12);
 
 export class WrongKeyError extends ClusterBackupError {}
 
-/** Encrypts and authenticates the objects of a backup. */
+const derive = (key: string, salt: Uint8Array, use: string, bytes: number): Buffer =>
+  Buffer.from(hkdfSync("sha256", key, salt, `coterie backup ${use}`, bytes));
+
+const startOf = (key: string): Buffer =>
+  Buffer.concat([Buffer.of(format), derive(key, Buffer.alloc(0), "key id", saltAt - 1)]);
+
+/** The texts that a program may get when it reads this key from a file or a variable. */
+function* formsOf(key: string): Iterable<string> {
+  const ends = ["", "\n", "\r\n", "\r", " ", "\t"];
+  for (const plain of new Set([unquote(key), plainValue(key)]))
+    for (const start of ["", "\uFEFF", " ", "\n"])
+      for (const quote of ["", '"', "'"])
+        for (const end of ends) for (const last of ends) yield start + quote + plain + quote + end + last;
+}
+
+/**
+ * Encrypts and authenticates the objects of a backup. It reads objects whose key differs only in white space or quotes around it.
+ * It writes with exactly the given key, because nodes of earlier releases read no other form.
+ */
 export class Encryption {
   readonly #key: string;
   readonly #start: Buffer;
+  /** The forms of the key, by the first bytes of their objects. */
+  #forms: ReadonlyMap<string, string> | undefined;
 
   constructor(key: string) {
     this.#key = key;
-    this.#start = Buffer.concat([Buffer.of(format), this.#derive(Buffer.alloc(0), "key id", saltAt - 1)]);
+    this.#start = startOf(key);
   }
 
-  #derive(salt: Uint8Array, use: string, bytes: number): Buffer {
-    return Buffer.from(hkdfSync("sha256", this.#key, salt, `coterie backup ${use}`, bytes));
+  #keyOf(start: Uint8Array): string | undefined {
+    if (this.#start.equals(start)) return this.#key;
+    this.#forms ??= new Map(Array.from(formsOf(this.#key), (form) => [startOf(form).join(), form]));
+    return this.#forms.get(start.join());
   }
 
   seal(name: string, chunks: readonly Uint8Array[]): Buffer {
     const salt = randomBytes(dataAt - saltAt);
-    const cipher = createCipheriv("aes-256-gcm", this.#derive(salt, "object", 32), nonce);
+    const cipher = createCipheriv("aes-256-gcm", derive(this.#key, salt, "object", 32), nonce);
     cipher.setAAD(Buffer.from(name));
     const data = chunks.map((chunk) => cipher.update(chunk));
     return Buffer.concat([this.#start, salt, ...data, cipher.final(), cipher.getAuthTag()]);
@@ -38,8 +61,9 @@ export class Encryption {
   /** Throws `ClusterBackupError`. `place` names the object in errors. */
   open(name: string, bytes: Uint8Array, place: string): Buffer {
     const isComplete = bytes.length >= dataAt + tagBytes;
-    const data = isComplete ? this.#decrypt(name, bytes) : undefined;
-    const isOwn = this.#start.equals(bytes.subarray(0, saltAt));
+    const key = this.#keyOf(bytes.subarray(0, saltAt));
+    const data = isComplete ? this.#decrypt(key ?? this.#key, name, bytes) : undefined;
+    const isOwn = key !== undefined;
     if (data && isOwn) return data;
     if (data || isOwn || !isComplete || bytes[0] === 0)
       throw new ClusterBackupError(`${place} is damaged, or was written under another name.`);
@@ -49,8 +73,8 @@ export class Encryption {
     );
   }
 
-  #decrypt(name: string, bytes: Uint8Array): Buffer | undefined {
-    const key = this.#derive(bytes.subarray(saltAt, dataAt), "object", 32);
+  #decrypt(backupKey: string, name: string, bytes: Uint8Array): Buffer | undefined {
+    const key = derive(backupKey, bytes.subarray(saltAt, dataAt), "object", 32);
     const decipher = createDecipheriv("aes-256-gcm", key, nonce);
     decipher.setAAD(Buffer.from(name)).setAuthTag(bytes.subarray(-tagBytes));
     const data = decipher.update(bytes.subarray(dataAt, -tagBytes));

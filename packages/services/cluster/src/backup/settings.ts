@@ -1,20 +1,27 @@
-import { statSync } from "node:fs";
-import { resolve } from "node:path";
+import { existsSync, statSync } from "node:fs";
+import { isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
   chooseOptions,
   isDate,
   type OptionTable,
+  parseDuration,
+  parseSwitch,
+  parseTime,
   plainValue,
+  systemClock,
   unexpandedVariable,
+  unquote,
   warnOfSetting,
   warnOfUnknown,
 } from "@coterie/host";
+import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { withHome } from "../settings/paths.ts";
 import type { ArchiveSettings } from "./archive.ts";
 import type { Bucket } from "./bucket.ts";
 import { FolderBucket } from "./folder-bucket.ts";
+import { checkRelativeFolder, warnOfLocalFolder } from "./folder-checks.ts";
 import { S3Bucket } from "./s3-bucket.ts";
 
 /** Where a continuous backup is, and how to get access to it. */
@@ -36,7 +43,7 @@ export interface BackupLocation {
 }
 
 interface BackupLimits {
-  /** How far back every point stays restorable. At least an hour. `COTERIE_BACKUP_RETENTION_MS`. Default: 7 days. */
+  /** How far back every point stays restorable. At least an hour. `COTERIE_BACKUP_RETENTION_MS`, such as `30d`. Default: 7 days. */
   readonly retentionMs?: number;
   /** The time between two uploads of changes. Default: 500. */
   readonly intervalMs?: number;
@@ -49,7 +56,7 @@ export interface BackupOptions extends BackupLocation, BackupLimits {}
 
 /** Restores a continuous backup. The key and the credentials default to those of the option `backup`. */
 export interface RestoreOptions extends BackupLocation {
-  /** Restores the last point up to this time. A text needs a time zone. `COTERIE_RESTORE_AT`. Default: the latest point. */
+  /** Restores the last point up to this past time. A text needs a time zone. `COTERIE_RESTORE_AT`. Default: the latest point. */
   readonly at?: Date | number | string | undefined;
   /** Pauses all restored queues, so that no job runs before you resume them. `COTERIE_RESTORE_PAUSED`. Default: false. */
   readonly paused?: boolean | undefined;
@@ -76,6 +83,8 @@ const locationNames: Readonly<Record<keyof BackupLocation, true>> = {
   ...{ accessKeyId: true, secretAccessKey: true, sessionToken: true },
 };
 const keyLengthMin = 32;
+/** The time to restore may come from a machine whose clock is ahead. */
+const clockSkewMs = 60_000;
 
 const variable = (env: Environment, ...names: readonly string[]): string | undefined =>
   names.map((name) => plainValue(env[name] ?? "")).find(Boolean);
@@ -86,23 +95,62 @@ export const hasBackup = (
   env: Environment = process.env,
 ): boolean => options !== false && (options ?? variable(env, "COTERIE_BACKUP_URL")) !== undefined;
 
-/** Completes the option `backup` with the environment variables. Throws `ClusterOptionError`. */
+/** Completes the option `backup` with the environment variables, and warns about doubtful values. Throws `ClusterOptionError`. */
 export function backupSettings(
   options: BackupOptions | false | undefined,
   env: Environment = process.env,
+  dataFolder?: string,
 ): BackupSettings | undefined {
-  if (!hasBackup(options, env)) return undefined;
+  if (!hasBackup(options, env)) {
+    if (options !== false && variable(env, "COTERIE_BACKUP_KEY") && !variable(env, "COTERIE_RESTORE"))
+      warnOfSetting("This node makes no backup: COTERIE_BACKUP_KEY is set, but COTERIE_BACKUP_URL is not.");
+    return undefined;
+  }
   if (options !== undefined && (typeof options !== "object" || options === null))
     throw new ClusterOptionError("backup must be an object such as { url, key }, or false.");
   const given = options ?? {};
   warnOfUnknown("backup", given, { ...locationNames, ...limitsTable });
-  const retention = variable(env, "COTERIE_BACKUP_RETENTION_MS");
-  const { retentionMs = retention && Number(retention), intervalMs, backlogBytesMax } = given;
+  const { retentionMs = retentionIn(env), intervalMs, backlogBytesMax } = given;
   const limits = { retentionMs, intervalMs, backlogBytesMax } as BackupLimits;
-  return {
-    ...archiveSettings(given, env),
-    ...chooseOptions("backup", limits, limitsTable, ClusterOptionError),
-  };
+  const { bucket, key } = archiveSettings(given, env);
+  const chosen = chooseOptions("backup", limits, limitsTable, ClusterOptionError);
+  warnOfKey(key);
+  const folder = folderAt(urlOf(given, env));
+  if (folder !== undefined) checkRelativeFolder(folder);
+  // A network folder that hangs must not delay the start.
+  if (folder !== undefined && isAbsolute(folder) && dataFolder !== undefined)
+    void warnOfLocalFolder(folder, dataFolder);
+  return { bucket, key, ...chosen };
+}
+
+function retentionIn(env: Environment): number | undefined {
+  const setting = "backup.retentionMs (COTERIE_BACKUP_RETENTION_MS)";
+  const text = variable(env, "COTERIE_BACKUP_RETENTION_MS");
+  if (text === undefined) return undefined;
+  const number = Number(text.replaceAll(/(?<=\d)[_,](?=\d{3}(?!\d))/g, ""));
+  const ms = parseDuration(text) ?? number;
+  if (!(ms >= limitsTable.retentionMs.min!))
+    throw new ClusterOptionError(
+      `${setting} must be at least an hour, in milliseconds or with a unit as in 12h or 30d, not ${text}.`,
+    );
+  // Whole days in seconds, but no whole hours in milliseconds.
+  if (number % 86_400 === 0 && number % 3_600_000 !== 0)
+    warnOfSetting(
+      `${setting} is ${text} milliseconds, or ${(ms / 3_600_000).toFixed(1)} hours. If you meant seconds, write ${number / 86_400}d.`,
+    );
+  return ms;
+}
+
+/** Only warns, because an existing backup needs its key, however weak that is. */
+function warnOfKey(key: string): void {
+  const setting = "backup.key (COTERIE_BACKUP_KEY)";
+  const advice = `A restore needs exactly this text. Begin a backup at a new URL, with a key from "openssl rand -hex 32".`;
+  const reason = whyGuessable(key);
+  if (reason !== undefined) warnOfSetting(`${setting} ${reason}, so others could guess it. ${advice}`);
+  else if (key.includes("\0") || plainValue(key) !== unquote(key) || unquote(key).length < keyLengthMin)
+    warnOfSetting(
+      `${setting} has a comment, padding or zero bytes, so the variable cannot hold it. ${advice}`,
+    );
 }
 
 /** Whether `restore` names a continuous backup, and not a file. */
@@ -122,14 +170,14 @@ export function restoreSettings(
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
   const url = given.url ?? variable(env, "COTERIE_RESTORE");
   const paused = String(given.paused ?? variable(env, "COTERIE_RESTORE_PAUSED") ?? false);
-  if (!/^(true|false|1|0)$/.test(paused))
+  if (parseSwitch(paused) === undefined)
     throw new ClusterOptionError(
       `restore.paused (COTERIE_RESTORE_PAUSED) must be true or false, not ${paused}.`,
     );
   return {
     ...archiveSettings({ ...backup, ...Object.fromEntries(defined), ...(url && { url }) }, env),
     at: timeOf(given.at ?? variable(env, "COTERIE_RESTORE_AT")),
-    paused: paused === "true" || paused === "1",
+    paused: parseSwitch(paused),
   };
 }
 
@@ -143,18 +191,25 @@ export function warnOfUnusedTime(path: string | undefined, env: Environment = pr
 /** Milliseconds since 1970. Throws `ClusterOptionError`. */
 export function timeOf(at: RestoreOptions["at"]): number | undefined {
   if (at === undefined) return undefined;
-  const hasZone = typeof at === "string" && /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d.*(Z|[+-]\d\d:?\d\d)$/i.test(at);
-  const time = hasZone || typeof at === "number" || isDate(at) ? new Date(at).getTime() : Number.NaN;
-  if (!Number.isNaN(time)) return time;
-  throw new ClusterOptionError(
-    `The time to restore (COTERIE_RESTORE_AT) must have a time zone, as in 2027-01-31T14:05:00Z, not ${String(at)}.`,
-  );
+  const setting = "The time to restore (COTERIE_RESTORE_AT)";
+  const given = typeof at === "string" ? parseTime(unquote(at)) : at;
+  const time = typeof given === "number" || isDate(given) ? new Date(given).getTime() : Number.NaN;
+  if (Number.isNaN(time))
+    throw new ClusterOptionError(
+      `${setting} must be a date that exists, with a time and a time zone, as in 2026-01-31T14:05:00Z or 2026-01-31 15:05+01:00, not ${String(at)}.`,
+    );
+  const now = new Date(systemClock().wall());
+  if (time > now.getTime() + clockSkewMs)
+    throw new ClusterOptionError(
+      `${setting} is in the future: it is ${new Date(time).toISOString()}, and now is ${now.toISOString()}. Check its time zone. To restore the latest point, give no time.`,
+    );
+  return time;
 }
 
 /** Throws `ClusterOptionError`. */
 export function archiveSettings(given: BackupLocation, env: Environment = process.env): ArchiveSettings {
-  const { url = variable(env, "COTERIE_BACKUP_URL"), key = variable(env, "COTERIE_BACKUP_KEY") } = given;
-  const bucket = bucketAt(url, given, env);
+  const { key = variable(env, "COTERIE_BACKUP_KEY") } = given;
+  const bucket = bucketAt(urlOf(given, env), given, env);
   if (typeof key !== "string" || key.length < keyLengthMin)
     throw new ClusterOptionError(
       `The backup at ${bucket.url} needs a key of at least ${keyLengthMin} characters in backup.key (COTERIE_BACKUP_KEY). For a new backup, create one with "openssl rand -hex 32", and keep a copy outside the cluster.`,
@@ -162,13 +217,25 @@ export function archiveSettings(given: BackupLocation, env: Environment = proces
   return { bucket, key };
 }
 
-function bucketAt(url: unknown, given: BackupLocation, env: Environment): Bucket {
+/** A backup that is already in a folder with quotes or white space in its name stays there. */
+function urlOf(given: BackupLocation, env: Environment): string {
+  const { url = variable(env, "COTERIE_BACKUP_URL") } = given;
+  if (typeof url !== "string") return "";
+  return url === unquote(url) || existsSync(withHome(url)) ? url : unquote(url);
+}
+
+function folderAt(url: string): string | undefined {
+  if (url.startsWith("file:///")) return fileURLToPath(url);
+  return /^[a-z][a-z\d]+:/i.test(url) ? undefined : withHome(url);
+}
+
+function bucketAt(url: string, given: BackupLocation, env: Environment): Bucket {
   const invalid = new ClusterOptionError(
     "The backup's URL (COTERIE_BACKUP_URL) must be s3://BUCKET/PREFIX or the path of a folder. A prefix may have letters, digits and the characters . _ = / -. The address of a server belongs in endpoint (AWS_ENDPOINT_URL).",
   );
-  if (typeof url !== "string" || url === "" || unexpandedVariable(url) !== undefined) throw invalid;
-  if (url.startsWith("file:///")) return new FolderBucket(resolve(fileURLToPath(url)));
-  if (!/^[a-z][a-z\d]+:/i.test(url)) return new FolderBucket(resolve(withHome(url)));
+  if (url === "" || unexpandedVariable(url) !== undefined) throw invalid;
+  const folder = folderAt(url);
+  if (folder !== undefined) return new FolderBucket(resolve(folder));
   const [, bucket, path] = /^s3:\/\/([\w.-]+)((?:\/[\w=-][\w.=-]*)*)\/?$/.exec(url) ?? [];
   if (bucket === undefined) throw invalid;
   const {
@@ -192,5 +259,11 @@ function bucketAt(url: unknown, given: BackupLocation, env: Environment): Bucket
       `The backup's region (AWS_REGION) must be a name such as eu-west-1, not ${region}.`,
     );
   const prefix = `${path}/`.slice(1);
-  return new S3Bucket({ bucket, prefix, endpoint, region, accessKeyId, secretAccessKey, sessionToken });
+  return new S3Bucket({
+    ...{ bucket, prefix, endpoint, region },
+    // Credentials from a file end with a line break.
+    accessKeyId: String(accessKeyId).trim(),
+    secretAccessKey: String(secretAccessKey).trim(),
+    sessionToken: sessionToken?.trim() || undefined,
+  });
 }

@@ -1,8 +1,9 @@
-import { chooseOptions, type OptionTable, splitList } from "@coterie/host";
+import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/host";
 import { defaultLimits, type GatewayLimits } from "@coterie/service-kit/gateway";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { hashOf, type TokenInfo } from "../tokens.ts";
+import { readsLikeName, refuseStrayWords, tokensIn, tokensSetting } from "./token-list.ts";
 import { allScope, checkScopes } from "./token-scopes.ts";
 
 /** A token in a node's settings. */
@@ -45,12 +46,13 @@ export function gatewaySettings(options: GatewayOptions = {}): GatewaySettings {
   if (typeof options !== "object" || options === null || Array.isArray(options))
     throw new ClusterOptionError("gateway must be an object with tokens, callsPerSecond or bytesPerSecond.");
   const { tokens = [], ...rates } = options;
-  const declared = [tokens]
-    .flat()
-    .flatMap((item) => (typeof item === "string" ? tokensIn(item) : [item]))
-    .map(known);
+  if (Object.entries(rates).some(([name, value]) => /^scopes?$/.test(name) && value !== undefined))
+    throw new ClusterOptionError("Scopes belong to a token. Write gateway: { tokens: [{ token, scopes }] }.");
+  const items = [tokens].flat();
+  refuseStrayWords(items.filter((item) => typeof item === "string"));
+  const declared = items.flatMap((item) => (typeof item === "string" ? tokensIn(item) : [item])).map(known);
   if (new Set(declared.map(({ name }) => name)).size < declared.length)
-    throw new ClusterOptionError("gateway.tokens (COTERIE_TOKENS) has the same token twice. Remove one.");
+    throw new ClusterOptionError(`${tokensSetting} has the same token twice. Remove one.`);
   const limits = chooseOptions("gateway", rates as Partial<GatewayLimits>, limitsTable, ClusterOptionError);
   return { declared, limits };
 }
@@ -63,19 +65,9 @@ export function withTokenVariable(options: GatewayOptions | undefined): GatewayO
   return completed;
 }
 
-function tokensIn(text: string): DeclaredToken[] {
-  const tokens: { token: string; scopes?: string[] }[] = [];
-  for (const item of splitList(text)) {
-    const last = tokens.at(-1);
-    if (last && (item.includes(":") || item === allScope)) last.scopes = [...(last.scopes ?? []), item];
-    else tokens.push({ token: item });
-  }
-  return tokens;
-}
-
 function known(declared: DeclaredToken, i: number): KnownToken {
   const { token, scopes = [allScope], ...others } = declared ?? {};
-  const which = `token ${i + 1} in gateway.tokens (COTERIE_TOKENS)`;
+  const which = `token ${i + 1} in ${tokensSetting}`;
   const reason = typeof token === "string" ? whyUnfit(token) : "is missing";
   if (reason !== undefined)
     throw new ClusterOptionError(
@@ -84,6 +76,10 @@ function known(declared: DeclaredToken, i: number): KnownToken {
   // A misspelled `scopes` must not allow everything.
   if (Object.keys(others).length > 0)
     throw new ClusterOptionError(`Give ${which} no other fields than token and scopes.`);
+  if (readsLikeName(token))
+    warnOfSetting(
+      `The text of ${which} reads like a name, so others could guess it. Replace it with the output of "openssl rand -hex 32".`,
+    );
   const hash = hashOf(token);
   // The name is the same on all nodes, whatever the order of their tokens.
   const name = declaredPrefix + hashOf(hash).slice(0, 8);

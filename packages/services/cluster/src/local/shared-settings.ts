@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { warnOfSetting } from "@coterie/host";
+import { splitList, warnOfSetting } from "@coterie/host";
 import { FolderInUseError } from "@coterie/storage";
 import { hasBackup } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";
@@ -28,7 +28,7 @@ export interface SharedSettings {
 }
 
 export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
-  Boolean((gateway?.tokens ?? process.env.COTERIE_TOKENS)?.length);
+  Boolean((gateway?.tokens ?? splitList(process.env.COTERIE_TOKENS ?? "")).length);
 
 /** The settings of a node that has started with these options, id and cluster name. */
 export function sharedSettings(options: ClusterOptions, id: string, cluster: string): SharedSettings {

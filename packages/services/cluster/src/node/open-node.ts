@@ -51,7 +51,11 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
   const settings = await settingsAtStart({ ...options, log: (line) => lines.push(line) });
   const { id, cluster, listen, advertise, secrets, certificates, seeds, restore: backup } = settings;
   // A test that asks for a node in memory must not write to the backup of its environment.
-  const continuousBackup = backupSettings(options.backup ?? (options.inMemory ? false : undefined));
+  const continuousBackup = backupSettings(
+    options.backup ?? (options.inMemory ? false : undefined),
+    process.env,
+    options.inMemory ? undefined : settings.directory,
+  );
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
   const directory = scratch ?? settings.directory;
   const closing: (() => PromiseLike<void>)[] = [];

@@ -78,7 +78,8 @@ function realPathOf(path: string): string {
   return dirname(path) === path ? path : join(realPathOf(dirname(path)), basename(path));
 }
 
-function buildOutputAround(path: string): string | undefined {
+/** The folder around this path that a build or an installation may delete. */
+export function buildOutputAround(path: string): string | undefined {
   const [parent, name] = [dirname(path), basename(path)];
   if (parent === path) return undefined;
   const isOutput =
