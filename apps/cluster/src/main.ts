@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { Command } from "commander";
 import { clusterCommands } from "./command-line/cluster.ts";
+import { checkEncoding, guardRepeatedFlags } from "./command-line/exact-arguments.ts";
 import { gatewayCommands } from "./command-line/gateway.ts";
 import { keyCommands } from "./command-line/keys.ts";
 import { nodeCommands } from "./command-line/nodes.ts";
@@ -37,6 +38,7 @@ keyCommands(program);
 gatewayCommands(program);
 faultCommands(program);
 clusterCommands(program);
+guardRepeatedFlags(program);
 
 /** Exits when the output's reader, such as `head`, has closed the pipe. That is not an error. */
 function endWithReader(error: NodeJS.ErrnoException): void {
@@ -49,6 +51,7 @@ export async function main(args: readonly string[] = process.argv.slice(2)): Pro
   process.stdout.on("error", endWithReader);
   process.stderr.on("error", endWithReader);
   try {
+    checkEncoding(args);
     await program.parseAsync(args, { from: "user" });
   } catch (error) {
     // Prints the error on one line, because a supervisor only reports the last line that its node has printed.
