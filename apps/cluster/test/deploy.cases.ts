@@ -97,7 +97,7 @@ test("kubernetes.yaml starts pods that find each other through their service", a
   const mounted = container.volumeMounts.map((mount: Part) => mount.name).sort();
   const volumes = [
     ...volumeClaimTemplates.map((claim: Part) => claim.metadata.name),
-    template.spec.volumes[0].name,
+    ...template.spec.volumes.map((volume: Part) => volume.name),
   ];
   t.deepEqual(volumes.sort(), mounted);
   t.is(only("Service", serviceName).spec.clusterIP, "None");
