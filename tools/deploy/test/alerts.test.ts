@@ -15,6 +15,7 @@ const [store, mails] = ['group="store"', 'queue="mails"'];
 const writes = (le) => `coterie_write_duration_seconds_bucket{${store},le="${le}"}`;
 const runs = (status) => `coterie_workflow_runs{workflow="order",status="${status}"}`;
 const jobs = (name) => `coterie_jobs_${name}{${mails}}`;
+const problem = (kind, name = mails) => ({ [`coterie_work_problem{kind="${kind}",${name}}`]: 1 });
 const group = (name) => `coterie_group_${name}{${store}}`;
 
 /** Each series has 60 steps. A number stays the same; `0+5x60` rises by 5 in each step. An array has one entry for each node. */
@@ -33,6 +34,8 @@ const healthy = {
   "coterie_health_damage_found{}": 1,
   "coterie_health_repairs{}": 1,
   "coterie_health_scrub_passes{}": "0+2x60",
+  "coterie_transport_certificate_expiring{}": 0,
+  "coterie_listener_certificate_expiring{}": 0,
   "coterie_cluster_ready{}": 1,
   "coterie_cluster_voters{}": 3,
   "coterie_cluster_voters_up{}": 3,
@@ -82,6 +85,8 @@ const cases = {
   "damage without a repair": ["DamagedData DamageNotRepaired", damage],
   "no background check": ["DataNotVerified", { "coterie_health_scrub_passes{}": 9 }, 60],
   "a node that is not ready": ["NodeNotReady", { "coterie_cluster_ready{}": [1, 0, 1] }],
+  "an old certificate for links": ["CertificateExpiring", { "coterie_transport_certificate_expiring{}": 1 }],
+  "an old certificate for clients": ["CertificateExpiring", { "coterie_listener_certificate_expiring{}": 1 }],
   "one zone": ["DependsOnOneZone", { "coterie_cluster_zones_critical{}": 1 }],
   "a failing backup": ["BackupFailing", { "coterie_backup_failing{}": 1 }],
   "a full store": ["StoreAlmostFull", { "coterie_store_bytes{}": 90 }],
@@ -96,13 +101,18 @@ const cases = {
   "full queues": ["QueuesAlmostFull", { "coterie_queue_used_bytes{}": 90 }],
   "a full queue": ["OneQueueAlmostFull", { "coterie_queue_fullest_ratio{}": 0.9 }],
   "a dead letter": ["NewDeadLetters", { "coterie_queue_died{}": "4x55 5x5" }],
-  "an old job": ["JobsWaitTooLong", { [jobs("oldest_wait_seconds")]: "0+60x60" }],
+  "a rate limit": ["", { [jobs("oldest_wait_seconds")]: "0+60x60" }],
+  "an old job": ["JobsWaitTooLong", problem("backlog")],
+  "a job that hangs": ["JobsWaitTooLong", problem("stuck")],
   "no workers": ["QueueWithoutWorkers", noAttempts],
+  "expired jobs": ["JobsExpired", problem("expired")],
+  "a lost worker": ["WorkerLost", problem("worker-lost", 'worker="w"')],
+  "a stranded alarm": ["AlarmsStuck", problem("stranded", 'workflow="timer"')],
   "failing attempts": ["ManyAttemptsFail", { [jobs("failed_attempts_total")]: "0+50x60" }],
   "a failed run": ["RunsFailed", { [runs("failed")]: "2x55 3x5" }],
   "more failed runs than a node counts": ["RunsFailed", { [runs("failed")]: 1_000 }],
   "a blocked run": ["RunsStuck", { [runs("blocked")]: 1 }],
-  "a stranded run": ["RunsStuck", { [runs("stranded")]: 1 }],
+  "a stranded run": ["RunsStuck", { [runs("stranded")]: 1, ...problem("stranded", 'workflow="order"') }],
 };
 
 const alertsOf = (names) => (names === "" ? [] : names.split(" ").map((name) => `Coterie${name}`));

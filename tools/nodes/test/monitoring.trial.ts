@@ -55,7 +55,7 @@ async function freeAddress() {
   return `127.0.0.1:${port}`;
 }
 
-/** An application with a backlog of three jobs that no worker takes, a failed job, and a failed run. */
+/** An application with a backlog of three jobs that no worker takes, a failed and an expired job, and a failed run. */
 async function startApplication(folder) {
   const options = {
     directory: join(folder, "app"),
@@ -76,6 +76,7 @@ async function startApplication(folder) {
   ends.push(() => client.close());
   await (await client.tasks()).work('say "hi"', ({ input }) => (input === "bad" ? fail() : input));
   await tasks.add('say "hi"', "bad", { attemptsMax: 1 });
+  await tasks.add("code", 1, { ttlMs: 1 });
   for (const to of ["a", "b", "c"]) await tasks.add("welcome", { to });
   writers.push(() => Promise.all([store.put("key", "value"), tasks.run('say "hi"', "good")]));
   const server = createServer((_, response) => response.end(application.prometheus())).listen(0, "127.0.0.1");
@@ -165,7 +166,14 @@ test("promtool accepts the metrics of each kind of node, apart from names that m
 });
 
 test("every query names only metrics and labels that exist", async (t) => {
-  const known = new Set([...(await ask("label/__name__/values")), ...(await ask("labels"))]);
+  await until("the expired job is listed", async () => (await query("coterie_work_problem")).length > 0);
+  // These nodes have no certificates, and lose no worker.
+  const absent = [
+    "coterie_transport_certificate_expiring",
+    "coterie_listener_certificate_expiring",
+    "worker",
+  ];
+  const known = new Set([...absent, ...(await ask("label/__name__/values")), ...(await ask("labels"))]);
   const words = ["by", "on", "and", "or", "unless", "group_right"];
   const queries = [
     ...dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr)),
@@ -203,6 +211,7 @@ test("every panel has data, and those for every kind of node have it for each ki
 test("the rules notice what is wrong with these nodes, and nothing else", async (t) => {
   const activeIn = async (name) => (await jobsOf(`ALERTS{alertname="Coterie${name}"}`)).join();
   await until("the rules have run", async () => (await activeIn("QueueWithoutWorkers")) === "coterie");
+  await until("the expired job is noticed", async () => (await activeIn("JobsExpired")) === "coterie");
   t.is(await activeIn("TooFewVoters"), jobs.join());
   // Each node verifies its data about half a minute after its start.
   await until("all nodes have verified their data", async () => (await activeIn("DataNotVerified")) === "");
@@ -213,7 +222,11 @@ test("the rules notice what is wrong with these nodes, and nothing else", async 
   );
   // On a busy machine, writes may really be slow.
   const active = states.filter(({ name, state }) => state !== "inactive" && name !== "CoterieSlowWrites");
-  t.deepEqual(active.map(({ name }) => name).sort(), ["CoterieQueueWithoutWorkers", "CoterieTooFewVoters"]);
+  t.deepEqual(active.map(({ name }) => name).sort(), [
+    "CoterieJobsExpired",
+    "CoterieQueueWithoutWorkers",
+    "CoterieTooFewVoters",
+  ]);
   t.deepEqual(await valuesOf('coterie_workflow_runs{status="failed"}'), [1]);
   t.deepEqual(await valuesOf(String.raw`coterie_jobs_failed_total{queue="say \"hi\""}`), [1]);
 });

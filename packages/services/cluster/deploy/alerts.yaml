@@ -79,6 +79,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not verified its stored data for a day."
           description: "Check the node's disk and its log."
+      - alert: CoterieCertificateExpiring
+        expr: coterie_transport_certificate_expiring == 1 or coterie_listener_certificate_expiring == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires soon, or is not valid."
+          description: "The node's log names the file. Renew it."
   # The nodes of `openCluster` and `coterie serve`.
   - name: coterie-cluster
     rules:
@@ -143,12 +150,12 @@ groups:
           summary: "Jobs or messages have failed permanently."
           description: "Look at their errors in the console, then retry or delete them."
       - alert: CoterieJobsWaitTooLong
-        expr: max by (job, queue) (coterie_jobs_oldest_wait_seconds and coterie_jobs_paused == 0) > 600
+        expr: max by (job, queue) (coterie_work_problem{kind=~"stuck|backlog"})
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A job of {{ $labels.queue }} has waited for {{ $value | humanizeDuration }}."
-          description: "Add workers, or raise their concurrency or the queue's limits."
+          summary: "Jobs of {{ $labels.queue }} have waited too long."
+          description: "The console's overview and the log say why: too few workers, a job that hangs, or a busy key."
       - alert: CoterieQueueWithoutWorkers
         expr: >-
           max by (job, queue) (coterie_jobs_ready > 0 and coterie_jobs_workers + coterie_jobs_running +
@@ -158,6 +165,19 @@ groups:
         annotations:
           summary: "{{ $value }} jobs of {{ $labels.queue }} are waiting, and no worker takes them."
           description: "Start a worker for exactly this name."
+      - alert: CoterieJobsExpired
+        expr: max by (job, queue) (coterie_work_problem{kind="expired"})
+        labels: { severity: warning }
+        annotations:
+          summary: "Jobs of {{ $labels.queue }} have expired, and will not run."
+          description: "Check that workers keep up and that attempts succeed, or raise ttlMs."
+      - alert: CoterieWorkerLost
+        expr: max by (job, worker) (coterie_work_problem{kind="worker-lost"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The worker {{ $labels.worker }} has crashed, is blocked or is cut off."
+          description: "Check its log and its network."
       - alert: CoterieManyAttemptsFail
         expr: >-
           max by (job, queue) (rate(coterie_jobs_failed_attempts_total[10m]) /
@@ -175,6 +195,15 @@ groups:
         annotations:
           summary: "Runs of {{ $labels.workflow }} have failed."
           description: "Open them in the console, and retry them from the step that has failed."
+      - alert: CoterieAlarmsStuck
+        expr: >-
+          max by (job, workflow, kind) (coterie_work_problem{kind=~"blocked|stranded"}
+          unless on (job, workflow) coterie_workflow_runs)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Alarms of {{ $labels.workflow }} are {{ $labels.kind }}."
+          description: "The console says why. Usually no running process defines their type."
       - alert: CoterieRunsStuck
         expr: max by (job, workflow, status) (coterie_workflow_runs{status=~"blocked|stranded"}) > 0
         for: 5m

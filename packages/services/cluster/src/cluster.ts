@@ -93,6 +93,18 @@ export interface BackupStatus {
   readonly problem?: string;
 }
 
+/** Work that is stuck or was lost. The nodes stay ready. */
+export interface WorkProblem {
+  /** docs/operations/monitoring.md says when each kind begins and ends. Later releases may add kinds. */
+  readonly kind: "no-worker" | "stuck" | "backlog" | "expired" | "worker-lost" | "stranded" | "blocked";
+  /** The queue, worker, workflow or type of objects. `(other)` stands for all names after the first 50 of a kind. */
+  readonly name: string;
+  /** The number of jobs, runs or alarms. For a problem with a key, the jobs behind all keys of the queue. */
+  readonly count: number;
+  /** Says what has happened, and what to do. */
+  readonly text: string;
+}
+
 export interface ClusterStatus {
   readonly id: NodeId;
   readonly members: readonly ClusterMember[];
@@ -106,6 +118,8 @@ export interface ClusterStatus {
   readonly services: readonly ServiceName[];
   /** Missing if this node has no option `backup`. */
   readonly backup?: BackupStatus;
+  /** The work of the whole cluster that is stuck or was lost. Missing if this node knows of none. */
+  readonly problems?: readonly WorkProblem[];
   /** The last 100 decisions of all nodes since this node's start, oldest first. */
   readonly decisions: readonly DecisionLine[];
 }

@@ -1,5 +1,7 @@
+import { carrierPair, Link } from "@coterie/service-kit/remote";
 import test from "ava";
 import { JobTotals, queueNamesMax } from "../src/metrics/job-totals.ts";
+import { hashOf } from "../src/tokens.ts";
 import { began, founders, Nodes, sleep } from "./nodes.ts";
 
 /** The values of a node's series, by their names without `coterie_`. */
@@ -84,6 +86,32 @@ test("job metrics: every node measures all attempts, and a restarted node does n
     { completed_total: 3, ready: undefined },
     "without a leader, the backlog is unknown",
   );
+});
+
+test("job metrics: a lost worker is a problem until it returns, and a token sees only its own queues", async (t) => {
+  const nodes = await began("lost worker");
+  const namesIn = ({ problems = [] }) => problems.map(({ kind, name }) => `${kind} ${name}`);
+  await onMails(nodes, "b", (mails) => mails.put("lost").then(() => mails.get()));
+  nodes.world.crash("b");
+  await nodes.ask("a", (cluster) => sleep(cluster, 100_000));
+  const all = ["no-worker mails", "worker-lost b"];
+  for (const id of ["a", "c"]) t.deepEqual(namesIn(nodes.world.node(id).status()), all);
+  t.is(seriesOf(nodes, "a")['work_problem{kind="worker-lost",worker="b"}'], 1);
+
+  const seenWith = (name) =>
+    nodes.ask("a", async ({ host: { clock, random }, gateway, tokens, tokenKeeper }) => {
+      const { token } = await tokens.create({ name, scopes: ["cluster:read", `queues:read:${name}`] });
+      const [near, far] = carrierPair(clock);
+      gateway.gateway.accept(far, await tokenKeeper.accessOf(hashOf(token)));
+      const link = new Link({ clock, random: random.fork(name), dial: async () => near });
+      return namesIn((await link.call("cluster.status", null, {})).view.status);
+    });
+  t.deepEqual([await seenWith("mails"), await seenWith("other")], [all, ["worker-lost b"]]);
+
+  await nodes.start("b");
+  await nodes.up("b");
+  await onMails(nodes, "b", (mails, pause) => mails.get().then(() => pause(11_000)));
+  for (const id of founders) t.deepEqual(namesIn(nodes.world.node(id).status()), []);
 });
 
 test("job metrics: names are escaped and bounded, and a removed queue frees its name", async (t) => {

@@ -46,7 +46,7 @@ class Machine {
     this.meter = await NodeMeter.open(host, new Map([["cluster", new FakeGroup()]]), true);
     const timeJobs = (listener) => {
       this.jobs = listener;
-      return { isCounting: true, loads: () => [] };
+      return { isCounting: true, loads: () => [], longWaits: () => [] };
     };
     this.meter.watch({ timeJobs });
     this.meter.start({ health: async () => [] }, true);

@@ -33,7 +33,7 @@ const allRows = page.split(/^## /m).flatMap((section) =>
 );
 const rows = allRows.filter(({ isOnlyText }) => !isOnlyText);
 const onlyText = allRows.filter(({ isOnlyText }) => isOnlyText);
-const documented = rows.filter(({ name }) => !name.startsWith("outbox_"));
+const documented = rows.filter(({ name }) => !/^outbox_|_certificate_/.test(name));
 const groups = ["cluster", "store", "queues", "coordination"];
 
 test("the metrics reference has the types and descriptions that Prometheus gets", (t) => {

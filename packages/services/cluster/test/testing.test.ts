@@ -1,2 +1,3 @@
 import "./simulate-cluster.cases.ts";
 import "./test-cluster.cases.ts";
+import "./work-problems.cases.ts";

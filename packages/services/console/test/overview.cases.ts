@@ -180,6 +180,19 @@ test("the overview reports a growing backlog and a queue without workers, but no
   t.notRegex(text, /backlog of batch/);
 });
 
+test("the overview shows the cluster's problems with jobs, each once", async (t) => {
+  await using cluster = await testCluster({ onWarning() {} });
+  const [user, queues] = [userOf(cluster), await cluster.queues()];
+  const [hung, idle] = [await queues.open("hung"), await queues.open("idle")];
+  for (const queue of [hung, idle]) await queue.putAll([1, 2]);
+  await idle.put(3, { ttlMs: 1_000 });
+  await hung.get();
+  await cluster.advance(360_000);
+  const { text } = await user.open();
+  for (const entry of [/3 things need/, /1 job of hung has been waiting/, /1 job of idle has expired/])
+    t.regex(text, entry);
+});
+
 test("the overview reports a voter and a spare that do not answer, and a backup that is old", async (t) => {
   const { node } = await served(t);
   const status = node.status();

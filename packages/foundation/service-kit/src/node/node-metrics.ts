@@ -56,6 +56,14 @@ export function addGroupMetrics(text: MetricsText, groups: readonly GroupMeasure
 
 /** The descriptions of the host's metrics that the dashboard and the alert rules use. */
 export const hostGauges: Readonly<Record<string, string>> = {
+  transport_certificate_expiry_timestamp_seconds:
+    "When the certificate for links between nodes, its chain or its authority expires, in Unix time.",
+  transport_certificate_expiring:
+    "1 if the certificate for links between nodes is overdue for renewal or not valid, otherwise 0.",
+  listener_certificate_expiry_timestamp_seconds:
+    "When the first certificate or authority of the ports for clients expires, in Unix time.",
+  listener_certificate_expiring:
+    "1 if a certificate of the ports for clients is overdue for renewal or not valid, otherwise 0.",
   health_problems: "Number of problems that this node has at the moment, such as damaged data.",
 };
 

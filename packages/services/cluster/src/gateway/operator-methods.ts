@@ -15,6 +15,8 @@ import {
 import type { Cluster, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
+import { otherName } from "../metrics/samples.ts";
+import { subjects } from "../metrics/work-problems.ts";
 import type { MetricsHistoryOptions } from "../metrics-history.ts";
 import { localAccess } from "./token-keeper.ts";
 
@@ -31,6 +33,15 @@ export interface View {
 export interface Operated<Value> {
   readonly value: Value;
   readonly view: View;
+}
+
+/** Problems name queues, keys and workflows, so a token gets only those that it may read. */
+function readableBy({ access }: Caller, { problems: all = [], ...status }: ClusterStatus): ClusterStatus {
+  const problems = all.filter(({ kind, name }) => {
+    const service = subjects[kind] === "queue" ? "queues" : "objects";
+    return subjects[kind] === "worker" || access.allows(service, "read", name === otherName ? "" : name);
+  });
+  return problems.length > 0 ? { ...status, problems } : status;
 }
 
 export type SentDecision = Omit<Decision, "error"> & { readonly error: string | undefined };
@@ -64,7 +75,8 @@ export function operatorMethods(
   });
   const viewFor = (caller: Caller, status: ClusterStatus = cluster.status()): View => {
     caller.charge(viewCalls);
-    if (caller.access !== localAccess) return { status, metrics: undefined, isRemoved };
+    if (caller.access !== localAccess)
+      return { status: readableBy(caller, status), metrics: undefined, isRemoved };
     return { status, metrics: cluster.metrics(), measurements: meter.measure(), isRemoved };
   };
   let tick: Promise<ClusterStatus> | undefined;

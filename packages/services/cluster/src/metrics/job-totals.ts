@@ -14,6 +14,8 @@ export interface JobMeasurement extends QueueLoad {
   readonly completed: number;
   readonly failedAttempts: number;
   readonly failed: number;
+  /** Nodes of earlier releases do not send it. */
+  readonly expired?: number;
   readonly wait: HistogramData;
   readonly run: HistogramData;
 }
@@ -24,6 +26,7 @@ class Totals {
   completed = 0;
   failedAttempts = 0;
   failed = 0;
+  expired = 0;
   /** The same since the last sample. */
   recent: JobSample = emptyJobSample();
   /** Whether the queue was missing at the last sample. */
@@ -77,6 +80,11 @@ export class JobTotals implements JobListener {
     for (const counts of totals ? [totals, totals.recent] : []) counts.failed++;
   }
 
+  onExpired(queue: string): void {
+    const totals = this.#of(queue);
+    if (totals !== undefined) totals.expired++;
+  }
+
   #byName(loads: readonly QueueLoad[]): Map<string, QueueLoad> {
     const byName = new Map<string, QueueLoad>();
     for (const load of loads) {
@@ -98,9 +106,9 @@ export class JobTotals implements JobListener {
 
   measure(loads: readonly QueueLoad[]): JobMeasurement[] {
     const byName = this.#byName(loads);
-    return [...this.#totals].map(([name, { completed, failedAttempts, failed, wait, run }]) => ({
+    return [...this.#totals].map(([name, { completed, failedAttempts, failed, expired, wait, run }]) => ({
       ...(byName.get(name) ?? { name, ...noLoad }),
-      ...{ completed, failedAttempts, failed, wait: wait.data, run: run.data },
+      ...{ completed, failedAttempts, failed, expired, wait: wait.data, run: run.data },
     }));
   }
 

@@ -1,7 +1,9 @@
 import { type Cancel, endsWithin, type Host } from "@coterie/host";
+import { nextInstant } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
-import { type JobTiming, type QueueLoad, timeJobs } from "@coterie/queue/remote";
+import { type JobWatch, type QueueLoad, timeJobs } from "@coterie/queue/remote";
 import { type GroupMeasurement, measureGroup, type OpenGroups } from "@coterie/service-kit/node";
+import type { WorkProblem } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { Inspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions, MetricsPeriod } from "../metrics-history.ts";
@@ -10,7 +12,10 @@ import { type JobMeasurement, JobTotals } from "./job-totals.ts";
 import { type RunCount, RunCounts } from "./run-counts.ts";
 import type { NodeSample } from "./samples.ts";
 import { StoredHistory } from "./stored-history.ts";
+import { WorkProblems } from "./work-problems.ts";
 
+/** The clock of a test cluster skips timers of up to this length while nothing happens. */
+const lookMs = 10_000;
 const sampleMs = 60_000;
 /** After a longer pause between two samples, the process must have been suspended. */
 const pauseMsMax = 2 * sampleMs;
@@ -23,15 +28,19 @@ export interface Measurements {
   /** Whether the backlogs and workers in `jobs` are known. */
   readonly knowsLoads: boolean;
   readonly runs: readonly RunCount[];
+  /** Nodes of earlier releases do not send them. */
+  readonly problems?: readonly WorkProblem[];
 }
 
-/** Measures the cluster's jobs and this node's writes, and keeps their history. */
+/** Measures the cluster's jobs and this node's writes, keeps their history, and looks for stuck work. */
 export class NodeMeter {
   readonly #host: Host;
   readonly #groups: OpenGroups;
   readonly #histories: ReadonlyMap<MetricsPeriod, StoredHistory>;
   readonly #totals: JobTotals = new JobTotals();
-  #timing: JobTiming | undefined;
+  readonly #problems: WorkProblems;
+  #cancelLook: Cancel | undefined;
+  #timing: JobWatch | undefined;
   /** The write times of each group at the last sample. */
   readonly #writes: WeakMap<object, NonNullable<GroupMeasurement["writes"]>> = new WeakMap();
   #runs: RunCounts | undefined;
@@ -48,6 +57,7 @@ export class NodeMeter {
   private constructor(host: Host, groups: OpenGroups, histories: ReadonlyMap<MetricsPeriod, StoredHistory>) {
     this.#host = host;
     this.#groups = groups;
+    this.#problems = new WorkProblems(host);
     this.#histories = histories;
     this.#sampledAt = host.clock.now();
   }
@@ -58,10 +68,37 @@ export class NodeMeter {
     this.#sampledAt = this.#host.clock.now();
     this.#wasInContact = true;
     if (hasTimer) this.#sampleLater();
+    this.#lookLater();
   }
 
   watch(queues: Queues): void {
-    this.#timing = timeJobs(queues, this.#totals);
+    const [totals, problems] = [this.#totals, this.#problems];
+    this.#timing = timeJobs(queues, {
+      onStarted: totals.onStarted.bind(totals),
+      onEnded: totals.onEnded.bind(totals),
+      onDied: totals.onDied.bind(totals),
+      onConsumerLost: problems.onConsumerLost.bind(problems),
+      onExpired(queue) {
+        totals.onExpired(queue);
+        problems.onExpired(queue);
+      },
+    });
+  }
+
+  get problems(): readonly WorkProblem[] {
+    return this.#problems.list;
+  }
+
+  #lookLater(): void {
+    const { clock, failed } = this.#host;
+    this.#cancelLook = clock.wake(nextInstant(clock.now(), lookMs), async () => {
+      if (failed.aborted) return;
+      this.#lookLater();
+      if (this.#isInContact) await this.#runs?.refresh();
+      if (this.#isClosed || failed.aborted) return;
+      if (this.#isInContact) this.#problems.update(this.#timing, this.#runs?.latest ?? []);
+      else this.#problems.update(undefined, []);
+    });
   }
 
   /** Samples are taken at full minutes, so that each belongs to one step. */
@@ -129,6 +166,7 @@ export class NodeMeter {
       jobs: this.#totals.measure(loads ?? []),
       knowsLoads: loads !== undefined,
       runs: (this.#isInContact && !this.#isClosed && this.#runs?.read()) || [],
+      problems: this.problems,
     };
   }
 
@@ -151,6 +189,7 @@ export class NodeMeter {
     const wasRunning = this.#cancel !== undefined && !this.#isClosed;
     this.#isClosed = true;
     this.#cancel?.();
+    this.#cancelLook?.();
     if (!wasRunning || failed.aborted) return;
     this.#sample();
     const saving = Promise.all([...this.#histories.values()].map((history) => history.close()));

@@ -5,16 +5,20 @@ import { otherName } from "./samples.ts";
 export const workflowNamesMax = 200;
 export const runStatuses = ["failed", "blocked", "stranded"] as const;
 
-export type RunCount = { readonly workflow: string } & Record<(typeof runStatuses)[number], number>;
+/** For a type of objects that is no workflow, the numbers are those of alarms. */
+export type RunCount = { readonly workflow: string; readonly isWorkflow: boolean } & Record<
+  (typeof runStatuses)[number],
+  number
+>;
 
 /** Counting pauses for a hundred times as long as it has taken, within these limits. */
 const pauseMs = { min: 15_000, max: 120_000 };
 
-/** The runs that need attention. Counting reads the store, so it happens in the background, and only while the metrics are read. */
+/** The runs that need attention. Counting reads the store, so it happens in the background. */
 export class RunCounts {
   readonly #clock: Clock;
   readonly #inspector: Pick<Inspector, "health">;
-  #counts: readonly RunCount[] = [];
+  latest: readonly RunCount[] = [];
   #nextAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, inspector: Pick<Inspector, "health">) {
@@ -22,10 +26,15 @@ export class RunCounts {
     this.#inspector = inspector;
   }
 
-  /** Returns the latest counts, and begins to count again if that is due. */
+  /** Returns the latest counts of workflows, and begins to count again if that is due. */
   read(): readonly RunCount[] {
     if (this.#clock.now() >= this.#nextAt) void withoutContext(() => this.#count());
-    return this.#counts;
+    return this.latest.filter(({ isWorkflow }) => isWorkflow);
+  }
+
+  /** Counts again, less often than `read` does. Returns undefined if that is not due. */
+  refresh(): Promise<void> | undefined {
+    return this.#clock.now() >= this.#nextAt + pauseMs.min ? this.#count() : undefined;
   }
 
   async #count(): Promise<void> {
@@ -34,13 +43,23 @@ export class RunCounts {
     // After an error, a missing series is better than an outdated one.
     const types = await this.#inspector.health().catch(() => []);
     const counts = new Map<string, RunCount>();
-    for (const found of types.filter(({ isWorkflow }) => isWorkflow)) {
+    for (const found of types.filter(
+      ({ isWorkflow, stranded, parked }) => isWorkflow || stranded + parked > 0,
+    )) {
       const workflow = counts.has(found.type) || counts.size < workflowNamesMax ? found.type : otherName;
-      const sum = counts.get(workflow) ?? { workflow, failed: 0, blocked: 0, stranded: 0 };
+      const sum = counts.get(workflow) ?? {
+        workflow,
+        isWorkflow: found.isWorkflow,
+        failed: 0,
+        blocked: 0,
+        stranded: 0,
+      };
       for (const status of runStatuses) sum[status] += found[status];
+      // A parked run already counts as blocked.
+      if (!found.isWorkflow) sum.blocked += found.parked;
       counts.set(workflow, sum);
     }
-    this.#counts = [...counts.values()];
+    this.latest = [...counts.values()];
     const now = this.#clock.now();
     this.#nextAt = now + Math.min(pauseMs.max, Math.max(pauseMs.min, 100 * (now - began)));
   }

@@ -388,7 +388,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   status(): ClusterStatus {
-    const { host, membership, record, quotas: keeper, log } = this.#parts;
+    const { host, membership, record, quotas: keeper, log, meter } = this.#parts;
     const members = membersOf(host, membership, record.status(), (id) => this.#keeper.isLeaving(id));
     const groups = { ...statusOfAll(this.#groups), ...this.#shards.elsewhere() };
     const [zones, quotas, backup] = [
@@ -400,6 +400,7 @@ export class ClusterNode implements ClusterHandle {
       ...(zones.length > 0 && { zones }),
       ...(quotas.length > 0 && { quotas }),
       ...(backup && { backup }),
+      ...(meter.problems.length > 0 && { problems: meter.problems }),
     };
     return {
       id: host.id,
@@ -470,6 +471,7 @@ export class ClusterNode implements ClusterHandle {
       ...this.#services.metrics(),
       ...this.#backups.continuous?.metrics(),
       cluster_ready: Number(!this.#closed && !this.#removal.isRemoved && this.#readiness.isWorking()),
+      cluster_work_problems: this.#parts.meter.problems.length,
       ...memberMetrics(this.status()),
     };
   }

@@ -7,6 +7,7 @@ export const gauges: Readonly<Record<string, string>> = {
   cluster_ready:
     "1 if this node can do its work, otherwise 0. A scrape starts a read in each group, and later scrapes show the result.",
   cluster_nodes_with_problems: "Number of running nodes that report a problem, such as a disk that hangs.",
+  cluster_work_problems: "Number of problems with work, such as a stuck queue or a lost worker.",
   cluster_voters: "Number of voters.",
   cluster_voters_up: "Number of voters that are up. Writes require a majority of the voters.",
   cluster_spares_up: "Number of non-voting nodes that are up and could replace a voter.",

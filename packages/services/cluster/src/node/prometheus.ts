@@ -1,7 +1,9 @@
 import { addGroupMetrics, labelsOf, MetricsText } from "@coterie/service-kit/node";
+import type { WorkProblem } from "../cluster.ts";
 import type { JobMeasurement } from "../metrics/job-totals.ts";
 import type { Measurements } from "../metrics/node-meter.ts";
 import { type RunCount, runStatuses } from "../metrics/run-counts.ts";
+import { subjects } from "../metrics/work-problems.ts";
 import { counters, gauges } from "./metric-descriptions.ts";
 
 type JobMetric = readonly [name: string, valueOf: (jobs: JobMeasurement) => number, help: string];
@@ -24,6 +26,7 @@ const jobMetrics: readonly JobMetric[] = [
     "Attempts that have failed, timed out or were lost with their process.",
   ],
   ["failed_total", ({ failed }) => failed, "Jobs that have failed permanently."],
+  ["expired_total", ({ expired = 0 }) => expired, "Jobs that were deleted because their time to live ended."],
 ];
 
 function addJobMetrics(text: MetricsText, { jobs, knowsLoads }: Measurements): void {
@@ -52,6 +55,13 @@ function addRunMetrics(text: MetricsText, runs: readonly RunCount[]): void {
   text.gauge("coterie_workflow_runs", series, "Runs that need attention, up to 1,000 of each status.");
 }
 
+function addProblemMetrics(text: MetricsText, problems: readonly WorkProblem[]): void {
+  const series = problems.map(
+    ({ kind, name }) => [labelsOf({ kind, [subjects[kind] ?? "name"]: name }), 1] as const,
+  );
+  text.gauge("coterie_work_problem", series, "1 for each problem with work, while it lasts.");
+}
+
 /** Metrics in the text format of Prometheus. The name of a replicated group becomes the label `group`. */
 export function prometheusText(
   metrics: Readonly<Record<string, number>>,
@@ -73,5 +83,6 @@ export function prometheusText(
   if (measurements) addGroupMetrics(text, measurements.groups);
   if (measurements?.jobs.length) addJobMetrics(text, measurements);
   if (measurements?.runs.length) addRunMetrics(text, measurements.runs);
+  if (measurements?.problems) addProblemMetrics(text, measurements.problems);
   return text.toString();
 }

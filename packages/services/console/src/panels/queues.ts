@@ -17,6 +17,7 @@ import {
 } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { isOpen, pageFrom } from "./services.ts";
+import { workProblems } from "./work-problems.ts";
 
 const purge = "Delete all waiting messages";
 const moveEverything = "Move all waiting messages";
@@ -151,7 +152,15 @@ export function queuesPanel(reader: QueueReader): Panel {
         },
       },
     ],
-    problems: async (signal) => (await reader.all(signal)).flatMap(problemsOf),
+    async problems(signal) {
+      const [all, status] = [await reader.all(signal), cluster.status()];
+      // The cluster lists no queues of failure hooks, and a node of an earlier release lists nothing.
+      const listed = new Set(
+        status.problems?.flatMap(({ kind, name }) => (kind === "no-worker" ? name : [])),
+      );
+      const others = all.filter(({ name, counts }) => counts.isPaused || !listed.has(name));
+      return [...workProblems(status), ...others.flatMap(problemsOf)];
+    },
     async figures(signal) {
       if (!isOpen(cluster, "queues")) return [];
       const work = (await reader.all(signal)).filter(({ kind }) => kind === "work");

@@ -53,8 +53,12 @@ export class KeyLimits {
     for (const message of held) this.countHeld(message, 1);
   }
 
+  heldOf(key: string): number {
+    return this.#held.get(key) ?? 0;
+  }
+
   hasRoom(key: string, { keyConcurrencyMax }: QueueSettings): boolean {
-    return keyConcurrencyMax === undefined || (this.#held.get(key) ?? 0) < keyConcurrencyMax;
+    return keyConcurrencyMax === undefined || this.heldOf(key) < keyConcurrencyMax;
   }
 
   /** The log time from which the key's rate allows a delivery. */

@@ -65,6 +65,11 @@ export class ReadyTimes {
     return cohort?.time;
   }
 
+  /** The time of a message that was added and not taken. */
+  timeOf(id: number): number | undefined {
+    return this.#outOfOrder?.get(id) ?? this.#cohortOf(id)?.time;
+  }
+
   /** Infinite without messages. */
   get oldest(): number {
     const [first = Number.POSITIVE_INFINITY] = this.#outOfOrder?.values() ?? [];
@@ -97,5 +102,28 @@ export class ReadyTimes {
     }
     this.#cohorts = merged;
     this.#cohortsMax = Math.max(cohortsMin, 2 * merged.length);
+  }
+}
+
+/** The `ReadyTimes` of each queue that has messages. */
+export class TimesByQueue {
+  readonly #times: Map<string, ReadyTimes> = new Map();
+  readonly #budget: Budget = { left: 100_000 };
+
+  get(queue: string): ReadyTimes | undefined {
+    return this.#times.get(queue);
+  }
+
+  add(queue: string, id: number, time: number, count = 1): void {
+    if (count === 0) return;
+    if (!this.#times.has(queue)) this.#times.set(queue, new ReadyTimes(this.#budget));
+    this.#times.get(queue)!.add(id, time, count);
+  }
+
+  take(queue: string, id: number): number | undefined {
+    const times = this.#times.get(queue);
+    const since = times?.take(id);
+    if (times?.size === 0) this.#times.delete(queue);
+    return since;
   }
 }

@@ -8,10 +8,15 @@ export interface JobListener {
   onEnded(queue: string, isCompleted: boolean, runMs: number | undefined): void;
   /** A message has failed permanently. */
   onDied(queue: string): void;
+  /** A message was deleted, because its time to live has ended. */
+  onExpired?(queue: string): void;
+  /** The lease of a process has ended. The process consumed these queues, and held this many messages. */
+  onConsumerLost?(client: string, queues: readonly string[], held: number): void;
 }
 
 export interface QueueLoad {
   readonly name: string;
+  /** Includes the messages for which their key has room. */
   readonly ready: number;
   /** Messages that wait for a time, for their key or for their children. */
   readonly delayed: number;
@@ -22,6 +27,21 @@ export interface QueueLoad {
   readonly oldestWaitMs: number;
 }
 
+/** Messages that have waited longer than a delay, a pause or a rate limit explains. */
+export interface LongWait {
+  /** `stuck`: nothing starts. `backlog`: messages start, but too few. */
+  readonly kind: "no-worker" | "stuck" | "backlog";
+  readonly queue: string;
+  /** With `key`: the messages behind any key of the queue. */
+  readonly count: number;
+  readonly waitMs: number;
+  readonly key?: string;
+  /** A message that is in the way. Without `runMs`, it waits for a retry. */
+  readonly blocker?: { readonly id: number; readonly runMs?: number } | undefined;
+  /** Whether the messages are for another cluster. */
+  readonly isOutgoing?: boolean;
+}
+
 export interface JobTiming {
   /** False until the node has caught up after its start. The listener does not learn of earlier attempts. */
   readonly isCounting: boolean;
@@ -29,7 +49,13 @@ export interface JobTiming {
   loads(): QueueLoad[];
 }
 
+export interface JobWatch extends JobTiming {
+  /** At most one for each queue. Must be called every few seconds, because it also notes which queues are paused. */
+  longWaits(): LongWait[];
+  hasSession(client: string): boolean;
+}
+
 /** Measures waiting and run times. `queues` must be a result of `createQueues`, on a member. Replaces an earlier listener. */
-export function timeJobs(queues: Queues, listener: JobListener): JobTiming {
-  return (queues as Queues & { timeJobs(listener: JobListener): JobTiming }).timeJobs(listener);
+export function timeJobs(queues: Queues, listener: JobListener): JobWatch {
+  return (queues as Queues & { timeJobs(listener: JobListener): JobWatch }).timeJobs(listener);
 }

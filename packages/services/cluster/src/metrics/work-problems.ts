@@ -1,0 +1,107 @@
+import type { Host } from "@coterie/host";
+import type { JobWatch } from "@coterie/queue/remote";
+import type { WorkProblem } from "../cluster.ts";
+import { isReserved } from "../gateway/reserved-queues.ts";
+import { expiryProblem, runProblems, waitProblem, workerProblem } from "./problem-texts.ts";
+import type { RunCount } from "./run-counts.ts";
+import { otherName } from "./samples.ts";
+
+/** What the `name` of each kind of problem stands for. This is also its label in the metrics. */
+export const subjects: Readonly<Record<WorkProblem["kind"], "queue" | "worker" | "workflow">> = {
+  "no-worker": "queue",
+  stuck: "queue",
+  backlog: "queue",
+  expired: "queue",
+  "worker-lost": "worker",
+  stranded: "workflow",
+  blocked: "workflow",
+};
+
+export const namesPerKindMax = 50;
+const lossesMax = 10_000;
+const expiredMs = 3_600_000;
+/** The process that replaces a worker has another id, so only time can end this problem. */
+const workerLostMs = 600_000;
+const repeatMs = 3_600_000;
+/** A problem that returns within this time gets no new warning. */
+const returnMs = 60_000;
+
+/** Counts by name, each until nothing has been added for a while. Each loss is listed at least once. */
+class Losses {
+  readonly #losses: Map<string, { readonly count: number; listedAt?: number }> = new Map();
+
+  add(given: string, count: number): void {
+    const name = this.#losses.has(given) || this.#losses.size < lossesMax ? given : otherName;
+    this.#losses.set(name, { count: count + (this.#losses.get(name)?.count ?? 0) });
+  }
+
+  list(now: number, isOver: (name: string, listedMs: number) => boolean): [name: string, count: number][] {
+    for (const [name, loss] of this.#losses)
+      if (loss.listedAt === undefined) loss.listedAt = now;
+      else if (isOver(name, now - loss.listedAt)) this.#losses.delete(name);
+    return Array.from(this.#losses, ([name, { count }]) => [name, count]);
+  }
+}
+
+/** Sums up the problems of one kind that get no entry of their own. */
+function shortened(problems: readonly WorkProblem[]): WorkProblem[] {
+  // Two names with half a character would become the same label.
+  const named = new Set(
+    problems.filter(({ name }) => name !== otherName && name.isWellFormed()).slice(0, namesPerKindMax),
+  );
+  const others = problems.filter((problem) => !named.has(problem));
+  const [first] = others;
+  if (first === undefined) return [...named];
+  const count = others.reduce((sum, one) => sum + one.count, 0);
+  const more = others.length > 1 ? ` Other names with this problem: ${others.length - 1}.` : "";
+  return [...named, { kind: first.kind, name: otherName, count, text: first.text + more }];
+}
+
+/** The list of work that is stuck or lost. The log, the metrics and the console all show this list. */
+export class WorkProblems {
+  list: readonly WorkProblem[] = [];
+  readonly #host: Host;
+  readonly #expired: Losses = new Losses();
+  readonly #workers: Losses = new Losses();
+  /** By name, because a queue with long jobs alternates between two kinds. */
+  readonly #warned: Map<string, { seenAt: number; readonly times: Map<string, number> }> = new Map();
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  onExpired(queue: string): void {
+    if (!isReserved(queue)) this.#expired.add(queue, 1);
+  }
+
+  onConsumerLost(client: string, queues: readonly string[], held: number): void {
+    // A process that only waits for replies is no worker.
+    if (held > 0 || !queues.every(isReserved)) this.#workers.add(client, held);
+  }
+
+  /** Without `timing`, the state of the queues is unknown. */
+  update(timing: JobWatch | undefined, runs: readonly RunCount[]): void {
+    const now = this.#host.clock.now();
+    const isWorkerOver = (name: string, ms: number): boolean =>
+      ms >= workerLostMs || !!timing?.hasSession(name);
+    const all = [
+      ...(timing?.longWaits() ?? []).filter(({ queue }) => !isReserved(queue)).map(waitProblem),
+      ...runs.flatMap(runProblems),
+      ...this.#expired.list(now, (_, ms) => ms >= expiredMs).map((loss) => expiryProblem(...loss)),
+      ...this.#workers.list(now, isWorkerOver).map((loss) => workerProblem(...loss)),
+    ];
+    this.list = [...Map.groupBy(all, ({ kind }) => kind).values()].flatMap(shortened);
+    for (const problem of this.list) this.#warn(problem, now);
+    for (const [id, { seenAt }] of this.#warned) if (now - seenAt >= returnMs) this.#warned.delete(id);
+  }
+
+  #warn({ kind, name, text }: WorkProblem, now: number): void {
+    const subject = subjects[kind];
+    const id = `${subject} ${name}`;
+    const times = this.#warned.get(id)?.times ?? new Map<string, number>();
+    this.#warned.set(id, { seenAt: now, times });
+    if (now - (times.get(kind) ?? Number.NEGATIVE_INFINITY) < repeatMs) return;
+    times.set(kind, now);
+    this.#host.warn?.(text, { kind, [subject === "workflow" ? "objectType" : subject]: name });
+  }
+}

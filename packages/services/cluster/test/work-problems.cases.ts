@@ -1,0 +1,148 @@
+import { sleep } from "@coterie/host";
+import test from "ava";
+import { defineTask, defineWorkflow } from "../src/index.ts";
+import { namesPerKindMax } from "../src/metrics/work-problems.ts";
+import { testCluster } from "../src/testing/index.ts";
+
+const minute = 60_000;
+
+async function setUp(t) {
+  const warnings: string[] = [];
+  const cluster = await testCluster({ workWaitMs: 0, onWarning: (text) => warnings.push(text) });
+  const tasks = await cluster.tasks();
+  const { promise: hang, resolve: release } = Promise.withResolvers<void>();
+  t.teardown(() => cluster.close());
+  t.teardown(release);
+  const problems = () => cluster.status().problems ?? [];
+  return {
+    ...{ cluster, tasks, warnings, release, problems },
+    hangs: () => hang,
+    takes: (ms) => () => Promise.race([hang, sleep(cluster.host.clock, ms)]),
+    add: (task, count, options = {}) =>
+      tasks.addAll(Array.from({ length: count }, (_, i) => task.with(i, options))),
+    gauge: (name, queue) =>
+      Number(new RegExp(`_jobs_${name}{queue="${queue}"} (.*)`).exec(cluster.prometheus())[1]),
+    /** Moves the clock, and checks the list, the metrics and the log. */
+    async expectAfter(minutes, ...expected) {
+      await cluster.advance(minutes * minute);
+      const series = cluster.prometheus().matchAll(/^coterie_work_problem{kind="(.*)",\w+="(.*)"} 1$/gm);
+      t.deepEqual(
+        problems()
+          .map(({ kind, name }) => `${kind} ${name}`)
+          .sort(),
+        expected,
+      );
+      t.deepEqual(Array.from(series, ([, kind, name]) => `${kind} ${name}`).sort(), expected);
+      t.like(cluster.metrics(), { cluster_work_problems: expected.length, cluster_ready: 1 });
+      const plain = (text) => text.replaceAll(/\d+|s\b|ve\b/g, "");
+      for (const { text } of problems()) t.true(warnings.map(plain).includes(plain(text)), text);
+    },
+  };
+}
+
+test("work problems: no worker, then a worker that hangs, with one warning for each", async (t) => {
+  const { tasks, add, hangs, release, expectAfter, warnings, problems } = await setUp(t);
+  const mail = defineTask("mail");
+  await add(mail, 3);
+  await expectAfter(0.8);
+  await expectAfter(0.5, "no-worker mail");
+  await tasks.work(mail, hangs);
+  await expectAfter(4);
+  for (let i = 0; i < 3; i++) await expectAfter(2, "stuck mail");
+  t.regex(problems()[0].text, /^2 jobs of mail .* 11 minutes\. Job \d+ has been running for (9|10) minutes/);
+  t.is(warnings.filter((text) => /no consumer|been waiting/.test(text)).length, 2);
+  release();
+  await expectAfter(0.2);
+});
+
+test("work problems: a key behind a job that hangs or fails, while workers are free", async (t) => {
+  const { tasks, add, hangs, release, expectAfter, problems } = await setUp(t);
+  const [one, two, fails] = [
+    defineTask("one"),
+    defineTask("two", { keyConcurrencyMax: 2 }),
+    defineTask("fails"),
+  ];
+  for (const task of [one, two]) await tasks.work(task, hangs, { concurrency: 5 });
+  await tasks.work(fails, ({ input, attempt }) => input + attempt > 1 || Promise.reject(new Error("down")), {
+    retryAfterMs: () => 8 * minute,
+  });
+  for (const task of [one, two, fails]) await add(task, 4, { key: "acme" });
+  await expectAfter(4);
+  await expectAfter(2, "stuck fails", "stuck one", "stuck two");
+  for (const { text } of problems()) t.regex(text, /the key "acme"/);
+  release();
+  await expectAfter(3);
+});
+
+test("work problems: a backlog that moves, also of one tenant", async (t) => {
+  const { tasks, add, takes, expectAfter, gauge } = await setUp(t);
+  const [plain, tenant] = [defineTask("plain"), defineTask("tenant", { keyConcurrencyMax: 3 })];
+  for (const task of [plain, tenant]) await tasks.work(task, takes(2 * minute));
+  await add(plain, 9);
+  await add(tenant, 9, { key: "acme" });
+  await expectAfter(9);
+  t.deepEqual(
+    ["ready", "delayed", "oldest_wait_seconds"].map((name) => Math.round(gauge(name, "tenant"))),
+    [2, 2, 540],
+  );
+  await expectAfter(2, "backlog plain", "backlog tenant");
+  await expectAfter(8);
+});
+
+test("work problems: the backlog of many keys is estimated, without their delayed jobs", async (t) => {
+  const { tasks, gauge } = await setUp(t);
+  const task = defineTask("many", { keyConcurrencyMax: 10 });
+  await tasks.configure(task);
+  const optionsOf = (i) => ({ key: `k${i % 120}`, delayMs: i < 240 ? 0 : minute });
+  await tasks.addAll(Array.from({ length: 360 }, (_, i) => task.with(i, optionsOf(i))));
+  t.deepEqual([gauge("ready", "many"), gauge("delayed", "many")], [240, 120]);
+});
+
+test("work problems: delays, pauses, rate limits and a long job are none", async (t) => {
+  const { cluster, tasks, add, takes, hangs, expectAfter, warnings, gauge } = await setUp(t);
+  const rate = defineTask("rate", { rateMax: 2, rateWindowMs: 12 * minute });
+  const keyRate = defineTask("keyRate", { keyRateMax: 2, keyRateWindowMs: 12 * minute });
+  const [paused, long] = [defineTask("paused"), defineTask("long")];
+  await add(defineTask("delayed"), 3, { delayMs: 100 * minute, key: "k" });
+  for (const task of [rate, keyRate, paused]) await add(task, 12, { key: "k" });
+  await add(long, 1);
+  const queue = (await cluster.queues()).existing("paused");
+  await queue.pause();
+  for (const task of [rate, keyRate, paused]) await tasks.work(task, takes(30_000));
+  await tasks.work(long, hangs);
+  await expectAfter(30);
+  await queue.resume();
+  await expectAfter(20);
+  t.deepEqual(
+    ["rate", "keyRate", "paused"].map((name) => gauge("completed_total", name)),
+    [10, 10, 12],
+  );
+  t.deepEqual(warnings, []);
+});
+
+test("work problems: expired jobs are listed for an hour, and the list is bounded", async (t) => {
+  const { cluster, add, expectAfter, problems, gauge } = await setUp(t);
+  await add(defineTask("code", { ttlMs: 1_000 }), 3);
+  await expectAfter(1, "expired code");
+  t.deepEqual([problems()[0].count, gauge("expired_total", "code")], [3, 3]);
+  await expectAfter(55, "expired code");
+  await expectAfter(6);
+  for (let i = 0; i < namesPerKindMax + 3; i++) await add(defineTask(`q${i}`), 1);
+  await cluster.advance(2 * minute);
+  t.like(problems().slice(namesPerKindMax), [{ kind: "no-worker", name: "(other)", count: 3 }]);
+});
+
+test("work problems: a run and a schedule that no process runs", async (t) => {
+  const { cluster, tasks, expectAfter } = await setUp(t);
+  const flow = defineWorkflow({ run: async (run) => await run.sleep("nap", minute) });
+  const objects = await cluster.objects({ flow });
+  await objects.get("flow", "f").start();
+  tasks.every("report", "* * * * *", null);
+  await cluster.advance(1_000);
+  const closing = objects[Symbol.asyncDispose]();
+  await expectAfter(3, "no-worker report", "stranded flow");
+  await closing;
+  await cluster.objects({ flow });
+  await tasks.work("report", () => {});
+  await expectAfter(1);
+});

@@ -1,0 +1,114 @@
+import { type Message, placeOf } from "../../core/message.ts";
+import type { Queue } from "../../core/queue.ts";
+import type { State } from "../../core/state.ts";
+import { firstOfKey } from "./key-backlog.ts";
+import type { ReadyTimes } from "./ready-times.ts";
+import type { LongWait } from "./timing.ts";
+
+/** A worker that restarts or polls is back within this time. */
+const noWorkerMs = 60_000;
+const stuckMs = 300_000;
+const backlogMs = 600_000;
+
+/** What is known about one queue at one moment. All times are log times. */
+export interface Look {
+  readonly state: State;
+  readonly queue: Queue;
+  readonly now: number;
+  readonly ready: ReadyTimes | undefined;
+  readonly behind: ReadyTimes | undefined;
+  readonly heldSince: (id: number) => number;
+  /** How many held messages, and how many other keys, may be read. */
+  readonly keysMax: number;
+}
+
+/** Finds out whether the messages of one queue have waited too long, and why. */
+export class LongWaits {
+  /** Until this time, a pause or the rate limit explains all waiting. */
+  #heldBackAt = 0;
+  #pausedAt = 0;
+  /** When an attempt last began or ended. */
+  #movedAt = 0;
+  #hadConsumerAt = 0;
+  /** Each search continues after the keys of the previous one, and looks again at the key that was reported. */
+  #lastKey = "";
+  #reportedKey: string | undefined;
+
+  /** Must be called before an attempt begins or ends. */
+  onMoved({ rate, settings }: Queue, time: number): void {
+    this.#movedAt = time;
+    this.#heldBackAt = Math.max(this.#heldBackAt, Math.min(time, rate.opensAt(settings)));
+  }
+
+  /** Must be called every few seconds. */
+  find(look: Look): LongWait | undefined {
+    const { queue, now } = look;
+    if (queue.isPaused) this.#pausedAt = now;
+    if (queue.consumers > 0) this.#hadConsumerAt = now;
+    const opensAt = Math.min(now, queue.rate.opensAt(queue.settings));
+    this.#heldBackAt = Math.max(this.#heldBackAt, this.#pausedAt, opensAt);
+    const ofQueue = this.#ofQueue(look);
+    if (ofQueue !== undefined && ofQueue.kind !== "backlog") return ofQueue;
+    const ofKey = this.#ofKeys(look);
+    return ofKey?.kind === "stuck" ? ofKey : (ofQueue ?? ofKey);
+  }
+
+  #ofQueue({ queue, now, ready, heldSince }: Look): LongWait | undefined {
+    if (ready === undefined) return undefined;
+    const { name, places, settings } = queue;
+    const lateMs = now - Math.max(ready.oldest, this.#heldBackAt);
+    const stillMs = Math.min(lateMs, now - this.#movedAt);
+    const wait = { queue: name, count: ready.size + places.behind.size, waitMs: now - ready.oldest };
+    if (settings.forwards !== undefined)
+      return lateMs >= stuckMs ? { ...wait, kind: "stuck", isOutgoing: true } : undefined;
+    if (places.held.size === 0 && Math.min(stillMs, now - this.#hadConsumerAt) >= noWorkerMs)
+      return { ...wait, kind: "no-worker" };
+    if (stillMs < stuckMs) return lateMs >= backlogMs ? { ...wait, kind: "backlog" } : undefined;
+    const held = places.held.minKey();
+    return { ...wait, kind: "stuck", blocker: held && { id: held.id, runMs: now - heldSince(held.id) } };
+  }
+
+  /** The worst wait behind a key. */
+  #ofKeys(look: Look): LongWait | undefined {
+    const { queue, now, behind, keysMax } = look;
+    if (behind === undefined || now - Math.max(behind.oldest, this.#pausedAt) < stuckMs) return undefined;
+    /** Each key, with the latest of its messages that is known to run. */
+    const keys = new Map<string, number | undefined>();
+    if (this.#reportedKey !== undefined) keys.set(this.#reportedKey, undefined);
+    for (let i = 0; i < keysMax; i++) {
+      const [next] = queue.places.behind.keys({ key: this.#lastKey, id: Number.MAX_SAFE_INTEGER } as Message);
+      this.#lastKey = next?.key ?? "";
+      if (next === undefined) break;
+      keys.set(next.key, undefined);
+    }
+    let left = keysMax;
+    for (const { key, id } of queue.places.held.keys()) {
+      if (key !== "") keys.set(key, id);
+      if (--left === 0) break;
+    }
+    const [worst] = [...keys]
+      .flatMap(([key, heldId]) => this.#ofKey(look, key, heldId) ?? [])
+      .sort((a, b) => Number(b.kind === "stuck") - Number(a.kind === "stuck") || b.waitMs - a.waitMs);
+    this.#reportedKey = worst?.key;
+    return worst;
+  }
+
+  #ofKey(look: Look, key: string, heldId: number | undefined): LongWait | undefined {
+    const { state, queue, now, behind, heldSince } = look;
+    const next = queue.nextOf(key);
+    const since = next && behind?.timeOf(next.id);
+    if (next === undefined || since === undefined) return undefined;
+    const keyOpensAt = queue.keyLimits.opensAt(key, queue.settings);
+    const lateMs = now - Math.max(since, next.availableAt, this.#pausedAt, keyOpensAt);
+    if (lateMs < stuckMs) return undefined;
+    const wait = { queue: queue.name, key, count: queue.places.behind.size, waitMs: now - since };
+    const first = firstOfKey(state, queue, key);
+    const place = first && placeOf(first);
+    if (first !== undefined && (place === "delayed" || place === "parent"))
+      return first.attempt > 0 ? { ...wait, kind: "stuck", blocker: { id: first.id } } : undefined;
+    const id = first === undefined ? heldId : place === "held" ? first.id : undefined;
+    if (id !== undefined && now - heldSince(id) >= stuckMs)
+      return { ...wait, kind: "stuck", blocker: { id, runMs: now - heldSince(id) } };
+    return Math.min(lateMs, now - this.#heldBackAt) >= backlogMs ? { ...wait, kind: "backlog" } : undefined;
+  }
+}
