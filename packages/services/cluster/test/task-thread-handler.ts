@@ -2,6 +2,13 @@
 import { threadId } from "node:worker_threads";
 
 export default async function handle({ input, attempt, progress, write, postpone }) {
+  if (input?.file) {
+    await write(input.file);
+    return { input, base64: input.file.toString("base64") };
+  }
+  if (input === "class") return { price: new (class Money {})() };
+  if (input === "function") return [() => {}];
+  if (input === "url") return new Map([["a", new URL("file:///")]]);
   if (input === "spin") for (progress("spinning"); ; );
   if (input === "exit" && attempt === 1) process.exit(3);
   if (input === "stray" && attempt === 1) await new Promise(() => setImmediate(() => null.stray));

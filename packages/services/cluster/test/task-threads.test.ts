@@ -1,4 +1,6 @@
 // Handlers in real worker threads, on a node and in a client.
+
+import { deepStrictEqual } from "node:assert";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
@@ -6,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { defineTask, openCluster } from "../src/index.ts";
+import handle from "./task-thread-handler.ts";
 
 const url = new URL("./task-thread-handler.ts", import.meta.url);
 const directory = mkdtempSync(join(tmpdir(), "task-threads-"));
@@ -50,6 +53,29 @@ for (const role of ["node", "client"]) {
     const used = new Set(outputs.map(({ threadId }) => threadId));
     t.true(used.size <= 2 && !used.has(0));
     await t.throwsAsync(tasks.result(await tasks.add(task, "large")), { message: /smaller chunks/ });
+  });
+
+  test.serial(`a thread has the same rules for values as a function: ${role}`, async (t) => {
+    await using own = await setUp("values", { attemptsMax: 1 });
+    const { tasks, task } = own;
+    const file = Buffer.from("hi");
+    const others = [
+      new Map([[1n, new Set([file])]]),
+      Uint8Array.of(1),
+      new Date(5),
+      -0,
+      JSON.parse('{"__proto__":1}'),
+    ];
+    const input = { file, others, record: Object.create(null) };
+    const id = await tasks.add(task, input);
+    t.deepEqual((await Array.fromAsync(tasks.stream(id)))[0].value, file);
+    deepStrictEqual(await tasks.result(id), { input, base64: "aGk=" });
+    await using _ = await tasks.work(`direct ${role}`, handle);
+    for (const kind of ["class", "function", "url"]) {
+      const reasonOf = async (name) =>
+        /The value at.*stored/.exec((await t.throwsAsync(tasks.run(name, kind))).message)[0];
+      t.is(await reasonOf(task), await reasonOf(`direct ${role}`));
+    }
   });
 
   test.serial(`a thread that crashes fails only its attempt: ${role}`, async (t) => {

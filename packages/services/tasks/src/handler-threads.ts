@@ -10,6 +10,7 @@ import {
 } from "@coterie/host";
 import { activeTracer } from "@coterie/service-kit";
 import type { TaskContext } from "./attempts.ts";
+import { packForThread, packingSource, unpackFromThread } from "./thread-values.ts";
 
 /** A thread that computes may report progress faster than this process can receive it. */
 const progressMs = 50;
@@ -17,7 +18,8 @@ const progressMs = 50;
 // The program is text, so that bundlers need no entry file for it. `postMessage` would drop an error's name and code.
 const program = `
   const { parentPort, workerData: url } = process.getBuiltinModule("node:worker_threads");
-  const post = (type, value) => parentPort.postMessage({ type, value });
+  const { pack, unpack } = ${packingSource};
+  const post = (type, value) => parentPort.postMessage({ type, packed: pack(value) });
   const isPlain = ([, value]) => ["string", "number", "boolean"].includes(typeof value);
   const describe = (thrown, depth = 0) => {
     if (typeof thrown !== "object" || thrown === null) return { name: "Error", message: String(thrown), fields: {} };
@@ -83,7 +85,7 @@ const program = `
     // TypeScript compiles a default export to this form of CommonJS.
     const handler = module.default?.__esModule ? module.default.default : module.default;
     if (typeof handler !== "function") throw new Error("Its default export is not a function.");
-    parentPort.on("message", (sent) => (sent === "written" ? writes.shift()() : inTrace(sent.trace, () => run(handler, sent.task))));
+    parentPort.on("message", (sent) => (sent === "written" ? writes.shift()() : inTrace(sent.trace, () => run(handler, unpack(sent.task)))));
     post("output");
   }).catch((error) => post("error", describe(error)));`;
 
@@ -106,7 +108,9 @@ class HandlerThread {
     this.loaded = this.#call!.promise;
     this.#onEnd = onEnd;
     this.#worker = withoutContext(() => new Worker(program, { eval: true, workerData: url, name }));
-    this.#worker.on("message", (report: Report) => this.#receive(report));
+    this.#worker.on("message", ({ type, packed }) =>
+      this.#receive({ type, value: unpackFromThread(packed) }),
+    );
     this.#worker.on("messageerror", (error) => void this.end(error));
     this.#worker.on("error", (error) => void this.end(error));
     this.#worker.on(
@@ -121,7 +125,7 @@ class HandlerThread {
 
   run(task: TaskContext): Promise<unknown> {
     const { signal: _, progress: _progress, write: _write, postpone: _postpone, ...data } = task;
-    this.#worker.postMessage({ task: data, trace: activeTracer()?.activeContext });
+    this.#worker.postMessage({ task: packForThread(data), trace: activeTracer()?.activeContext });
     this.#task = task;
     this.#call = Promise.withResolvers();
     return this.#call.promise;
@@ -133,7 +137,10 @@ class HandlerThread {
     try {
       if (report.type === "progress") return this.#task!.progress(report.value);
       if (report.type === "write")
-        return void this.#task!.write(report.value).then(() => this.#worker.postMessage("written"));
+        return void this.#task!.write(report.value).then(
+          () => this.#worker.postMessage("written"),
+          (error: unknown) => this.end(error),
+        );
     } catch (error) {
       return void this.end(error);
     }
