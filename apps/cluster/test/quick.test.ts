@@ -20,3 +20,4 @@ import "./migration.cases.ts";
 import "./promises.cases.ts";
 import "./settings.cases.ts";
 import "./variables.cases.ts";
+import "./exact-arguments.cases.ts";

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import { askGateway, type GatewayOptions } from "../client/gateway.ts";
 import { note, say, sayResult } from "../command-line/terminal.ts";
 
@@ -67,7 +67,7 @@ export async function addJob(name: string, input: string | undefined, options: A
     keepMs: options.keep,
     tags: options.tags,
   };
-  const body = input === "-" ? await text(process.stdin) : input;
+  const body = input === "-" ? await buffer(process.stdin) : input;
   const job = await askGateway<Job>(options, { method: "POST", path: ["jobs", name], query, body });
   if (waits(options)) return awaitEnd(job, options);
   sayResult(options.json, job, String(job.id));

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { Problem } from "@coterie/console/api";
+import { queryOf } from "@coterie/service-kit/http-api";
 import Fastify, {
   type FastifyBaseLogger,
   type FastifyError,
@@ -80,6 +81,12 @@ export function createBareServer(logger?: FastifyBaseLogger): FastifyInstance {
   // Values are bytes, so no body is parsed, whatever its content type.
   server.removeAllContentTypeParsers();
   server.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
+
+  // The framework would turn a repeated parameter into a list, and leave an invalid percent escape undecoded.
+  server.addHook("preValidation", (request, _reply, done) => {
+    request.query = queryOf(request.url);
+    done();
+  });
 
   server.setErrorHandler((error, request, reply) => {
     const problem = problemOf(error);

@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { DocumentServer } from "@coterie/crdt-sync";
-import { readBody, refusalOf } from "@coterie/service-kit/page-server";
+import { decodeBody, readBody, refusalOf } from "@coterie/service-kit/page-server";
 import { ApiError, type Session } from "../api.ts";
 import { type Accounts, type Secret, sessionMs } from "./accounts.ts";
 import type { Lists } from "./lists.ts";
@@ -24,9 +24,9 @@ async function fieldsOf(request: IncomingMessage): Promise<(name: string) => str
   if (bytes === undefined) throw new ApiError(413, `A request may have ${bodyBytesMax} bytes.`);
   let body: Record<string, unknown> | null;
   try {
-    body = JSON.parse(bytes.toString());
+    body = JSON.parse(decodeBody(bytes, request.headers["content-type"]));
   } catch {
-    throw new ApiError(400, "The request is not valid JSON.");
+    throw new ApiError(400, "The request is not valid JSON in UTF-8.");
   }
   return (name) => {
     const value = body?.[name];

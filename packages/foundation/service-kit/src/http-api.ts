@@ -4,8 +4,15 @@ export { type Changes, parseChanges, unmetCondition } from "./http-api/changes.t
 export { type ConditionHeaders, entityTag, Preconditions } from "./http-api/conditions.ts";
 export { HeldLocks, type LockAnswer, type Locks } from "./http-api/held-locks.ts";
 export { nodeBody, sendAnswer } from "./http-api/node-server.ts";
-export { consistencyOf, keyNotFound, Problem, timeoutMsOf, wholeNumber } from "./http-api/problem.ts";
+export {
+  consistencyOf,
+  keyNotFound,
+  Problem,
+  timeoutMsOf,
+  wellFormed,
+  wholeNumber,
+} from "./http-api/problem.ts";
 export * from "./http-api/request.ts";
-export { answerSafely, type RoutedRequest, runRoute } from "./http-api/router.ts";
+export { answerSafely, problemOf, type RoutedRequest, runRoute } from "./http-api/router.ts";
 export { apiRoutes, keyRoutes } from "./http-api/routes.ts";
 export { storeKeys } from "./http-api/store-keys.ts";

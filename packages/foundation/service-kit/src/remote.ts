@@ -11,3 +11,4 @@ export { frameBytesMax, protocolVersion, remoteLimits } from "./remote/frames.ts
 export { type CallOptions, Link, type LinkOptions } from "./remote/link.ts";
 export { publicMarkOf } from "./remote/public-mark.ts";
 export { type LogReply, RemoteLog, type RemoteLogOptions } from "./remote/remote-log.ts";
+export { type MemoryShare, RequestMemory } from "./remote/request-memory.ts";

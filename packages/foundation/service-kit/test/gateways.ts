@@ -4,11 +4,11 @@ import { carrierPair, Link } from "../src/remote.ts";
 import { TestClock } from "./clock.ts";
 
 /** Gateways with the service `test`, and clients that connect to them in turn. A frame takes 1 ms. */
-export function gatewaysOf(methods, { count = 1, limits, clock = new TestClock() } = {}) {
+export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = new TestClock() } = {}) {
   const gateways = Array.from({ length: count }, (_, i) => {
     const host = { id: `g${i}`, clock, founderMarks: () => ["a/secret"] };
     const open = async (gateway) => (typeof methods === "function" ? methods(gateway, i) : methods);
-    return new Gateway(host, { services: { test: open }, limits });
+    return new Gateway(host, { services: { test: open }, limits, memoryBytes });
   });
   let clients = 0;
 

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./admission.cases.ts";
 import "./gateway.cases.ts";
+import "./input.cases.ts";
 import "./keeper.cases.ts";
 import "./late-answers.cases.ts";
 import "./link.cases.ts";

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { isFromPage, readBody } from "@coterie/service-kit/page-server";
+import { parseExactJson } from "@coterie/host";
+import { decodeBody, isFromPage, readBody } from "@coterie/service-kit/page-server";
 import type { Calls, ServerCall } from "./calls.ts";
 import { type StatusName, statusNames } from "./grpc/status.ts";
 
@@ -97,7 +98,9 @@ const bodyBytesMax = 8 << 20;
 async function bodyOf(request: IncomingMessage): Promise<unknown> {
   const body = await readBody(request, bodyBytesMax);
   if (body === undefined) throw new RangeError(`a request can have at most ${bodyBytesMax} bytes`);
-  return body.length === 0 ? {} : named(JSON.parse(body.toString(), exactly));
+  return body.length === 0
+    ? {}
+    : named(parseExactJson(decodeBody(body, request.headers["content-type"]), exactly));
 }
 
 /** Keeps the digits of an integer that is too large for a number, such as the id of a lease or a member. */

@@ -3,8 +3,11 @@ import { createServer } from "node:http";
 import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { RequestMemory } from "@coterie/service-kit/remote";
 import test from "ava";
+import { TestClock } from "../../../foundation/service-kit/test/clock.ts";
 import { localAccess } from "../src/gateway/token-keeper.ts";
+import { HttpBudget } from "../src/http/budget.ts";
 import { openCluster } from "../src/index.ts";
 
 const admin = "0123456789abcdef0123456789abcdef";
@@ -270,6 +273,7 @@ test("HTTP: a client passes requests on with their own tokens, also after a midd
   for (const n of [1, 2])
     t.deepEqual((await ask("POST /jobs/echo?waitMs=60000", { n }, asJson)).value.output, { n });
   t.is((await ask("PUT /kv/a", {}, asJson)).code, "BODY_PARSED");
+  t.is((await ask("POST /jobs/echo", "[1234567890123456789]", asJson)).code, "BODY_PARSED");
   await ask("PUT /kv/a", "text");
   t.is((await ask("GET /kv/a")).value, "text");
   t.is((await ask("GET /kv/a", undefined, { token: "" })).status, 401);
@@ -307,8 +311,9 @@ test("HTTP: after a lost connection, a client passes a job on again, but not the
     const original = service[method];
     service[method] = async (...values) => {
       service[method] = original;
-      await original.apply(service, values);
+      const result = await original.apply(service, values);
       cluster.gateway.gateway.dismiss(new Error("cut"));
+      return result;
     };
   };
   const { store, tasks } = await cluster.services(["store", "tasks"]);
@@ -317,4 +322,63 @@ test("HTTP: after a lost connection, a client passes a job on again, but not the
   t.is((await tasks.counts("a")).waiting, 1);
   cutAfter(store, "txn");
   t.like(await ask("PUT /kv/a", "1"), { status: 503, value: { error: { mayHaveHappened: true } } });
+});
+
+test("HTTP: input arrives exactly, or is refused", async (t) => {
+  const { ask } = await start(t);
+  const latin1 = { "content-type": "application/json; charset=ISO-8859-1" };
+  const nested = (depth) => "[".repeat(depth) + "]".repeat(depth);
+  for (const route of ["POST /jobs/a", "POST /workflows/a/b", "POST /workflows/a/b/events/c"]) {
+    for (const body of [
+      "1234567890123456789",
+      '{"a":1,"a":2}',
+      Buffer.from('"é"', "latin1"),
+      nested(2_000),
+      nested(50_000),
+    ])
+      t.is((await ask(route, body)).status, 400, `${route} ${body.slice(0, 20)}`);
+    t.is((await ask(route, '"é"', latin1)).status, 400);
+  }
+  for (const query of ["id=a&id=b", "id=%E9", "delayMs=+"])
+    t.is((await ask(`POST /jobs/a?${query}`)).code, "MALFORMED_REQUEST", query);
+  t.is((await ask("PUT /kv/a", "x", { "content-encoding": "gzip" })).status, 415);
+  t.is((await ask("PUT /kv/a", "x", { "content-range": "bytes 1-1/2" })).status, 400);
+  t.deepEqual((await ask("GET /jobs/a")).value.jobs, []);
+  t.is((await ask("POST /jobs/a?tags=c", '"ascii"', latin1)).status, 201);
+  await ask("POST /jobs/a?tags=a,+%C3%A9&tags=c", '\uFEFF"é"');
+  const { jobs } = (await ask("GET /jobs/a?tags=a&tags=c&details=true")).value;
+  t.deepEqual(
+    jobs.map(({ tags, details }) => [tags, details.input]),
+    [[["a", "é", "c"], "é"]],
+  );
+});
+
+test("HTTP: requests wait for memory and are then refused, while another token is served", async (t) => {
+  const [clock, memory] = [new TestClock(), new RequestMemory(4_000_000)];
+  const limits = { callsPerSecond: Infinity, bytesPerSecond: Infinity };
+  const [busy, other] = ["busy", "other"].map((name) => new HttpBudget(clock, limits, memory.shareOf(name)));
+  const post = (budget, text, ended?) =>
+    budget.spend(
+      { target: "/jobs/a", bodyBytes: text.length, body: async () => Buffer.from(text) },
+      async ({ body }) => {
+        await body();
+        await ended;
+        return { status: 201 };
+      },
+    );
+  const long = JSON.stringify("{,".repeat(125_000));
+  for (const [text, heldMs, accepted] of [
+    [long, 3_000, 4],
+    [long, 500, 10],
+    [JSON.stringify(Array(12_000).fill({})), 3_000, 2],
+  ]) {
+    const { promise, resolve } = Promise.withResolvers();
+    const answers = Promise.all(Array.from({ length: 10 }, () => post(busy, text, promise)));
+    await clock.pass(heldMs);
+    t.is((await post(other, text)).status, 201);
+    resolve();
+    await clock.pass(500);
+    const refused = (await answers).filter(({ status, headers }) => status === 429 && headers["retry-after"]);
+    t.is(refused.length, 10 - accepted);
+  }
 });

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { readBody, readChunks } from "@coterie/service-kit/page-server";
+import { wellFormed } from "@coterie/service-kit/http-api";
+import { decodeBody, decodeParameters, readBody, readChunks } from "@coterie/service-kit/page-server";
 import type { ConsoleRequest } from "./access.ts";
 
 /** The longest form. A page has at most 100 rows that can be selected. */
@@ -11,7 +12,11 @@ export class LongFormError extends RangeError {
 
 function formText(body: Buffer | undefined): string {
   if (body === undefined) throw new LongFormError();
-  return body.toString();
+  return wellFormed(() => {
+    const text = decodeBody(body);
+    decodeParameters(text);
+    return text;
+  });
 }
 
 /** A request of node:http, Express or Fastify. Express may have read the body already. */

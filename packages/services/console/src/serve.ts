@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { emitWarning, errorText } from "@coterie/host";
+import { Problem } from "@coterie/service-kit/http-api";
 import { type ConsoleRequest, localAccess } from "./access.ts";
 import { type Answer, headers } from "./answer.ts";
 import type { Pages } from "./console.ts";
@@ -26,6 +27,7 @@ export function serve(pages: Pages, authorize: ConsoleOptions["authorize"]): Han
       return await pages.answer(own, authorize ? await authorize(original) : localAccess(own));
     } catch (error) {
       if (error instanceof LongFormError) return failure(413, error.message);
+      if (error instanceof Problem) return failure(error.status, error.message);
       // The sender may have no access, so only the operator gets the error.
       emitWarning(`The console could not answer a request: ${errorText(error, "stack")}`);
       return failure(500, "The console has failed. The server's log has the error.");

@@ -1,4 +1,6 @@
 import { Problem, timeoutMsOf } from "@coterie/console/api";
+import { OptionError, parseExactJson } from "@coterie/host";
+import { decodeBody } from "@coterie/service-kit/page-server";
 import type { FastifyInstance } from "fastify";
 import { StoreUnavailableError } from "../../errors.ts";
 import type { Bank } from "./bank.ts";
@@ -11,9 +13,13 @@ interface BankRoute {
 
 function parsed<Question>(body: Buffer | undefined): Question {
   try {
-    return JSON.parse(String(body)) as Question;
-  } catch {
-    throw new Problem(400, "MALFORMED_JSON", "The body is not valid JSON.");
+    return parseExactJson(decodeBody(body ?? new Uint8Array())) as Question;
+  } catch (error) {
+    throw new Problem(
+      400,
+      "MALFORMED_JSON",
+      error instanceof OptionError ? error.message : "The body is not valid JSON.",
+    );
   }
 }
 

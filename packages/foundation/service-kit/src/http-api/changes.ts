@@ -1,3 +1,5 @@
+import { OptionError, parseExactJson } from "@coterie/host";
+import { decodeBody } from "./decoding.ts";
 import { Problem } from "./problem.ts";
 
 /** The body of a transaction. */
@@ -22,11 +24,12 @@ function malformed(what: string): Problem {
   );
 }
 
-function parse(body: Uint8Array | undefined): Changes {
+function parse(body: Uint8Array | undefined, contentType: string | undefined): Changes {
   try {
-    const changes: unknown = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(body));
+    const changes: unknown = parseExactJson(decodeBody(body ?? new Uint8Array(), contentType));
     if (typeof changes === "object" && changes !== null && !Array.isArray(changes)) return changes;
   } catch (error) {
+    if (error instanceof OptionError) throw malformed(error.message);
     throw malformed(`The body is not valid JSON (${(error as Error).message}).`);
   }
   throw malformed("The body is not an object.");
@@ -40,8 +43,8 @@ function entriesOf(of: unknown, name: string, type: "number" | "string"): [strin
 }
 
 /** Reads the body of `POST /txn`. Throws `Problem`. */
-export function parseChanges(body: Uint8Array | undefined): ParsedChanges {
-  const { if: given = {}, put = {}, delete: removals = [], ...others } = parse(body);
+export function parseChanges(body: Uint8Array | undefined, contentType?: string): ParsedChanges {
+  const { if: given = {}, put = {}, delete: removals = [], ...others } = parse(body, contentType);
   const unknown = Object.keys(others)[0];
   if (unknown !== undefined) throw malformed(`${JSON.stringify(unknown.slice(0, 40))} is unknown.`);
   const conditions = entriesOf(given, "if", "number");
@@ -52,6 +55,8 @@ export function parseChanges(body: Uint8Array | undefined): ParsedChanges {
   const puts = entriesOf(put, "put", "string");
   const keys = [...Object.keys(put), ...removals];
   if (new Set(keys).size < keys.length) throw malformed("A transaction can change each key only once.");
+  if (![...keys, ...Object.keys(given), ...Object.values(put)].every((text) => text.isWellFormed()))
+    throw malformed("A key or a value has half of a surrogate pair, which UTF-8 cannot store.");
   return { conditions, puts, removals };
 }
 

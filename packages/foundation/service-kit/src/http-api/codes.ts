@@ -8,6 +8,18 @@ export type ApiCode =
    */
   | "STORE_UNAVAILABLE"
   /**
+   * Status 500. The request has failed with an unexpected error. A retry will probably fail too.
+   * - May have happened: check `mayHaveHappened`
+   * - What to do: Read the error in the node's log.
+   */
+  | "INTERNAL"
+  /**
+   * Status 415. The request has a `Content-Encoding`, such as gzip.
+   * - May have happened: no
+   * - What to do: Send the body uncompressed.
+   */
+  | "UNSUPPORTED_ENCODING"
+  /**
    * Status 404. The key does not exist.
    * - May have happened: no
    * - What to do: Check the key, including its percent-encoding.
@@ -123,7 +135,7 @@ export type ApiCode =
    */
   | "UNKNOWN_CONSISTENCY"
   /**
-   * Status 400. The body is not JSON, or a parameter is unknown or invalid.
+   * Status 400. The body is not JSON or cannot be read exactly, or a parameter is unknown, repeated or invalid.
    * - May have happened: no
    * - What to do: Correct the request as the message describes.
    */
@@ -135,7 +147,7 @@ export type ApiCode =
    */
   | "JOB_NOT_FOUND"
   /**
-   * Status 429. The token has exceeded the gateway's rate, or has too many requests at once.
+   * Status 429. The token has exceeded the gateway's rate, or its requests take too much of the node's memory.
    * - May have happened: no
    * - What to do: Retry after the time in the `Retry-After` header.
    */

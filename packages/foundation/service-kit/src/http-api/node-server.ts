@@ -3,11 +3,15 @@ import { pipeline } from "node:stream/promises";
 import { isBytes } from "@coterie/host";
 import { readBody, readChunks } from "@coterie/node-kit/web-server";
 import { Problem } from "./problem.ts";
-import { type ApiAnswer, bodyBytesMax, demandBody, isStream } from "./request.ts";
+import { type ApiAnswer, bodyBytesMax, demandBody, demandPlainBody, isStream } from "./request.ts";
 
 /** The bytes of a body, which a middleware of Express may have read already. Throws `Problem`. */
 export async function nodeBody(request: IncomingMessage & { readonly body?: unknown }): Promise<Uint8Array> {
-  if (!request.readableDidRead) return demandBody(await readBody(request, bodyBytesMax));
+  if (!request.readableDidRead) {
+    const body = demandBody(await readBody(request, bodyBytesMax));
+    demandPlainBody((name) => request.headers[name] as string | undefined);
+    return body;
+  }
   if (isBytes(request.body)) return demandBody(await readChunks([request.body], bodyBytesMax));
   throw new Problem(
     400,

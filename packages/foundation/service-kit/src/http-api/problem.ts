@@ -1,3 +1,4 @@
+import { OptionError } from "@coterie/host";
 import type { ApiCode } from "./codes.ts";
 
 /** A response that is not a success: its status and JSON body. */
@@ -38,7 +39,8 @@ export function wholeNumber(
   code: string,
 ): number {
   const number = Number(given);
-  if (given !== "" && Number.isInteger(number) && number >= min && number <= max) return number;
+  if (String(given).trim() !== "" && Number.isInteger(number) && number >= min && number <= max)
+    return number;
   throw new Problem(400, code, `${name} must be a whole number from ${min} to ${max}.`);
 }
 
@@ -57,3 +59,12 @@ export const keyNotFound = (): Problem => new Problem(404, "KEY_NOT_FOUND", "The
 
 export const unavailable = (why: string): Problem =>
   new Problem(503, "STORE_UNAVAILABLE", why, { mayHaveHappened: false });
+
+/** Runs a decoder, and turns its refusal into a `Problem`. */
+export function wellFormed<Value>(decode: () => Value): Value {
+  try {
+    return decode();
+  } catch (error) {
+    throw error instanceof OptionError ? new Problem(400, "MALFORMED_REQUEST", error.message) : error;
+  }
+}

@@ -1,6 +1,7 @@
 import type { Wait } from "@coterie/host";
 import type { TraceContext } from "../tracing/trace-context.ts";
-import { Problem } from "./problem.ts";
+import { decodeQuery } from "./decoding.ts";
+import { Problem, wellFormed } from "./problem.ts";
 
 /** A request for one route of the API, whichever server it comes from. */
 export interface ApiRequest {
@@ -65,4 +66,18 @@ export function demandBody(body: Uint8Array | undefined): Uint8Array {
     "VALUE_TOO_LARGE",
     `A value, a transaction or an input has at most ${bodyBytesMax} bytes. Split it over several keys.`,
   );
+}
+
+/** Throws `Problem` if a body is compressed or partial. Its bytes would otherwise be stored as if they were the value. */
+export function demandPlainBody(header: ApiRequest["header"]): void {
+  // Some clients name their charset in this header.
+  if (!/^(identity|utf-?8)?$/i.test(header("content-encoding") ?? ""))
+    throw new Problem(415, "UNSUPPORTED_ENCODING", "Send the body uncompressed, without Content-Encoding.");
+  if (header("content-range") !== undefined)
+    throw new Problem(400, "MALFORMED_REQUEST", "Send the whole body, without Content-Range.");
+}
+
+/** The parameters of a URL. Many HTTP clients write a list as `tags=a&tags=b`. Throws `Problem`. */
+export function queryOf(url: string): ApiRequest["query"] {
+  return wellFormed(() => decodeQuery(/\?(.*)/s.exec(url)?.[1] ?? "", ["tags"]));
 }

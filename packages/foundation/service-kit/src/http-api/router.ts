@@ -1,11 +1,13 @@
-import { errorText, OptionError } from "@coterie/host";
+import { BusyError, emitWarning, errorText, OptionError, StoppedError, TimeoutError } from "@coterie/host";
 import { Problem, timeoutMsOf } from "./problem.ts";
-import { type ApiAnswer, type ApiRequest, json, type Routes } from "./request.ts";
+import { type ApiAnswer, type ApiRequest, json, queryOf, type Routes } from "./request.ts";
 
 /** A request before its route is known. */
 export interface RoutedRequest extends Pick<ApiRequest, "header" | "body" | "trace"> {
   readonly method: string;
   readonly query: URLSearchParams;
+  /** The URL as it was sent. Unlike `query`, it shows whether the percent escapes are valid. */
+  readonly url?: string | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -20,26 +22,47 @@ const headers = {
 const statuses: ReadonlyMap<unknown, number> = new Map([
   ["WORKFLOW_USAGE", 400],
   ["OBJECTS_VALUE", 400],
+  ["STORE_VALUE", 400],
+  ["STATE_MACHINE_NOT_KEPT", 400],
+  ["COTERIE_INVALID_INPUT", 400],
   ["COTERIE_ACCESS_DENIED", 403],
   ["OBJECTS_UNKNOWN_METHOD", 404],
   ["WORKFLOW_NOT_FOUND", 404],
+  ["QUEUE_NO_MESSAGE", 404],
   ["CLUSTER_MEMBER", 409],
   ["QUEUE_ELSEWHERE", 409],
   ["QUEUE_FLOW_CONFLICT", 409],
   ["OBJECTS_LIMIT", 413],
   ["STORE_LIMIT", 413],
   ["RAFT_COMMAND_TOO_LARGE", 413],
+  ["LOG_COMMAND_TOO_LARGE", 413],
+  ["COORDINATION_FULL", 507],
   ["QUEUE_FULL", 507],
   ["QUEUE_GROUP_LIMIT", 507],
 ]);
 
-function problemOf(error: unknown, isChange: boolean): Problem {
+/** The codes of a log, a disk or a connection that fails, and of calls that a failover or an upgrade has interrupted. */
+const outageCodes =
+  /^(LOG|RAFT|PAXOS|ZAB|DISK|JOURNAL)_|_(TIMEOUT|BUSY|STOPPED|CORRUPT|OUTCOME_UNKNOWN|SESSION_EXPIRED|ANSWER_FORGOTTEN)$|^(ERR_UNREACHABLE|ECONNRESET|STORE_COMPACTED|STORE_LEASE_LOST|OBJECTS_VERSION)$/;
+
+/** Whether the same request may succeed later, or on another node. */
+function isOutage(error: unknown): boolean {
+  if ([TimeoutError, BusyError, StoppedError].some((kind) => error instanceof kind)) return true;
+  const { name, code } = (error ?? {}) as { readonly name?: string; readonly code?: unknown };
+  return name === "AbortError" || name === "TimeoutError" || outageCodes.test(String(code));
+}
+
+/** The answer to an error. Warns of an unexpected one. */
+export function problemOf(error: unknown, isChange: boolean): Problem {
   if (error instanceof Problem) return error;
   if (error instanceof OptionError) return new Problem(400, error.code, error.message);
   const { code, mayCommit } = (error ?? {}) as { readonly code?: string; readonly mayCommit?: boolean };
   const status = statuses.get(code);
   if (status !== undefined) return new Problem(status, code!, errorText(error));
-  return new Problem(503, "STORE_UNAVAILABLE", errorText(error), { mayHaveHappened: mayCommit ?? isChange });
+  const details = { mayHaveHappened: mayCommit ?? isChange };
+  if (isOutage(error)) return new Problem(503, "STORE_UNAVAILABLE", errorText(error), details);
+  emitWarning(`An HTTP request has failed unexpectedly: ${errorText(error, "stack")}`);
+  return new Problem(500, "INTERNAL", errorText(error), details);
 }
 
 /** Adds the headers that every answer has. Every failure becomes JSON: `{ error: { code, message } }`. */
@@ -85,7 +108,7 @@ export async function runRoute(routes: Routes, path: string, request: RoutedRequ
     const allow = Object.keys(handlers).join(", ");
     return json(new Problem(405, "METHOD_NOT_ALLOWED", `Use ${allow} for ${route}.`), { allow }, 405);
   }
-  const query = Object.fromEntries(request.query);
+  const query = queryOf(request.url ?? `?${request.query}`);
   const wait = { signal, timeoutMs: timeoutMsOf(query) };
   const [name = "", ...moreNames] = namesIn(path, route)!.map(decoded);
   return handlers[method]!({ name, moreNames, query, header, body, wait, disconnected: signal, trace });

@@ -69,8 +69,8 @@ async function* listed(entries: Iterable<ApiEntry> | AsyncIterable<ApiEntry>): A
   yield Buffer.from(`${text}\n]}\n`);
 }
 
-async function transact(keys: ApiKeys, { body, wait }: ApiRequest): Promise<ApiAnswer> {
-  const changes = parseChanges(await body());
+async function transact(keys: ApiKeys, { body, header, wait }: ApiRequest): Promise<ApiAnswer> {
+  const changes = parseChanges(await body(), header("content-type"));
   const result = await keys.write(changes, wait);
   if (result.unmet) throw unmetCondition(result.unmet.key, result.unmet.revision);
   const written = changes.puts.map(([key], i) => [key, result.revisions[i]]);

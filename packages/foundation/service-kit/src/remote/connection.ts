@@ -15,6 +15,7 @@ import {
   type Welcome,
 } from "./frames.ts";
 import { Queue } from "./queue.ts";
+import type { MemoryShare, RequestMemory } from "./request-memory.ts";
 import { type GatewayLimits, Throttle } from "./throttle.ts";
 import type { Turns } from "./turns.ts";
 
@@ -57,6 +58,7 @@ export interface Served {
   readonly host: Host;
   readonly limits: GatewayLimits;
   readonly turns: Turns;
+  readonly memory: RequestMemory;
   readonly counts: { calls: number; errors: number; throttled: number; dropped: number };
   readonly marks: readonly string[];
   method(name: string): Method | undefined | Promise<Method | undefined>;
@@ -66,6 +68,8 @@ export interface Served {
 const pauseBytes = 32 * 1024 * 1024;
 /** The memory that the arguments of a client's polls may take. */
 const pollBytesMax = 64 * 1024 * 1024;
+/** Calls up to this total size, and smaller polls, run even if the node's budget is used up. So a worker keeps its leases. */
+const smallBytes = 16 * 1024;
 const recheckMs = 20;
 /** The client's pings are not read during a pause. It hears this often that the node is alive. */
 const signOfLifeMs = 500;
@@ -79,6 +83,7 @@ class RunningCall implements Call {
   bytes = 0;
   isPoll = false;
   isAborted = false;
+  #share: MemoryShare | undefined;
   #controller: AbortController | undefined;
 
   constructor(caller: Caller, number: number, timeoutMs: number) {
@@ -91,6 +96,13 @@ class RunningCall implements Call {
     this.#controller ??= new AbortController();
     if (this.isAborted) this.#controller.abort();
     return this.#controller.signal;
+  }
+
+  /** Moves the argument's memory to a share of the node's budget, or frees it. */
+  countIn(share: MemoryShare | undefined): void {
+    this.#share?.add(-this.bytes);
+    this.#share = share;
+    share?.add(this.bytes);
   }
 
   abort(): void {
@@ -112,6 +124,9 @@ export class Connection implements Caller {
   readonly closed: AbortSignal = this.#closing.signal;
   readonly #running: Map<number, RunningCall> = new Map();
   readonly #throttle: Throttle;
+  readonly #callMemory: MemoryShare;
+  /** Separate, because a poll may wait for a call. */
+  readonly #pollMemory: MemoryShare;
   /** What has arrived while the connection was paused. */
   readonly #frames: Queue<Uint8Array> = new Queue();
   readonly #messages: Queue<Required<Message>> = new Queue();
@@ -132,6 +147,8 @@ export class Connection implements Caller {
     this.#carrier = carrier;
     this.#writer = new FrameWriter((frame) => carrier.send(frame));
     this.#throttle = new Throttle(gateway.host.clock, gateway.limits);
+    this.#callMemory = gateway.memory.shareOf(`calls ${access.name}`);
+    this.#pollMemory = gateway.memory.shareOf(`polls ${access.name}`);
     this.#onClosed = onClosed;
   }
 
@@ -165,7 +182,7 @@ export class Connection implements Caller {
       const isUnread = this.#carrier.bufferedBytes > pauseBytes;
       // A client that reads nothing counts as silent.
       if (!isUnread) this.heardAt = now;
-      const isFull = isUnread || (this.#ready.size === 0 && this.#runningBytes > pauseBytes);
+      const isFull = isUnread || (this.#ready.size === 0 && !this.#hasRoom());
       const resumeAt = isFull ? now + recheckMs : this.#throttle.resumeAt;
       if (resumeAt > now) {
         this.#pause(now, resumeAt);
@@ -181,6 +198,13 @@ export class Connection implements Caller {
       now = this.#gateway.turns.worked(now);
     }
     this.#isWorking = false;
+  }
+
+  /** Whether there is memory for the next call. A busy connection leaves room for the others of its token. */
+  #hasRoom(): boolean {
+    const [running, next] = [this.#runningBytes, this.#messages.first?.value.length ?? 0];
+    if (running + next <= smallBytes) return true;
+    return running <= pauseBytes && this.#callMemory.hasRoom(next, running > smallBytes);
   }
 
   readonly #resume = (): void => {
@@ -249,6 +273,7 @@ export class Connection implements Caller {
     if (name === "ping") return null;
     counts.calls++;
     call.bytes = cost;
+    call.countIn(this.#callMemory);
     this.#runningBytes += cost;
     if (this.#running.size > remoteLimits.callsMax + remoteLimits.pollsMax) throw tooMany();
     const method = this.#gateway.method(name);
@@ -271,6 +296,11 @@ export class Connection implements Caller {
       this.#runningBytes -= call.bytes;
       this.#pollBytes += call.bytes;
       if (this.#polls > remoteLimits.pollsMax || this.#pollBytes > pollBytesMax) throw tooMany();
+      call.countIn(undefined);
+      if (call.bytes > smallBytes) {
+        if (!this.#pollMemory.hasRoom(call.bytes)) throw tooMany();
+        call.countIn(this.#pollMemory);
+      }
     } else {
       call.timeoutMs = Math.min(call.timeoutMs, remoteLimits.callMsMax);
       if (this.#running.size - this.#polls > remoteLimits.callsMax) throw tooMany();
@@ -307,7 +337,9 @@ export class Connection implements Caller {
     else this.#answer(kinds.error, call.number, sentError(error));
   }
 
-  #forget({ number, isPoll, bytes }: RunningCall): void {
+  #forget(call: RunningCall): void {
+    const { number, isPoll, bytes } = call;
+    call.countIn(undefined);
     this.#running.delete(number);
     this.#polls -= Number(isPoll);
     if (isPoll) this.#pollBytes -= bytes;
@@ -328,7 +360,10 @@ export class Connection implements Caller {
     this.#carrier.close();
     this.#cancelPause?.();
     this.access.ended?.removeEventListener("abort", this.#onAccessEnded);
-    for (const call of this.#running.values()) call.abort();
+    for (const call of this.#running.values()) {
+      call.abort();
+      call.countIn(undefined);
+    }
     this.#closing.abort();
     this.#onClosed();
   }

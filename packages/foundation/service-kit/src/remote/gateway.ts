@@ -5,6 +5,7 @@ import type { Carrier } from "./carrier.ts";
 import { type Caller, Connection, type GatewayLimits, type Method, type Methods } from "./connection.ts";
 import { remoteLimits } from "./frames.ts";
 import { publicMarkOf } from "./public-mark.ts";
+import { RequestMemory } from "./request-memory.ts";
 import { defaultLimits } from "./throttle.ts";
 import { Turns } from "./turns.ts";
 
@@ -12,6 +13,8 @@ export interface GatewayOptions {
   /** Opens the methods of each service. A call of `store.read` opens `store`. After an error, the next call tries again. */
   readonly services: Readonly<Record<string, (gateway: Gateway, wait: Wait) => Promise<Methods>>>;
   readonly limits?: Partial<GatewayLimits> | undefined;
+  /** The memory that the running requests of all clients may take. Default: 1 GiB. */
+  readonly memoryBytes?: number | undefined;
 }
 
 /** A client pings more often than this, unless its process is frozen or its machine is gone. */
@@ -27,6 +30,7 @@ export class Gateway implements Disposable {
   readonly host: Host;
   readonly limits: GatewayLimits;
   readonly turns: Turns;
+  readonly memory: RequestMemory;
   readonly counts = { calls: 0, errors: 0, throttled: 0, dropped: 0 };
   readonly #services: GatewayOptions["services"];
   readonly #methods: Map<string, Method> = new Map();
@@ -39,10 +43,11 @@ export class Gateway implements Disposable {
   #cancelSweep: Cancel | undefined;
   #gathering: Promise<void> | undefined;
 
-  constructor(host: Host, { services, limits }: GatewayOptions) {
+  constructor(host: Host, { services, limits, memoryBytes = 2 ** 30 }: GatewayOptions) {
     this.host = host;
     this.limits = { ...defaultLimits, ...limits };
     this.turns = new Turns(host.clock);
+    this.memory = new RequestMemory(memoryBytes);
     this.#services = services;
     this.#unmeasure = host.measure?.("gateway", () => {
       const totals = Object.entries(this.counts).map(([name, count]) => [`${name}_total`, count]);

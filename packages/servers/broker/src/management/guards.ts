@@ -1,5 +1,12 @@
 import type { IncomingMessage } from "node:http";
-import { FOREIGN_ORIGIN, isCrossOrigin, isLocalRequest, readBody } from "@coterie/service-kit/page-server";
+import { OptionError, parseExactJson } from "@coterie/host";
+import {
+  decodeBody,
+  FOREIGN_ORIGIN,
+  isCrossOrigin,
+  isLocalRequest,
+  readBody,
+} from "@coterie/service-kit/page-server";
 import type { Login } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import { Fields } from "./fields.ts";
@@ -33,13 +40,13 @@ export async function readFields(request: IncomingMessage, bytesMax: number): Pr
   const body = await readBody(request, bytesMax);
   if (body === undefined)
     throw new HttpError(413, "bad_request", `The body is longer than ${bytesMax} bytes.`);
-  return new Fields(body.length === 0 ? {} : parsed(new TextDecoder().decode(body)));
+  return new Fields(body.length === 0 ? {} : parsed(body, request.headers["content-type"]));
 }
 
-function parsed(text: string): unknown {
+function parsed(body: Uint8Array, contentType: string | undefined): unknown {
   try {
-    return JSON.parse(text) ?? {};
-  } catch {
-    return badRequest("not_json");
+    return parseExactJson(decodeBody(body, contentType)) ?? {};
+  } catch (error) {
+    return badRequest(error instanceof OptionError ? error.message : "not_json");
   }
 }

@@ -1,4 +1,6 @@
 import { brotliDecompressSync, gunzipSync, inflateSync } from "node:zlib";
+import { parseExactJson } from "@coterie/host";
+import { decodeParameters } from "@coterie/service-kit/page-server";
 
 /** Converts between a format and plain JavaScript values. Two formats are converted into each other through these values. */
 export interface Format {
@@ -12,7 +14,7 @@ const decoder = new TextDecoder("utf-8", { fatal: true });
 const encoder = new TextEncoder();
 
 const json: Format = {
-  read: (bytes) => JSON.parse(decoder.decode(bytes)),
+  read: (bytes) => parseExactJson(decoder.decode(bytes)),
   write(value) {
     const text = JSON.stringify(value);
     if (text === undefined) throw new TypeError("JSON has no representation for this value");
@@ -23,7 +25,7 @@ const json: Format = {
 /** Form data as an object. The values of a repeated name become an array. */
 const form: Format = {
   read(bytes) {
-    const given = new URLSearchParams(decoder.decode(bytes));
+    const given = decodeParameters(decoder.decode(bytes));
     const itemOf = (name: string): string | string[] => {
       const all = given.getAll(name);
       return all.length === 1 ? all[0]! : all;

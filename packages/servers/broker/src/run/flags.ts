@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { unexpandedVariable, unquote } from "@coterie/host";
+import { unexpandedVariable, unquote, warnOfRepeatedFlags } from "@coterie/host";
 
 export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1] [--data FOLDER] [--user NAME:PASSWORD]... [--vhost NAME]...
                [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]
@@ -95,7 +95,8 @@ export interface Flags extends Membership {
 
 /** Parses the command line. Throws an error that names the invalid flag. */
 export function parseFlags(args: readonly string[]): Flags {
-  const { values } = parseArgs({ args: [...args], options });
+  const { values, tokens } = parseArgs({ args: [...args], options, tokens: true });
+  warnOfRepeatedFlags(tokens, values);
   const { id, data, address, insecure, definitions, cert, key, help = false, vhost: vhosts = ["/"] } = values;
   const { "user-file": userFile, "secret-file": secretFile, join } = values;
   if (insecure && secretFile !== undefined) throw new Error("Give --secret-file or --insecure, not both.");

@@ -1,6 +1,13 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import type { ConsoleOptions } from "@coterie/console";
-import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/service-kit/page-server";
+import { parseExactJson } from "@coterie/host";
+import {
+  decodeBody,
+  FOREIGN_HOST,
+  hasFixedHost,
+  readBody,
+  refusalOf,
+} from "@coterie/service-kit/page-server";
 import { HttpError } from "../management/http-error.ts";
 import type { Broker, MessageReport } from "../node/broker.ts";
 import { metricsTextOf, metricsType } from "../node/metrics-text.ts";
@@ -97,7 +104,7 @@ async function readRequest(request: IncomingMessage): Promise<QueueRequest> {
   const body = await readBody(request, requestBytesMax);
   if (body === undefined) throw refusal(413, "The request is too long.\n");
   try {
-    const { vhost = "/", queue, target = "" } = JSON.parse(body.toString());
+    const { vhost = "/", queue, target = "" } = parseExactJson(decodeBody(body)) as QueueRequest;
     if ([vhost, queue, target].every((name) => typeof name === "string")) return { vhost, queue, target };
   } catch {}
   throw refusal(400, 'Send {"queue": NAME}, with "target" to move, and "vhost" if it is not /.\n');

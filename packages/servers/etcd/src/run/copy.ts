@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
+import { warnOfRepeatedFlags } from "@coterie/host";
 import { EtcdError, EtcdOptionError } from "../errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { ImportRequest, type KeyRecord, type LeaseRecord } from "../gen/transfer.ts";
@@ -155,7 +156,7 @@ export class Copy {
 
 export async function copy(args: readonly string[]): Promise<void> {
   const text = { type: "string" } as const;
-  const { values } = parseArgs({
+  const { values, tokens } = parseArgs({
     args: [...args],
     options: {
       from: text,
@@ -167,7 +168,9 @@ export async function copy(args: readonly string[]): Promise<void> {
       "bump-revision": text,
       help: { type: "boolean", short: "h" },
     },
+    tokens: true,
   });
+  warnOfRepeatedFlags(tokens, values);
   if (values.help) return console.log(copyUsage);
   const { from, to, user, cacert } = values;
   for (const [name, url] of Object.entries({ from, to }))

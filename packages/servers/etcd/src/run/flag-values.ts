@@ -1,5 +1,5 @@
 import { createRequire } from "node:module";
-import { unquote } from "@coterie/host";
+import { unquote, warnOfRepeatedFlags } from "@coterie/host";
 import { EtcdOptionError } from "../errors.ts";
 import { isKnown, switches } from "./flag-table.ts";
 
@@ -34,6 +34,8 @@ export class FlagValues {
 
   constructor(args: readonly string[], variables: Variables, readText: (file: string) => string) {
     const [inherited, given] = [tidy(ofVariables(variables)), tidy(ofArguments(args))];
+    const tokens = given.map(([name, value]) => ({ kind: "option", name, value }));
+    warnOfRepeatedFlags(tokens, Object.fromEntries(given));
     const file = new Map([...inherited, ...given]).get("config-file");
     this.#values = new Map([...inherited, ...(file ? ofFile(file, readText) : []), ...given]);
   }

@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { warnOfRepeatedFlags } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 export const usage = `coterie-zookeeper [zoo.cfg] [--port PORT] [--address ADDRESS] [--data FOLDER] [-Dzookeeper.KEY=VALUE]...
@@ -77,7 +78,13 @@ export interface Flags {
 export function parseFlags(args: readonly string[]): Flags | null {
   const isJvmFlag = (arg: string): boolean => arg.startsWith("-D");
   const own = args.filter((arg) => !isJvmFlag(arg));
-  const { values, positionals } = parseArgs({ args: own, options, allowPositionals: true });
+  const { values, positionals, tokens } = parseArgs({
+    args: own,
+    options,
+    allowPositionals: true,
+    tokens: true,
+  });
+  warnOfRepeatedFlags(tokens, values);
   if (values.help) return null;
   const { protocol = "raft" } = values;
   if (protocol !== "raft" && protocol !== "zab")

@@ -114,7 +114,7 @@ export class HttpApi {
 
   /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
   async #answer(call: HttpCall): Promise<ApiAnswer> {
-    const { host, limits, counts, closed } = this.#gateway;
+    const { host, limits, memory, counts, closed } = this.#gateway;
     const [path = "", search] = call.target.split(/\?(.*)/s);
     if (path === descriptionPath) return json(description);
     closed.throwIfAborted();
@@ -130,7 +130,7 @@ export class HttpApi {
     if (!this.#callers.has(access))
       this.#callers.set(access, {
         routes: refusingUnknown(this.routesFor(access)),
-        budget: new HttpBudget(host.clock, limits),
+        budget: new HttpBudget(host.clock, limits, memory.shareOf(`HTTP ${access.name}`)),
       });
     const { routes, budget } = this.#callers.get(access)!;
     // `AbortSignal.any` would leave a trace of each request in the signals that last.
@@ -142,13 +142,14 @@ export class HttpApi {
     const request = {
       method: call.method,
       query: new URLSearchParams(search),
+      url: call.target,
       header,
       trace: call.trace,
       signal: ending.signal,
     };
     counts.calls++;
     try {
-      const answering = budget.spend(call, ({ body }) =>
+      const answering = budget.spend({ ...call, signal: ending.signal }, ({ body }) =>
         withoutContext(() => runRoute(routes, path, { ...request, body })),
       );
       const answer = await answerSafely(call.method, answering);

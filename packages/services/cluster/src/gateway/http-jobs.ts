@@ -4,13 +4,20 @@ import type { ChildOutcome, LifeState, MessageLife, Queues } from "@coterie/queu
 import { recordsHistory } from "@coterie/queue/remote";
 import { continuing, traceIdIn } from "@coterie/service-kit";
 import type { Access } from "@coterie/service-kit/gateway";
-import { type ApiAnswer, type ApiRequest, json, Problem, wholeNumber } from "@coterie/service-kit/http-api";
+import {
+  type ApiAnswer,
+  type ApiRequest,
+  json,
+  Problem,
+  problemOf,
+  wholeNumber,
+} from "@coterie/service-kit/http-api";
 import type { TasksHandle } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { jobStates } from "./http-description.ts";
 import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "./http-receipts.ts";
 import { streamPart } from "./http-streams.ts";
-import { idempotencyKey, jsonBody, malformed, numberOf, plain } from "./http-values.ts";
+import { idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./http-values.ts";
 import { isReserved } from "./reserved-queues.ts";
 
 interface Job {
@@ -67,7 +74,8 @@ export class HttpJobs {
     const id = await this.#add(request);
     const added = await this.#read(id, waitMs, request).catch((error: unknown) => {
       const message = `Job ${id} was added, but its state is unknown. ${errorText(error)}`;
-      throw new Problem(503, "STORE_UNAVAILABLE", message, { mayHaveHappened: true, id });
+      const { status, code } = problemOf(error, true);
+      throw new Problem(status, code, message, { mayHaveHappened: true, id });
     });
     // The queue remembers an idempotency key for longer than a short `keepMs`.
     if (added === undefined) throw notFound(name, id);
@@ -226,8 +234,8 @@ function jobOfOutcome(name: string, { id, isDone, result, reason, cause }: Child
 const idOf = ({ moreNames }: ApiRequest): number =>
   wholeNumber("A job's id", moreNames![0]!, [1, Number.MAX_SAFE_INTEGER], "MALFORMED_REQUEST");
 
-function tagsOf({ query }: ApiRequest): readonly string[] {
-  const tags = query.tags?.split(",") ?? [];
+function tagsOf(request: ApiRequest): readonly string[] {
+  const tags = tagsIn(request) ?? [];
   if (tags.length <= tagsMax && !tags.some((tag) => tag.startsWith(keyPrefix))) return tags;
   throw malformed(`A job has at most ${tagsMax} tags, and none of them begins with ${keyPrefix}.`);
 }

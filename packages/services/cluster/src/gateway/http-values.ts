@@ -1,16 +1,17 @@
+import { OptionError, parseExactJson } from "@coterie/host";
 import { type ApiRequest, Problem, wholeNumber } from "@coterie/service-kit/http-api";
+import { decodeBody } from "@coterie/service-kit/page-server";
 import { parameters } from "./http-description.ts";
 
 export const malformed = (message: string): Problem => new Problem(400, "MALFORMED_REQUEST", message);
-
-const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** Undefined for an empty body. Throws `Problem`. */
 export async function jsonBody({ body }: ApiRequest): Promise<unknown> {
   const bytes = await body();
   try {
-    return bytes.length === 0 ? undefined : JSON.parse(utf8.decode(bytes));
-  } catch {
+    return bytes.length === 0 ? undefined : parseExactJson(decodeBody(bytes));
+  } catch (error) {
+    if (error instanceof OptionError) throw malformed(error.message);
     throw malformed(
       'The body is not JSON in UTF-8. Send a value such as {"to":"ada"}, or "text" with its quotes.',
     );
@@ -22,6 +23,10 @@ export function numberOf({ query }: ApiRequest, name: keyof typeof parameters): 
   const { minimum, maximum, default: usual } = parameters[name].schema;
   return wholeNumber(name, query[name] ?? usual, [minimum, maximum], "MALFORMED_REQUEST");
 }
+
+/** The parameter `tags`. Spaces around a comma belong to no tag. */
+export const tagsIn = ({ query }: ApiRequest): string[] | undefined =>
+  query.tags?.split(",").map((tag) => tag.trim());
 
 /** The id that makes a repeated request harmless. Throws `Problem`. */
 export function idempotencyKey({ query, header }: ApiRequest): string | undefined {

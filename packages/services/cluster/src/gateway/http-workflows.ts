@@ -9,7 +9,7 @@ import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service
 import type { Cluster } from "../cluster.ts";
 import { nextPartHeader } from "../http/exchange.ts";
 import { streamPart } from "./http-streams.ts";
-import { idempotencyKey, jsonBody, numberOf, plain } from "./http-values.ts";
+import { idempotencyKey, jsonBody, numberOf, plain, tagsIn } from "./http-values.ts";
 
 /** The errors of a run's methods arrive without their class. */
 function asProblem(error: Error & { readonly code?: string }): never {
@@ -67,8 +67,8 @@ export class HttpWorkflows {
 
   async start(access: Access, request: ApiRequest): Promise<ApiAnswer> {
     access.demand("objects", "write", request.name);
-    const { key, tags } = request.query;
-    const options = key === undefined && tags === undefined ? [] : [{ key, tags: tags?.split(",") }];
+    const [key, tags] = [request.query.key, tagsIn(request)];
+    const options = key === undefined && tags === undefined ? [] : [{ key, tags }];
     const isNew = await this.#call(request, "start", [await jsonBody(request), ...options]);
     return json({ id: request.moreNames![0], isNew }, {}, isNew ? 201 : 200);
   }

@@ -15,6 +15,7 @@ import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
 import type { ClientView, Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
+import { requestMemoryBytes } from "../node/capacity.ts";
 import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { HttpApi } from "./http-api.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
@@ -78,6 +79,7 @@ export class NodeGateway implements Disposable {
     const { cluster } = parts;
     this.#gateway ??= new Gateway(cluster.host, {
       limits: parts.limits,
+      memoryBytes: requestMemoryBytes(),
       services: {
         http: async () => (await this.http()).methods,
         tokens: async () => tokenMethods(parts.tokens),

@@ -10,7 +10,9 @@ import {
   nodeBody,
   Problem,
   sendAnswer,
+  wellFormed,
 } from "@coterie/service-kit/http-api";
+import { checkUtf8 } from "@coterie/service-kit/page-server";
 import { AccessDeniedError } from "@coterie/service-kit/remote";
 import { credentialOf } from "./credential.ts";
 
@@ -59,16 +61,32 @@ async function bodyOf(
 ): Promise<Uint8Array> {
   const { body, readableDidRead, headers } = request;
   const isJson = /^application\/(.+\+)?json\b/i.test(headers["content-type"] ?? "");
-  if (
-    !readableDidRead ||
-    !isJson ||
-    body === undefined ||
-    body instanceof Uint8Array ||
-    target.startsWith("/kv/")
-  )
-    return nodeBody(request);
-  const bytes = Buffer.from(JSON.stringify(body));
-  return demandBody(bytes.length > bodyBytesMax ? undefined : bytes);
+  if (target.startsWith("/kv/")) return nodeBody(request);
+  if (readableDidRead && isJson && body !== undefined && !(body instanceof Uint8Array))
+    return encodedAgain(body);
+  const bytes = await nodeBody(request);
+  wellFormed(() => checkUtf8(bytes, headers["content-type"]));
+  return bytes;
+}
+
+/** Throws `Problem` if the middleware may have changed a number. */
+function encodedAgain(body: unknown): Uint8Array {
+  const checked = (_: string, value: unknown): unknown => {
+    if (typeof value !== "number" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
+    throw new Problem(
+      400,
+      "BODY_PARSED",
+      `The server's JSON parser may have rounded the number ${value}. Send it as a string, or mount Coterie's handler before the parser.`,
+    );
+  };
+  try {
+    const bytes = Buffer.from(JSON.stringify(body, checked));
+    return demandBody(bytes.length > bodyBytesMax ? undefined : bytes);
+  } catch (error) {
+    throw error instanceof RangeError
+      ? new Problem(400, "MALFORMED_REQUEST", "The body is nested too deeply.")
+      : error;
+  }
 }
 
 async function answer(
@@ -89,6 +107,9 @@ async function answer(
   }
   const { method = "GET", headers: all } = request;
   const hash = path === descriptionPath ? undefined : credentialOf(request);
+  // Node.js would join the values, and so make a new key. The requests of some adapters lack `headersDistinct`.
+  if ((request.headersDistinct?.["idempotency-key"]?.length ?? 0) > 1)
+    throw new Problem(400, "MALFORMED_REQUEST", "Send the header Idempotency-Key only once.");
   const headers = Object.fromEntries(headerNames.map((name) => [name, all[name]]));
   const declared = all["transfer-encoding"] ? bodyBytesMax : Number(all["content-length"]) || 0;
   const bodyBytes = Math.min(declared, bodyBytesMax);

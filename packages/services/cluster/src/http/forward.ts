@@ -1,6 +1,7 @@
 import { errorText } from "@coterie/host";
 import { type ApiAnswer, Problem } from "@coterie/service-kit/http-api";
-import type { Link } from "@coterie/service-kit/remote";
+import { type Link, RequestMemory } from "@coterie/service-kit/remote";
+import { requestMemoryBytes } from "../node/capacity.ts";
 import { HttpBudget } from "./budget.ts";
 import { exchange, type HttpService } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";
@@ -16,7 +17,8 @@ export function forwardingHandler(link: Link): HttpHandler {
 }
 
 function forwardTo(link: Link): HttpService {
-  const budget = new HttpBudget(link.clock, { callsPerSecond: Infinity, bytesPerSecond: Infinity });
+  const memory = new RequestMemory(requestMemoryBytes()).shareOf("HTTP");
+  const budget = new HttpBudget(link.clock, { callsPerSecond: Infinity, bytesPerSecond: Infinity }, memory);
   let count = 0;
   return (call) =>
     budget.spend(call, async ({ body, bodyBytes: _, signal, ...head }) => {

@@ -17,6 +17,9 @@ export async function measureMachine(
   return { store, queues: folders.queues === folders.store ? store : await spaceOf(folders.queues) };
 }
 
+/** The memory that running requests may take. The rest of the heap is for their copies, the state and the program. */
+export const requestMemoryBytes = (): number => heapSpace().bytes / 4;
+
 function heapSpace(): Space {
   const { heap_size_limit: limit } = getHeapStatistics();
   // The limit of a container may be lower than that of the heap.

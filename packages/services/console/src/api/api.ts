@@ -13,6 +13,7 @@ import { type Access, type ConsoleRequest, rightsOf } from "../access.ts";
 /** A request as it arrives from a server. */
 export interface Arrival extends Omit<ConsoleRequest, "body">, Pick<ApiRequest, "body"> {
   readonly path: string;
+  readonly url: string | undefined;
   readonly signal: AbortSignal;
   readonly access: () => Access | Promise<Access>;
 }

@@ -1,5 +1,12 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { bodyBytesMax, demandBody, isStream, nodeBody, sendAnswer } from "@coterie/service-kit/http-api";
+import {
+  bodyBytesMax,
+  demandBody,
+  demandPlainBody,
+  isStream,
+  nodeBody,
+  sendAnswer,
+} from "@coterie/service-kit/http-api";
 import { readChunks } from "@coterie/service-kit/page-server";
 import { localAccess } from "../access.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
@@ -24,6 +31,7 @@ export function withApi(
     const arrival: Arrival = {
       ...own,
       path: (request.url ?? "/").split("?")[0]!,
+      url: request.url,
       body: () => nodeBody(request),
       signal: disconnected.signal,
       access: () => (authorize ? authorize(request) : localAccess(own)),
@@ -39,7 +47,11 @@ export function withApi(
     const arrival: Arrival = {
       ...own,
       path: new URL(request.url).pathname,
-      body: async () => demandBody(await readChunks(request.body ?? [], bodyBytesMax)),
+      url: request.url,
+      async body() {
+        demandPlainBody(own.header);
+        return demandBody(await readChunks(request.body ?? [], bodyBytesMax));
+      },
       signal: request.signal,
       access: () => (authorize ? authorize(request) : localAccess(own)),
     };

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
+import { warnOfRepeatedFlags } from "@coterie/host";
 import { auditLedger } from "../audit/audit.ts";
 import { drawReceipt } from "../core/draw-receipt.ts";
 import { verifyReceipt } from "../core/receipt.ts";
@@ -45,7 +46,8 @@ async function verify(receipt: string, entry: string, log: string, witnesses: st
 }
 
 async function main(): Promise<void> {
-  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  const { values, positionals, tokens } = parseArgs({ options, allowPositionals: true, tokens: true });
+  warnOfRepeatedFlags(tokens, values);
   const [command, first, second, ...others] = positionals;
   if (values.help) console.log(usage);
   else if (command === "audit" && first !== undefined && second === undefined)

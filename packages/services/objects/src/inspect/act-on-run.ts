@@ -1,4 +1,4 @@
-import { type Deadline, type Host, OptionError, TimeoutError } from "@coterie/host";
+import { type Deadline, type Host, OptionError, parseExactJson, TimeoutError } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import { nodeWiring } from "../node/create-objects.ts";
 import { ObjectsNode } from "../node/objects-node.ts";
@@ -15,8 +15,9 @@ function callOf({ action, text, json, version }: RunOrder): [method: string, arg
   if (action === "cancel") return ["cancel", [text]];
   if (action === "end") return ["cancel", [text, { force: true }]];
   try {
-    return ["send", [text, json === undefined ? undefined : JSON.parse(json)]];
-  } catch {
+    return ["send", [text, json === undefined ? undefined : parseExactJson(json)]];
+  } catch (error) {
+    if (error instanceof OptionError) throw error;
     throw new OptionError('The value of the event must be JSON, such as {"amount": 5} or "yes".');
   }
 }

@@ -1,0 +1,33 @@
+import test from "ava";
+import { Command } from "commander";
+import { guardRepeatedFlags } from "../src/command-line/exact-arguments.ts";
+import { gatewayCommands } from "../src/command-line/gateway.ts";
+import { keyCommands } from "../src/command-line/keys.ts";
+import { createBareServer } from "../src/http/bare.ts";
+
+function optionsOf(path, flags) {
+  const program = new Command();
+  for (const add of [gatewayCommands, keyCommands, guardRepeatedFlags]) add(program);
+  const command = path.reduce((outer, name) => outer.commands.find((one) => one.name() === name), program);
+  command.parseOptions(flags.split(" "));
+  return command.opts();
+}
+
+test("a repeated flag is collected or refused", (t) => {
+  t.like(optionsOf(["jobs", "add"], "--tags a --tags b --tags a --id 1 --id 1"), { tags: "a,b,a", id: "1" });
+  t.throws(() => optionsOf(["jobs", "add"], "--delay 1h --delay 1s"), {
+    message: /--delay is given more than once/,
+  });
+  t.like(optionsOf(["txn"], "--if a=1 --if b=2 --put a=x --put b=y --delete c --delete d"), {
+    if: { a: 1, b: 2 },
+    put: { a: "x", b: "y" },
+    delete: ["c", "d"],
+  });
+  t.deepEqual(optionsOf(["tokens", "create"], "--scope a --scope b").scope, ["a", "b"]);
+});
+
+test("the demo's server refuses a query that it cannot read exactly", async (t) => {
+  const server = createBareServer().get("/", ({ query }) => query);
+  t.deepEqual((await server.inject("/?a=%C3%A9")).json(), { a: "é" });
+  for (const url of ["/?a=1&a=2", "/?a=%E9"]) t.is((await server.inject(url)).statusCode, 400);
+});
