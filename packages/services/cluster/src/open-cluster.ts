@@ -1,4 +1,4 @@
-import { openLog, warnOfSetting, warnOfUnknown } from "@coterie/host";
+import { checkNode, openLog, warnOfSetting, warnOfUnknown } from "@coterie/host";
 import { connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
 import { type ClusterOptions, informing, optionNames } from "./cluster-options.ts";
@@ -48,6 +48,7 @@ const nodeVariables = [
  * Throws `ClusterOptionError`, `ClusterBackupError`, what `createHost` throws, or the signal's reason. If it throws, nothing stays open.
  */
 export async function openCluster(options: ClusterOptions = {}): Promise<ClusterHandle> {
+  checkNode();
   // The logger also gets the warnings from before there is a node or a client.
   const log = openLog(options?.logger);
   try {
