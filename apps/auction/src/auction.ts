@@ -89,8 +89,8 @@ const payment = defineWorkflow({
     let status: Lot["status"] = "expired";
     try {
       await run.waitForEvent("approval", { timeoutMs: 60_000 });
-      const isPaid = await run.step("charge", ({ key, objects }) =>
-        objects.call("account", user, "charge", [key, amount]),
+      const isPaid = await run.step("charge", ({ idempotencyKey, objects }) =>
+        objects.call("account", user, "charge", [idempotencyKey, amount]),
       );
       status = isPaid ? "paid" : "declined";
     } catch (error) {

@@ -24,18 +24,22 @@ export function defineCheckout({ payments, warehouse }: Providers, sales: StoreV
       const cents = prices[product];
       const tell = (text: string) => run.task(sendMail, { to: customer, text });
 
-      // `key` is the same in every attempt of a step.
-      const payment = await run.step("charge", ({ key }) => payments.charge(customer, cents, key));
+      // The key is the same in every attempt of a step.
+      const payment = await run.step("charge", ({ idempotencyKey }) =>
+        payments.charge(customer, cents, idempotencyKey),
+      );
       if (payment === null) return "declined";
 
       const isShipped = await run
-        .step("ship", ({ key }) => warehouse.ship(product, customer, key))
+        .step("ship", ({ idempotencyKey }) => warehouse.ship(product, customer, idempotencyKey))
         .catch((error: unknown) => {
           if (error instanceof StepFailedError) return false;
           throw error;
         });
       if (!isShipped) {
-        await run.step("refund", ({ key }) => payments.refund(payment, key), { retries: 30 });
+        await run.step("refund", ({ idempotencyKey }) => payments.refund(payment, idempotencyKey), {
+          retries: 30,
+        });
         await tell(`We cannot deliver order ${run.id}, and have refunded it.`);
         return "refunded";
       }

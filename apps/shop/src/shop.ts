@@ -16,9 +16,13 @@ export async function startShop(cluster: ClusterHandle, providers: Providers, ro
 
   if (role === "worker") {
     await connectTasks(objects, tasks);
-    await tasks.work(sendMail, ({ input, id }) => providers.mailer.send(input.to, input.text, `mail ${id}`), {
-      concurrency: 5,
-    });
+    await tasks.work(
+      sendMail,
+      ({ input, idempotencyKey }) => providers.mailer.send(input.to, input.text, idempotencyKey),
+      {
+        concurrency: 5,
+      },
+    );
     await tasks.work(exportSales, async ({ progress, signal }) => {
       const lines = ["order,customer,cents"];
       for await (const { value } of sales.entries()) {

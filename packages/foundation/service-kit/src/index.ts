@@ -3,6 +3,7 @@ export { Admission, type AdmissionOptions } from "./admission.ts";
 export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
 export { ChangeWaiter } from "./change-waiter.ts";
 export { ClockJumps } from "./clock-jumps.ts";
+export { drawKey, keyedBy, keyOption } from "./idempotency-key.ts";
 export {
   type InputIssue,
   InvalidInputError,
@@ -24,6 +25,7 @@ export {
 } from "./members/reconciler.ts";
 export { uncountedVoter } from "./members/uncounted.ts";
 export { hasLostVote, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
+export { Marker } from "./node/marker.ts";
 export {
   type GroupOptions,
   type OpenedGroup,
@@ -31,6 +33,7 @@ export {
   type OpenLog,
   openGroup,
 } from "./open-group.ts";
+export { ClusterChangedError } from "./remote/errors.ts";
 export {
   type SessionCommands,
   type SessionDemand,

@@ -167,3 +167,29 @@ test("a caller keeps its context, and neither the connection nor a method sees i
   t.deepEqual([await ask("first"), await ask("second")], ["first", "second"]);
   t.deepEqual(seen, [undefined, undefined, undefined]);
 });
+
+test("a link that is cut off warns with the reason, repeats that rarely, and reports its recovery", async (t) => {
+  const { client, clock, until } = gatewaysOf({ echo });
+  const one = client();
+  const lines: string[] = [];
+  one.link.report = (level, text) => lines.push(`${level} ${text}`);
+  const cutOff = async (seconds: number) => {
+    one.isDown = true;
+    one.wire.cut();
+    const call = one.link.call("test.echo", 1, { timeoutMs: 200_000 });
+    for (let i = 0; i < seconds; i++) await clock.pass(1_000);
+    const metrics = one.link.metrics();
+    one.isDown = false;
+    await until(call);
+    return metrics;
+  };
+  await until(one.link.call("test.echo", 1));
+  t.true((await cutOff(2)).connection_failures_total > 0);
+  t.deepEqual(lines, []);
+  t.true((await cutOff(100)).disconnected_seconds >= 99);
+  t.regex(
+    lines.join("\n"),
+    /^(warn .* no connection .*: refused\..*\n){2}info .* connected again after 10\d s.*$/,
+  );
+  t.is(one.link.metrics().disconnected_seconds, 0);
+});

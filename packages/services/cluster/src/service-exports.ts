@@ -100,7 +100,13 @@ export {
   type QueueOptions,
   type Queues,
 } from "@coterie/queue";
-export { eventStream, InvalidInputError, type StandardSchema, type StreamEvent } from "@coterie/service-kit";
+export {
+  ClusterChangedError,
+  eventStream,
+  InvalidInputError,
+  type StandardSchema,
+  type StreamEvent,
+} from "@coterie/service-kit";
 export { AccessDeniedError } from "@coterie/service-kit/remote";
 export {
   type Change as StoreChange,
@@ -133,6 +139,7 @@ export {
   type DefineTaskOptions,
   defineTask,
   type FailedTask,
+  type FailedTaskContext,
   type HandlerOf,
   type NewTask,
   type RunOptions,

@@ -15,6 +15,7 @@ import "./long-reads.cases.ts";
 import "./metrics.cases.ts";
 import "./metrics-history.cases.ts";
 import "./recovery.cases.ts";
+import "./restored-work.cases.ts";
 import "./starting-node.cases.ts";
 
 const counter = { initial: 0, methods: { add: (object) => ++object.state } };

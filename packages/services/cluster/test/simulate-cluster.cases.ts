@@ -7,6 +7,8 @@ import { chargesOnce, ordersOnce, shipsOnce } from "./simulated-apps.ts";
 
 const code = "SIMULATION_FAILED";
 
+import "./idempotency-keys.cases.ts";
+
 test("the first seed catches one job that takes no time and is not idempotent", async (t) => {
   const { message, seed } = await t.throwsAsync(simulateCluster(chargesOnce(false)), { code });
   t.is(seed, 1);

@@ -1,6 +1,7 @@
+import { createHash } from "node:crypto";
 import { type Clock, isError, OptionError, type Wait } from "@coterie/host";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
-import { continuing } from "@coterie/service-kit";
+import { continuing, keyedBy } from "@coterie/service-kit";
 import { bodyOf, type Row } from "./table.ts";
 
 /** Where a relay delivers to: the result of `cluster.services(["queues", "tasks"])`, for instance. */
@@ -74,13 +75,15 @@ export class Destination {
     }
   }
 
-  #put({ kind, queue, trace }: Row, body: unknown, options: PutOptions): Promise<number> {
+  #put({ kind, queue, trace, uid }: Row, body: unknown, options: PutOptions): Promise<number> {
     const { queues, tasks } = this.#services;
     if (kind === "message") return queues.existing(queue).put(body, options);
     if (kind !== "task")
       throw new Error(`This release does not know rows of the kind ${kind}: upgrade the relay.`);
     if (tasks === undefined) throw new Error("The row is a task: pass { queues, tasks } to the relay.");
-    return tasks.add(queue, body, { ...options, ...continuing(trace) });
+    // A row that is relayed again, for example after a restore, is the same work.
+    const key = createHash("sha256").update(uid).digest("hex").slice(0, 32);
+    return tasks.add(queue, body, { ...options, ...keyedBy(key), ...continuing(trace) });
   }
 
   #settingsOf(queue: string, left: () => Wait): Promise<Settings> {

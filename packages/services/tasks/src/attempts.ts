@@ -11,7 +11,7 @@ import type { TaskMessage } from "./stored-tasks.ts";
 /** A task, as passed to its handler. */
 export interface Task<Input = unknown> {
   readonly input: Input;
-  /** The task's id, which is the same for every attempt. Use the id to make the work idempotent. */
+  /** The task's id, which is the same for every attempt. It is unique only within this cluster. */
   readonly id: number;
   /**
    * How many times the task has been delivered to a worker, starting at 1. This includes deliveries that a worker returned
@@ -33,6 +33,11 @@ export interface Task<Input = unknown> {
 
 /** A task, as the library passes it to a handler. A release may add members. */
 export interface TaskContext<Input = unknown> extends Task<Input> {
+  /**
+   * Pass this to other systems, so that they can ignore a repeated request. It is the same in all attempts, also after `retry` or
+   * a restore. No other task has it, in any cluster.
+   */
+  readonly idempotencyKey: string;
   /** The option `key` of the task. */
   readonly key: string | undefined;
   /**
@@ -148,6 +153,7 @@ export class Attempts {
     const task: TaskContext<Input> = {
       input,
       id,
+      idempotencyKey: idempotencyKeyOf(message),
       key,
       attempt,
       children,
@@ -213,6 +219,10 @@ export class Attempts {
     for (const own of this.#running) own.stop();
   }
 }
+
+/** An earlier release, or a plain `put`, adds a task without a key. */
+export const idempotencyKeyOf = (message: Delivery<TaskMessage<unknown>>): string =>
+  message.body.idempotencyKey ?? message.fingerprint!;
 
 const isCancelled = ({ signal }: Delivery): boolean => signal.reason instanceof DeliveryCancelledError;
 

@@ -1,6 +1,7 @@
 import { type Consumer, type Delivery, type Queue, reasonOf } from "@coterie/queue";
+import { idempotencyKeyOf } from "./attempts.ts";
 import { TaskFailedError } from "./errors.ts";
-import type { FailedTask } from "./options.ts";
+import type { FailedTaskContext } from "./options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 import { startProcess } from "./task-spans.ts";
 
@@ -12,7 +13,7 @@ export function failureQueueOf(name: string): string {
 /** The command that fails a task also puts a copy into `queue`. So the hook runs at least once, whichever process crashes. */
 export function consumeFailures<Input>(
   queue: Queue<TaskMessage<Input>>,
-  onFailure: (task: FailedTask<Input>) => unknown,
+  onFailure: (task: FailedTaskContext<Input>) => unknown,
   concurrency: number,
   warn: (text: string) => void,
 ): Consumer {
@@ -24,6 +25,7 @@ export function consumeFailures<Input>(
     const call = (): unknown =>
       onFailure({
         id,
+        idempotencyKey: idempotencyKeyOf(message),
         input: body.input,
         error: new TaskFailedError(name, id, reason, attempts, "failed", cause),
       });

@@ -1,6 +1,6 @@
-import { OptionError } from "@coterie/host";
+import { OptionError, type Random } from "@coterie/host";
 import type { ChildOutcome, ErrorInfo, Flow } from "@coterie/queue";
-import { traceOption } from "@coterie/service-kit";
+import { drawKey, keyOption, traceOption } from "@coterie/service-kit";
 import { checkInput, type DefinedTask, type NewTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
@@ -35,8 +35,8 @@ export interface Converted {
   readonly traced: { readonly name: string; readonly body: object }[];
 }
 
-/** Converts tasks to messages. Throws `OptionError` and `InvalidInputError`. */
-export function flowsOf(tasks: readonly NewTask[], isTraced: boolean): Converted {
+/** Converts tasks to messages. `random` draws their idempotency keys. Throws `OptionError` and `InvalidInputError`. */
+export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: Random): Converted {
   const traced: Converted["traced"] = [];
   const checks: Promise<unknown>[] = [];
   const names = new Set<string>();
@@ -68,7 +68,9 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean): Converted
       // A later task may throw before the caller waits for this check.
       check?.catch(() => {});
       if (check) checks.push(check);
-      const body: TaskMessage<unknown> = onChildFailure === "fail" ? { input } : { input, onChildFailure };
+      const idempotencyKey = keyOption(task) ?? (random && drawKey(random));
+      const body: TaskMessage<unknown> =
+        onChildFailure === "fail" ? { input, idempotencyKey } : { input, idempotencyKey, onChildFailure };
       if (isTraced && traceOption(task) !== false) traced.push({ name, body });
       return {
         ...options,

@@ -19,6 +19,7 @@ export { createTasks } from "./node-tasks.ts";
 export type {
   BalancerOptions,
   FailedTask,
+  FailedTaskContext,
   ScheduleOptions,
   TasksOptions,
   TaskWorkOptions,

@@ -46,13 +46,19 @@ export interface FailedTask<Input = unknown> {
   readonly error: TaskFailedError;
 }
 
+/** A failed task, as the library passes it to `onFailure`. A release may add members. */
+export interface FailedTaskContext<Input = unknown> extends FailedTask<Input> {
+  /** The key that the task's handler has got. For a request of the hook itself, such as a refund, add a suffix. */
+  readonly idempotencyKey: string;
+}
+
 /** Options of a worker, with its hook. */
 export interface TaskWorkOptions<Input = unknown> extends WorkOptions {
   /**
    * Called at least once for each task that has failed permanently, in any process with this hook. If it throws, it is called
    * again later. Default: none.
    */
-  readonly onFailure?: ((task: FailedTask<Input>) => unknown) | undefined;
+  readonly onFailure?: ((task: FailedTaskContext<Input>) => unknown) | undefined;
 }
 
 export interface ScheduleOptions {

@@ -89,8 +89,8 @@ export class QueuedTasks implements TasksHandle {
     this.#replies = new Replies(host, queues, replies);
     this.#stored = new StoredTasks(host.clock, queues, this.#replies);
     this.#history = new TaskHistory(host.clock, queues);
-    this.#producer = new TaskProducer(host.clock, queues, this.#replies);
-    this.#schedules = new Schedules(host.clock, queues, (text) => this.#warn(text), storing);
+    this.#producer = new TaskProducer(host, queues, this.#replies);
+    this.#schedules = new Schedules(host, queues, (text) => this.#warn(text), storing);
   }
 
   /** A lost run must be reported even on a host that shows no warnings. */

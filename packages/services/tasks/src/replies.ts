@@ -116,7 +116,10 @@ export class Replies {
     this.#queues = queues;
     this.#route = route;
     this.#outputs = new Waiting(host.clock);
+    host.failed?.addEventListener("abort", this.#onFailed);
   }
+
+  readonly #onFailed = (): void => this.#outputs.refuseAll(() => stoppedBy(this.#host.failed.reason));
 
   /**
    * Adds a task with `put`, and waits for its output. Throws `TaskFailedError`, `TimeoutError`, the signal's reason, or `put`
@@ -260,6 +263,7 @@ export class Replies {
 
   async dispose(error: () => Error, time: Deadline): Promise<void> {
     this.#closed = error;
+    this.#host.failed?.removeEventListener("abort", this.#onFailed);
     this.#outputs.refuseAll(
       () =>
         new StoppedError(

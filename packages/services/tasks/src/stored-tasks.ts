@@ -18,6 +18,8 @@ import type { Replies, ReplyTo } from "./replies.ts";
 /** The message for a task in its queue. */
 export interface TaskMessage<Input> {
   readonly input: Input;
+  /** Earlier releases do not store one. */
+  readonly idempotencyKey?: string | undefined;
   readonly replyTo?: ReplyTo;
   readonly scheduledAt?: Date;
   readonly onChildFailure?: "continue";

@@ -1,6 +1,6 @@
-import { type Clock, Deadline, type Wait } from "@coterie/host";
+import { type Clock, Deadline, type Host, type Random, type Wait } from "@coterie/host";
 import type { Flow, PutOptions, Queue, Queues } from "@coterie/queue";
-import { activeTracer, type Span, type TraceContext } from "@coterie/service-kit";
+import { activeTracer, drawKey, keyOption, type Span, type TraceContext } from "@coterie/service-kit";
 import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
 import { type AddedTask, addedTasksOf, type Converted, flowsOf } from "./flows.ts";
 import { openQueue } from "./open-queue.ts";
@@ -18,11 +18,13 @@ type Parent = TraceContext | undefined;
 /** Puts tasks into their queues, and creates the queues. A delayed task does not hold back the other tasks with its key. */
 export class TaskProducer {
   readonly #clock: Clock;
+  readonly #random: Random;
   readonly #queues: Queues;
   readonly #replies: Replies;
 
-  constructor(clock: Clock, queues: Queues, replies: Replies) {
+  constructor({ clock, random }: Host, queues: Queues, replies: Replies) {
     this.#clock = clock;
+    this.#random = random;
     this.#queues = queues;
     this.#replies = replies;
   }
@@ -34,7 +36,11 @@ export class TaskProducer {
     parent: Parent,
   ): Promise<number> {
     const span = startSend(nameOf(task), parent);
-    return endSend(span, this.#add(task, withTrace({ input }, span?.context ?? parent), options));
+    const idempotencyKey = keyOption(options) ?? drawKey(this.#random);
+    return endSend(
+      span,
+      this.#add(task, withTrace({ input, idempotencyKey }, span?.context ?? parent), options),
+    );
   }
 
   async #add(
@@ -56,10 +62,16 @@ export class TaskProducer {
     const time = new Deadline(this.#clock, options);
     const span = startSend(nameOf(task), undefined);
     const queue = await failWith(span, () => this.#open(task, input, time));
+    const idempotencyKey = drawKey(this.#random);
     const send = (replyTo: ReplyTo): Promise<number> =>
       endSend(
         span,
-        put(queue, withTrace({ input, replyTo }, span?.context), withDefaults(task, options), time),
+        put(
+          queue,
+          withTrace({ input, idempotencyKey, replyTo }, span?.context),
+          withDefaults(task, options),
+          time,
+        ),
       );
     return failWith(span, () => this.#replies.ask(nameOf(task), send, onProgress, time));
   }
@@ -73,7 +85,7 @@ export class TaskProducer {
 
   async addAll(tasks: readonly NewTask[], options: AddAllOptions, parent: Parent): Promise<AddedTask[]> {
     const time = new Deadline(this.#clock, options);
-    const { span, ...converted } = tracedFlowsOf(tasks, parent);
+    const { span, ...converted } = tracedFlowsOf(tasks, parent, this.#random);
     const flows = await failWith(span, () => this.#prepare(converted, time));
     const ids = await endSend(span, this.#queues.putFlow(flows, { ...options, ...time.left }));
     return addedTasksOf(flows, ids.values());
@@ -81,7 +93,7 @@ export class TaskProducer {
 
   async runFlow(task: NewTask, options: AddAllOptions, onProgress: Listener): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
-    const { span, ...converted } = tracedFlowsOf([task], undefined);
+    const { span, ...converted } = tracedFlowsOf([task], undefined, this.#random);
     const root = (await failWith(span, () => this.#prepare(converted, time)))[0]!;
     const putFlow = async (replyTo: ReplyTo): Promise<number> => {
       const body = { ...(root.body as TaskMessage<unknown>), replyTo };
@@ -98,8 +110,12 @@ export class TaskProducer {
 }
 
 /** All tasks of one call share one span. */
-function tracedFlowsOf(tasks: readonly NewTask[], parent: Parent): Converted & { span?: Span | undefined } {
-  const converted = flowsOf(tasks, parent !== undefined || activeTracer() !== undefined);
+function tracedFlowsOf(
+  tasks: readonly NewTask[],
+  parent: Parent,
+  random: Random,
+): Converted & { span?: Span | undefined } {
+  const converted = flowsOf(tasks, parent !== undefined || activeTracer() !== undefined, random);
   const { traced } = converted;
   if (traced.length === 0) return converted;
   const { name } = traced[0]!;

@@ -1,6 +1,6 @@
 // Calls with several steps, one of which fails, is slow, or meets another call.
 
-import { BusyError, Deadline, StoppedError, TimeoutError } from "@coterie/host";
+import { BusyError, Deadline, StoppedError, seededRandom, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { Attempts } from "../src/attempts.ts";
@@ -81,7 +81,7 @@ test("each call keeps to its timeout over all its steps, and passes its signal t
       };
     const steps = ["open", "put", "pause", "reschedule", ...Object.keys(results)];
     const queues = { existing: () => queues, ...Object.fromEntries(steps.map((name) => [name, step(name)])) };
-    await createTasks({ clock }, queues)[method](...args, {
+    await createTasks({ clock, random: seededRandom(1) }, queues)[method](...args, {
       timeoutMs: 1_000,
       signal,
       ...(method === "list" && { state: "failed" }),

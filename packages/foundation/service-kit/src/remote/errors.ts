@@ -13,6 +13,17 @@ export class AccessDeniedError extends Error {
   readonly mayCommit: boolean = false;
 }
 
+/**
+ * A client has stopped, because its address now leads to another cluster, as after a restore or a recovery.
+ * - May have happened: check `mayCommit`
+ * - What to do: Restart the client. If nobody has restored the cluster, check that all nodes behind the address are one cluster.
+ */
+export class ClusterChangedError extends Error {
+  readonly code = "COTERIE_CLUSTER_CHANGED";
+  override readonly name = "ClusterChangedError";
+  readonly mayCommit: boolean = false;
+}
+
 /** An error as a gateway sends it: its plain fields, and the names of its classes, beginning with its own. */
 export interface SentError {
   readonly classes: readonly string[];

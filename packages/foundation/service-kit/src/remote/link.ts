@@ -15,7 +15,13 @@ import {
 import { CommandTooLargeError } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
 import type { Carrier } from "./carrier.ts";
-import { AccessDeniedError, type ErrorClasses, receivedError, type SentError } from "./errors.ts";
+import {
+  AccessDeniedError,
+  ClusterChangedError,
+  type ErrorClasses,
+  receivedError,
+  type SentError,
+} from "./errors.ts";
 import {
   decode,
   encode,
@@ -38,6 +44,7 @@ export interface LinkOptions {
   readonly dial: (signal: AbortSignal) => Promise<Carrier>;
   /** Called when the link begins or ceases to need the process. */
   readonly keepAlive?: (isNeeded: boolean) => void;
+  /** Gets the reports about a lost connection, until `Link.report` is replaced. */
   readonly warn?: (text: string) => void;
   /** How long a gateway may be silent while a call waits. Default: 3,000. */
   readonly silenceMs?: number;
@@ -63,6 +70,8 @@ const dialMs = 5_000;
 const backoffMs = { first: 20, max: 1_000 };
 /** The slowest network that a client waits for: 1 MB/s. */
 const slowBytesPerMs = 1_000;
+/** A link without a connection warns after this time, and then repeats the warning. */
+const outageMs = { first: 5_000, again: 60_000 };
 /** The number of `hello` and of pings. */
 const ownCall = 0xffff_ffff;
 const ping: Uint8Array = encode(["ping", null]);
@@ -92,7 +101,13 @@ export class Link implements Disposable {
   readonly stopped: AbortSignal = this.#stop.signal;
   /** Whether the link has stopped because it was disposed of. */
   isClosed = false;
-  readonly #counts = { calls: 0, resent: 0, connections: 0 };
+  /** Gets a warning while the link cannot connect again, and a message once it has. */
+  report: (level: "warn" | "info", text: string) => void = (level, text) => {
+    if (level === "warn") this.#options.warn?.(text);
+  };
+  readonly #counts = { calls: 0, resent: 0, connections: 0, failures: 0 };
+  /** Set from the first attempt to connect again until an attempt succeeds. */
+  #outage: { readonly since: number; warnedAt?: number } | undefined;
   #connection: Connection | undefined;
   #welcome: Welcome | undefined;
   #isConnecting = false;
@@ -132,9 +147,19 @@ export class Link implements Disposable {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    const { calls, resent, connections } = this.#counts;
+    const { calls, resent, connections, failures } = this.#counts;
     const now = { connected: Number(this.#connection?.isReady === true), calls_open: this.#waiting.size };
-    return { ...now, calls_total: calls, calls_resent_total: resent, connections_total: connections };
+    const outage = {
+      disconnected_seconds: this.#outageSeconds,
+      connection_failures_total: failures,
+    };
+    return {
+      ...now,
+      ...outage,
+      calls_total: calls,
+      calls_resent_total: resent,
+      connections_total: connections,
+    };
   }
 
   /** Keeps the process running until the returned function is called. A call that waits does this by itself. */
@@ -220,6 +245,7 @@ export class Link implements Disposable {
     this.#isConnecting = true;
     const { clock, random } = this.#options;
     while (this.#waiting.size > 0 && !this.#connection?.isReady && !this.stopped.aborted) {
+      if (this.#welcome) this.#outage ??= { since: clock.now() };
       const pauseMs = Math.min(backoffMs.max, backoffMs.first * 2 ** (this.#attempts - 1));
       try {
         if (this.#attempts++ > 0) await sleep(clock, pauseMs * (0.5 + random.float() / 2), this.stopped);
@@ -227,13 +253,32 @@ export class Link implements Disposable {
       } catch (error) {
         if (error instanceof AccessDeniedError || error instanceof OptionError) this.stop(error);
         else this.#drop(errorText(error));
+        if (!this.stopped.aborted) this.#onFailedAttempt();
       }
     }
     this.#isConnecting = false;
   }
 
+  get #outageSeconds(): number {
+    return this.#outage ? Math.round((this.clock.now() - this.#outage.since) / 1_000) : 0;
+  }
+
+  #onFailedAttempt(): void {
+    this.#counts.failures++;
+    const outage = this.#outage;
+    if (outage === undefined) return;
+    const { since, warnedAt } = outage;
+    const now = this.clock.now();
+    if (now < (warnedAt === undefined ? since + outageMs.first : warnedAt + outageMs.again)) return;
+    outage.warnedAt = now;
+    this.report(
+      "warn",
+      `The client has had no connection to the cluster for ${this.#outageSeconds} s: ${this.#problem}. Its workers, watches and calls wait while it keeps trying. Check the nodes and the network.`,
+    );
+  }
+
   async #open(): Promise<void> {
-    const { clock, dial, warn } = this.#options;
+    const { clock, dial } = this.#options;
     const late = new AbortController();
     const inTime = <Value>(step: Promise<Value>, timeoutMs: number): Promise<Value> =>
       within(clock, step, { signal: this.stopped, timeoutMs }, () => new Error("a node did not answer"));
@@ -260,10 +305,19 @@ export class Link implements Disposable {
     const welcome = await inTime(connection.welcomed.promise, this.#silenceMs);
     if (this.#connection !== connection) return;
     const earlier = this.#welcome;
-    if (earlier && !earlier.cluster.some((mark) => welcome.cluster.includes(mark)))
-      warn?.(
-        `The client was connected to node ${earlier.node}, and is now connected to node ${welcome.node} of another cluster. If the cluster was restored or recovered, restart the client. Otherwise, make all nodes behind the address one cluster.`,
+    // Sessions, leases and positions mean something else in another cluster.
+    if (earlier?.cluster.length && !earlier.cluster.some((mark) => welcome.cluster.includes(mark)))
+      return this.stop(
+        new ClusterChangedError(
+          `The client was connected to node ${earlier.node}, and has now reached node ${welcome.node} of another cluster. If the cluster was restored or recovered, restart the client. Otherwise, make all nodes behind the address one cluster.`,
+        ),
       );
+    if (this.#outage?.warnedAt !== undefined)
+      this.report(
+        "info",
+        `The client is connected again after ${this.#outageSeconds} s, to node ${welcome.node}.`,
+      );
+    this.#outage = undefined;
     this.#welcome = welcome;
     this.#counts.connections++;
     connection.isReady = true;

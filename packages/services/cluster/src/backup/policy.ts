@@ -55,8 +55,8 @@ export function roleIn(
 }
 
 /**
- * The revision from which a cluster continues that is restored at this time: 100 for each millisecond since 2026. No cluster uses
- * revisions that fast, so this is beyond the revisions of the lost cluster, and of earlier restores of the same backup.
+ * The number from which a cluster continues that is restored or recovered at this time: 100 for each millisecond since 2026. No cluster uses
+ * ids or fencing tokens that fast, so this is beyond those of the lost cluster, and of earlier restores of the same backup.
  */
 export const firstRevisionAt = (wallMs: number): number =>
   100 * Math.max(0, Math.floor(wallMs) - Date.UTC(2026, 0));

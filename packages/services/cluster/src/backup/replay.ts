@@ -15,7 +15,6 @@ import type { BackupRights } from "./policy.ts";
 export interface AfterReplay {
   /** The time of the restored point. */
   readonly time: number;
-  readonly firstRevision: number;
   readonly pausesQueues: boolean;
   readonly restoredAfter: BackupRights["restoredAfter"];
 }
@@ -56,16 +55,12 @@ export async function replay(
 
 /** Call this once all services have caught up. After a crash, call it again. */
 export async function finishReplay(
-  { firstRevision, pausesQueues, restoredAfter }: AfterReplay,
+  { pausesQueues, restoredAfter }: AfterReplay,
   parts: { readonly record: RecordLog; readonly groups: OpenGroups; readonly queues: Queues | undefined },
   signal: AbortSignal,
 ): Promise<void> {
-  const { record, groups, queues } = parts;
+  const { record, queues } = parts;
   const wait = { signal, timeoutMs: 2 ** 30 };
-  // Both state machines have this command, but their services do not offer it.
-  for (const [name, group] of [...groups])
-    if (name.startsWith("store") || name === "coordination")
-      await (group as RecordLog).propose({ type: "advance", revision: firstRevision } as never, wait);
   if (pausesQueues && queues)
     for (const name of await queues.names(wait))
       if (!isReserved(name)) await queues.existing(name).pause(wait);

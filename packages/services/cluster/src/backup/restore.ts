@@ -8,7 +8,6 @@ import { type ServicesOptions, unknownService, versionOfService } from "../node/
 import { Archive } from "./archive.ts";
 import { type BackupHeader, newerBackup, readBackup } from "./backup-file.ts";
 import { findPoint } from "./points.ts";
-import { firstRevisionAt } from "./policy.ts";
 import { replay } from "./replay.ts";
 import type { RestoreSettings } from "./settings.ts";
 
@@ -65,14 +64,15 @@ export async function restoreBackup(
     for (const name of groupsOf(origin.restored ?? [], origin.restoredCounts)) await raft.destroy(name);
   const afterReplay = point && {
     time: point.header.time,
-    firstRevision: firstRevisionAt(Math.max(host.clock.wall(), point.header.time)),
     pausesQueues: settings.paused === true,
     restoredAfter: point.restoredAfter,
   };
+  const takenAt = point?.header.time ?? base.takenAt;
   await origin.update({
     restored: services,
     restoredTokens: tokens,
     restoredCounts: counts,
+    restoredTime: takenAt,
     afterReplay,
     isFromBackup: true,
   });
@@ -87,5 +87,5 @@ export async function restoreBackup(
     await documents?.import({ name: part.document, bytes: Buffer.concat(chunks) }, { signal });
   });
   if (point) await replay(archive, point, raft, documents);
-  return { cluster: base.cluster, services, takenAt: point?.header.time ?? base.takenAt };
+  return { cluster: base.cluster, services, takenAt };
 }

@@ -35,7 +35,6 @@ export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>, name
     dial,
     name,
     keepAlive: (isNeeded) => void (isNeeded ? timer.ref() : timer.unref()),
-    warn,
   });
   link.stopped.addEventListener("abort", () => clearInterval(timer));
   return link;
@@ -58,6 +57,8 @@ export function clientHost(link: Link, local?: LocalNode, logger?: Logger): Host
   link.stopped.addEventListener("abort", () => link.isClosed || fail(link.stopped.reason));
   link.stopped.addEventListener("abort", log.close);
   if (link.stopped.aborted) log.close();
+  // Without a logger, the end of a problem appears where its warning did.
+  link.report = (level, text) => log.write(logger ? level : "warn", text);
   metrics.add("client", () => link.metrics());
   return {
     id: link.id,

@@ -11,6 +11,11 @@ import {
   type TokenTable,
 } from "./token-table.ts";
 
+interface Jump {
+  readonly to: number;
+  readonly done: readonly string[];
+}
+
 /** What all nodes of a cluster agree on. */
 export interface ClusterRecord {
   /** The first voters of each service that was ever opened, by the service's name. */
@@ -21,6 +26,8 @@ export interface ClusterRecord {
   readonly leaving: Readonly<Record<NodeId, number>>;
   readonly tokens?: TokenTable;
   readonly backup?: BackupRights;
+  /** After a restore or a recovery: the number beyond which the services continue, and the groups that already do. */
+  readonly jump?: Jump;
   /** Missing if the store has no shards. */
   readonly sharding?: Sharding;
 }
@@ -41,6 +48,8 @@ export type RecordCommand =
   | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number }
   /** Adds writers of the continuous backup. */
   | ({ readonly type: "backup"; readonly writers: readonly string[] } & BackupRights)
+  | { readonly type: "jump"; readonly to: number }
+  | { readonly type: "jumped"; readonly group: string }
   | TokenCommand;
 
 type RecordResult = TokenRefusal | null;
@@ -51,6 +60,7 @@ type Writable = {
   leaving: Record<NodeId, number>;
   releases?: Record<string, string>;
   tokens?: TokenTable;
+  jump?: Jump;
   backup?: BackupRights;
   sharding?: Sharding;
 };
@@ -70,6 +80,7 @@ export function founding(
 }
 
 function versionOf(command: RecordCommand): number {
+  if (command.type === "jump" || command.type === "jumped") return 3;
   if (command.type === "backup" || command.type === "place" || (command.type === "found" && command.counts))
     return 2;
   return Number(isAboutTokens(command));
@@ -80,7 +91,7 @@ export function clusterRecord(
   onChange: () => void,
 ): StateMachine<RecordCommand, RecordResult, null, ClusterRecord> {
   return stateMachine<Writable, RecordCommand, RecordResult, null, ClusterRecord>({
-    version: 2,
+    version: 3,
     versionOf,
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {
@@ -98,6 +109,9 @@ export function clusterRecord(
         const earlier = record.backup?.writers?.filter((id) => !writers.includes(id)) ?? [];
         record.backup = { ...record.backup, ...more, writers: [...earlier, ...writers].slice(-writersMax) };
       } else if (command.type === "place") record.sharding &&= { ...record.sharding, nodes: command.nodes };
+      else if (command.type === "jump") record.jump = { to: command.to, done: [] };
+      else if (command.type === "jumped")
+        record.jump &&= { ...record.jump, done: [...new Set([...record.jump.done, command.group])] };
       else if (command.type !== "leave") {
         const { type, release } = command as { readonly type: string; readonly release?: string };
         throw new NewerDataError(`The cluster's log has the unknown command ${type}`, release);

@@ -12,6 +12,7 @@ interface Stored {
   readonly restored?: readonly string[];
   readonly restoredTokens?: TokenTable;
   readonly restoredCounts?: ShardCounts;
+  readonly restoredTime?: number;
   readonly afterReplay?: AfterReplay;
   readonly isFromBackup?: boolean;
   /** Missing until the node has decided how it starts. */
@@ -100,6 +101,11 @@ export class Origin {
   /** The shards of that backup. */
   get restoredCounts(): ShardCounts | undefined {
     return this.#stored.restoredCounts;
+  }
+
+  /** The time of that backup. */
+  get restoredTime(): number | undefined {
+    return this.#stored.restoredTime;
   }
 
   /** The tokens of that backup. */

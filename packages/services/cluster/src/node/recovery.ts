@@ -1,9 +1,14 @@
 import type { NodeId } from "@coterie/host";
 import { type GroupsRecoveryReport, recoverGroups } from "@coterie/raft";
+import { Marker } from "@coterie/service-kit";
 import { recovering, recoverNode } from "@coterie/service-kit/node";
 import type { Disk } from "@coterie/storage";
 import { hasLeftShard, shardNames } from "@coterie/store/face";
 import { ClusterOptionError } from "../errors.ts";
+import { recordGroup } from "./groups.ts";
+
+/** Exists from a recovery until the cluster's record says that the services must skip the lost numbers. */
+export const recovered: Marker = new Marker("cluster", "recovered");
 
 /** Recovers all groups of a stopped node, or only reports what that would do. Throws the errors of `recoverGroups`. */
 export async function recoverOn(disk: Disk, id: NodeId, acceptLoss: boolean): Promise<GroupsRecoveryReport> {
@@ -19,7 +24,10 @@ export async function recoverOn(disk: Disk, id: NodeId, acceptLoss: boolean): Pr
     );
   if (!acceptLoss) return plan;
   if (plan.lost.size > 0 || (await recovering.isSet(disk)))
-    return recoverNode(disk, 1, () => recoverGroups(disk, { id, acceptLoss }));
+    return recoverNode(disk, 1, async () => {
+      if (!plan.refused.has(recordGroup)) await recovered.set(disk);
+      return recoverGroups(disk, { id, acceptLoss });
+    });
   await recovering.clear(disk);
   return plan;
 }

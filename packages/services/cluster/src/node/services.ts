@@ -14,6 +14,7 @@ import { limitedServices } from "../core/quota.ts";
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
+import { type JumpParts, NumberJump } from "./number-jump.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
@@ -45,7 +46,7 @@ export interface ServicesOptions {
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
 }
 
-export interface ServicesParts {
+export interface ServicesParts extends JumpParts {
   readonly host: Host;
   readonly raft: RaftGroups;
   /** The services add their groups here. */
@@ -102,12 +103,14 @@ export class Services implements AsyncDisposable {
   readonly #failed: Set<string> = new Set();
   /** Stops hastening the first election, for each group. */
   readonly #stops: Map<string, () => void> = new Map();
+  readonly #jump: NumberJump;
   #store: Store | undefined;
   /** Fires the stored schedules once the queues are open, even if the program uses no tasks. */
   scheduler: Scheduler | undefined;
 
   constructor(parts: ServicesParts) {
     this.#parts = parts;
+    this.#jump = new NumberJump(parts);
   }
 
   get names(): readonly ServiceName[] {
@@ -146,7 +149,10 @@ export class Services implements AsyncDisposable {
         },
       );
     }
-    return opening as Promise<ClusterServices[Name]>;
+    const usable = opening.then((service) => this.#jump.complete(name).then(() => service));
+    // Not every caller waits for the service.
+    usable.catch(() => {});
+    return usable as Promise<ClusterServices[Name]>;
   }
 
   /**
@@ -227,7 +233,7 @@ export class Services implements AsyncDisposable {
             voters,
           });
           this.#parts.meter.watch(queues);
-          this.scheduler = new Scheduler(host, queues);
+          this.scheduler = new Scheduler(host, queues, () => this.#jump.complete(name));
           return queues;
         }
         case "documents":
@@ -250,6 +256,7 @@ export class Services implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#jump[Symbol.dispose]();
     const services = await Promise.allSettled(this.#opening.values());
     this.scheduler?.[Symbol.dispose]();
     for (const stop of this.#stops.values()) stop();

@@ -8,6 +8,7 @@ import {
   type RaftGroupsOptions,
 } from "@coterie/raft";
 import { type Group, openCalls } from "@coterie/service-kit/node";
+import { firstRevisionAt } from "../backup/policy.ts";
 import { type BackupSource, type Restore, restoreBackup } from "../backup/restore.ts";
 import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterHandle } from "../cluster.ts";
@@ -35,7 +36,7 @@ import { recordGroup } from "./groups.ts";
 import { publishNoDisk, publishZone } from "./metadata.ts";
 import { Origin } from "./origin.ts";
 import { QuotaKeeper } from "./quota-keeper.ts";
-import { demandCompleteRecovery } from "./recovery.ts";
+import { demandCompleteRecovery, recovered } from "./recovery.ts";
 import { type SeedAddresses, SeedSearch } from "./seed-search.ts";
 import type { ServicesOptions } from "./services.ts";
 
@@ -193,6 +194,11 @@ export async function startCluster(
       damagedLogs.discard(raft, recordGroup, error, undefined, { signal }).then(openRecord),
     );
     stopHastening = hastenFirstElection(host, record);
+    if (origin.restored || origin.afterReplay || (await recovered.isSet(host.disk))) {
+      const to = firstRevisionAt(Math.max(host.clock.wall(), origin.restoredTime ?? 0));
+      await record.propose({ type: "jump", to }, { signal, timeoutMs: 2 ** 30 });
+      await recovered.clear(host.disk);
+    }
     // Before other nodes are added, because this node must be the only first voter of the restored groups.
     for (const service of origin.restored ?? [])
       await record.propose(founding(service, [host.id], restoredCounts(origin.restoredCounts, counts)), {

@@ -13,7 +13,8 @@ export function loneHost(clock: Clock, warn: (text: string) => void, onWrite: ()
     epoch: 1,
     clock,
     warn: (text) => warn(text),
-    random: seededRandom(id),
+    // biome-ignore lint/plugin: two test clusters must not draw the same idempotency keys.
+    random: seededRandom(crypto.randomUUID()),
     transport: loopback(clock),
     disk: watchedDisk(onWrite),
     failed: failure.signal,

@@ -57,7 +57,7 @@ export async function continueFailureHook(
   jobs.start(object, `${key} ${attempt}`, (signal, objects) =>
     inStepSpan(trace, watched, signal, () =>
       runWatched(objects.host, watched, () =>
-        onFailure({ id, input: input as never, error, key, attempt, signal, objects }),
+        onFailure({ id, input: input as never, error, key, idempotencyKey: key, attempt, signal, objects }),
       ),
     ),
   );

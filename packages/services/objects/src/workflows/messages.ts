@@ -52,7 +52,7 @@ export class Messages {
     const { trace } = this.#run;
     this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
       command.kind === "task"
-        ? addTask(objects, address, command, signal, trace)
+        ? addTask(objects, address, child, command, signal, trace)
         : callChild(objects, command.type, child, method, args, signal, continuing(trace)),
     );
   }

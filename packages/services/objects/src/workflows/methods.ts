@@ -1,6 +1,6 @@
 // The methods of a run that also work without the workflow's code.
 import { chooseOptions, OptionError } from "@coterie/host";
-import { type StandardSchema, traceIdIn, validateInput } from "@coterie/service-kit";
+import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-kit";
 import { hooksKey, limiterName, runtimeOf, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
@@ -160,8 +160,9 @@ export function create(
   { value: input, tags, key: limitKey, isChecked }: Start,
   parent?: Address,
 ): void {
-  const { type, name, now: startedAt, objects } = object;
-  const key = keyOf(objects.prefix, type, name, startedAt);
+  const { name, now: startedAt, objects } = object;
+  // If a restored parent starts its child again, the child's steps get the same keys as before.
+  const key = parent ? keyOf(parent.runKey, parent.step, name) : drawKey(objects.host.random);
   const inputItem = object.items.add({ value: storable(input, "The input of the run") });
   const { trace } = runtimeOf(object);
   object.state.run = {

@@ -36,6 +36,7 @@ export async function runAttempt(given: Attempt, work: (step: WorkflowStep) => u
   let isOver = false;
   const step: WorkflowStep = {
     key,
+    idempotencyKey: key,
     attempt,
     signal,
     objects: attempt > 1 ? withAge(objects, firstAt) : objects,

@@ -1,12 +1,13 @@
 // The output of steps is stored as broadcasts of their run. The last broadcast of a run that has ended is its status.
 import { OptionError, sleep } from "@coterie/host";
 import { abortableStream, type StreamEvent } from "@coterie/service-kit";
+import { publicMarkOf } from "@coterie/service-kit/remote";
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";
 import { notFound } from "./methods.ts";
 import { type ReadRun, readRun } from "./run-index.ts";
-import { hasEnded, type Output } from "./state.ts";
+import { hasEnded, keyOf, type Output } from "./state.ts";
 
 interface OfStep {
   /** The name of the step. */
@@ -29,7 +30,7 @@ export interface StreamOptions {
 
 /** The reader has got the first `count` events of the broadcast `sequence`, and all before. */
 interface Position {
-  /** Differs from that of an earlier run with the same id. */
+  /** Differs from that of an earlier run with the same id, and changes with a restore or a recovery. */
   readonly run: string;
   readonly sequence: number;
   readonly count: number;
@@ -38,7 +39,12 @@ interface Position {
 const retryMs = 200;
 
 const cursorOf = ({ run, sequence, count }: Position): string => `${run}.${sequence}.${count}`;
-const markOf = ({ run }: ReadRun): string => run.key.slice(0, 8);
+
+/** The values of `Position.run` that are valid in this cluster. The last one is that of earlier releases. */
+function marksOf({ host }: Objects, runKey: string): string[] {
+  const keys = (host.founderMarks?.() ?? []).map((mark) => keyOf(runKey, publicMarkOf(mark)));
+  return [...keys, runKey].map((key) => key.slice(0, 8));
+}
 
 function positionOf(cursor: unknown): Position {
   const [, run, sequence, count] = /^([0-9a-f]{8})\.(\d{1,15})\.(\d{1,15})$/.exec(String(cursor)) ?? [];
@@ -74,12 +80,14 @@ async function* follow(
 ): AsyncGenerator<RunStreamEvent> {
   let stored = await readPatiently(objects, type, id, signal);
   if (stored === undefined) throw notFound(type, id);
-  const run = markOf(stored);
+  const { key } = stored.run;
+  const marks = marksOf(objects, key);
+  const run = marks[0]!;
   let at: Position = { run, sequence: (stored.run.streamAfter ?? stored.record.base) + 1, count: 0 };
-  if (after?.run === run && after.sequence <= stored.record.b[2] + 1) at = after;
+  if (after && marks.includes(after.run) && after.sequence <= stored.record.b[2] + 1) at = after;
   else if (after) yield { type: "gap", cursor: cursorOf(at) };
   for (let isLost = false; ; stored = await readPatiently(objects, type, id, signal)) {
-    if (stored === undefined || markOf(stored) !== run) {
+    if (stored === undefined || stored.run.key !== key) {
       if (isLost) yield { type: "gap", cursor: cursorOf(at) };
       return;
     }

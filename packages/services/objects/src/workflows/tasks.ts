@@ -1,5 +1,5 @@
 import { type ErrorInfo, OptionError } from "@coterie/host";
-import { continuing, type TraceContext, untraced } from "@coterie/service-kit";
+import { continuing, keyedBy, type TraceContext, untraced } from "@coterie/service-kit";
 import type { Objects } from "../definition.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
@@ -89,6 +89,7 @@ export function tasksOf(objects: Connected): WorkflowTasks {
 export async function addTask(
   objects: Connected,
   to: Address,
+  idempotencyKey: string,
   { name, input, labels, definition }: Command & { kind: "task" },
   signal: AbortSignal,
   trace: TraceContext | undefined,
@@ -102,7 +103,14 @@ export async function addTask(
       // Searches for tasks should not find this report.
       keep: false,
       ...untraced,
-      children: [{ name, input, ...(definition?.with(input as never, labels as never) ?? labels) }],
+      children: [
+        {
+          name,
+          input,
+          ...(definition?.with(input as never, labels as never) ?? labels),
+          ...keyedBy(idempotencyKey),
+        },
+      ],
     },
     continuing(trace),
   );

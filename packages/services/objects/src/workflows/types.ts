@@ -4,18 +4,23 @@ import type { Objects } from "../definition.ts";
 
 /** What the work of a step gets. */
 export interface StepContext {
-  /** The same for all attempts of this step, and different for all other steps. Use it as an idempotency key. */
+  /** The same as `idempotencyKey`. Prefer that name, because the `key` of a task is something else. */
   readonly key: string;
   /** The number of the attempt, starting at 1. */
   readonly attempt: number;
   /** Aborted when the attempt times out, the run is cancelled or ends, or this node cannot wait for it any longer. */
   readonly signal: AbortSignal;
-  /** Calls objects and other runs. Pass `{ id: key }`, so that a repeated attempt does not repeat the call. */
+  /** Calls objects and other runs. Pass `{ id: idempotencyKey }`, so that a repeated attempt does not repeat the call. */
   readonly objects: Objects;
 }
 
 /** What `run.step` passes to its work. A release may add members. */
 export interface WorkflowStep extends StepContext {
+  /**
+   * Pass this to other systems, so that they can ignore a repeated request. It is the same in all attempts, also after the retry
+   * of a failed run or a restore. No other step has it, in any cluster.
+   */
+  readonly idempotencyKey: string;
   /** Adds a chunk to the run's stream, for `streamOf`. Await the promise to wait while chunks are written faster than stored. */
   write(chunk: unknown): Promise<void>;
   /** Ends this attempt by throwing. The step runs again after these milliseconds, or at this time. That uses up no retry. */
@@ -173,7 +178,7 @@ export interface WorkflowOptions {
   readonly stepsMax?: number;
 }
 
-/** What `onFailure` gets. `key` is the same in all attempts for one failure. */
+/** What `onFailure` gets. Its `idempotencyKey` is the same in all attempts for one failure. */
 export interface RunFailure<Input = unknown> extends StepContext {
   /** The id of the run. */
   readonly id: string;
@@ -186,7 +191,9 @@ export interface WorkflowSettings<Input = unknown, Given = Input> extends Omit<W
   /** Checks the input of each start. The function gets the schema's output. */
   readonly input?: StandardSchema<Given, Input> | undefined;
   /** Is called at least once after a run has failed, and again if it throws. */
-  readonly onFailure?: ((failure: RunFailure<NoInfer<Input>>) => unknown) | undefined;
+  readonly onFailure?:
+    | ((failure: RunFailure<NoInfer<Input>> & Pick<WorkflowStep, "idempotencyKey">) => unknown)
+    | undefined;
   /** How many runs may execute steps or tasks at a time, in the whole cluster. Default: no limit. */
   readonly concurrencyMax?: number | undefined;
   /** How often runs may begin or resume their work within `rateWindowMs`. Default: no limit. */

@@ -35,6 +35,8 @@ import { LeaseKeeper } from "./lease.ts";
 import { Watcher } from "./watch.ts";
 
 const retryMs = 200;
+/** No history has so many revisions, unless they have jumped after a restore or a recovery. */
+const jumpMin = 1e9;
 /** `entries` reads about this many bytes at a time, and then lets the event loop turn. */
 const pageBytes = 2 ** 20;
 
@@ -140,8 +142,16 @@ export class StoreNode implements Store {
     const { from, signal } = given("watch", options);
     const first = revisionOf(from, "from");
     const position = this.base.follow(rangeOf(keys), first && first - 1);
+    if (first !== undefined) this.#warnOfJump(first - 1);
     if (first === undefined || first - 1 <= this.revision) return new Watcher(this.feed, position, signal);
     return new Watcher(this.feed, position, signal, (ended) => this.#warnOfFuture(keys, first - 1, ended));
+  }
+
+  #warnOfJump(revision: number): void {
+    if (revision > 1 && this.revision - revision > jumpMin)
+      this.#host.warn?.(
+        `A watch continues after revision ${revision}, which seems to be from before a restore or a recovery. It does not report the changes that were lost. Read the keys again.`,
+      );
   }
 
   /**
@@ -151,7 +161,8 @@ export class StoreNode implements Store {
   async #warnOfFuture(keys: Keys, revision: number, signal: AbortSignal): Promise<void> {
     while (revision > this.revision && !signal.aborted) {
       try {
-        return void (await this.#page(keys, 1, { revision, signal }));
+        await this.#page(keys, 1, { revision, signal });
+        return this.#warnOfJump(revision);
       } catch (error) {
         if (error instanceof FutureRevisionError)
           return this.#host.warn?.(

@@ -1,5 +1,6 @@
-import { BusyError, type Clock, StoppedError, TimeoutError } from "@coterie/host";
+import { BusyError, type Clock, type Host, type Random, StoppedError, TimeoutError } from "@coterie/host";
 import { type Queue, type Queues, reasonOf } from "@coterie/queue";
+import { drawKey } from "@coterie/service-kit";
 import { CronTimes } from "../schedule.ts";
 import type { TaskMessage } from "../stored-tasks.ts";
 import { endSend, startSend, withTrace } from "../task-spans.ts";
@@ -13,6 +14,7 @@ import { type Timed, Timetable } from "./timetable.ts";
 /** What the schedules of a process, or those of a scheduler, share. */
 export interface ScheduleParts {
   readonly clock: Clock;
+  readonly random: Random;
   readonly queues: Queues;
   readonly records: ScheduleRecords;
   readonly turns: Turns;
@@ -34,13 +36,14 @@ export const runsPerTurn = 50;
 const warningsPerMinute = 10;
 
 export function scheduleParts(
-  clock: Clock,
+  { clock, random }: Host,
   queues: Queues,
   warn: (text: string) => void,
   own: Pick<ScheduleParts, "firstLike" | "stored">,
 ): ScheduleParts {
   return {
     clock,
+    random,
     queues,
     records: new ScheduleRecords(clock, queues),
     turns: new Turns(clock, runsPerTurn),
@@ -264,7 +267,7 @@ export class ScheduledRuns implements Timed, Due {
     const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
     if (overlap === "skip" && (await queue.list({ key, limit: 1 })).messages.length > 0) return;
     const span = startSend(queue.name, null);
-    const body = withTrace({ input, ...about }, span?.context);
+    const body = withTrace({ input, idempotencyKey: drawKey(this.#parts.random), ...about }, span?.context);
     await endSend(span, queue.put(body, { id, key, priority, ttlMs, keep: true }));
   }
 

@@ -59,17 +59,18 @@ export class Scheduler implements Disposable {
   #isLooking = false;
   #isClosed = false;
 
-  constructor(host: Host, queues: Queues) {
+  /** No run is added before `whenReady` has resolved. */
+  constructor(host: Host, queues: Queues, whenReady: () => Promise<void> = async () => {}) {
     const { clock } = host;
     this.#host = host;
     this.#queues = queues;
     this.#starts = new Turns(clock, runsPerTurn);
     this.#stored = new StoredSchedules(clock, queues, (identity) => this.#onChange(identity));
     this.#endings = new Turns(clock, 10);
-    this.#parts = scheduleParts(clock, queues, (text) => host.warn?.(text), {
+    this.#parts = scheduleParts(host, queues, (text) => host.warn?.(text), {
       firstLike: () => undefined,
       stored: {
-        confirm: () => this.#stored.records.catchUp(),
+        confirm: () => whenReady().then(() => this.#stored.records.catchUp()),
         onAdvance: () => {
           this.#hasAdvanced = true;
         },

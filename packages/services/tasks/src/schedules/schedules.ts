@@ -1,4 +1,4 @@
-import { type Cancel, type Clock, Deadline, endsWithin, OptionError, type Wait } from "@coterie/host";
+import { type Cancel, Deadline, endsWithin, type Host, OptionError, type Wait } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { chooseScheduleOptions, looksLikeScheduleOptions, type ScheduleOptions } from "../options.ts";
@@ -80,8 +80,8 @@ export class Schedules {
   #firingCount = 0;
   #endKeepAlive: Cancel | undefined;
 
-  constructor(clock: Clock, queues: Queues, warn: (text: string) => void, storing?: Storing) {
-    this.#parts = scheduleParts(clock, queues, warn, {
+  constructor(host: Host, queues: Queues, warn: (text: string) => void, storing?: Storing) {
+    this.#parts = scheduleParts(host, queues, warn, {
       firstLike: ({ name, pattern }) => {
         const [first] = this.#alike.get(name)?.get(pattern) ?? [];
         return first;
@@ -89,7 +89,7 @@ export class Schedules {
     });
     this.#warn = warn;
     this.#storing = storing;
-    this.#changes = storing && new ScheduleChanges(clock, storing.store, warn);
+    this.#changes = storing && new ScheduleChanges(host.clock, storing.store, warn);
   }
 
   get #store(): ScheduleStore {

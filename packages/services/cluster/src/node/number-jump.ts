@@ -1,0 +1,75 @@
+import { errorText, type Host, StoppedError, sleep, withoutContext } from "@coterie/host";
+import type { Group } from "@coterie/service-kit/node";
+import type { ServiceName } from "../cluster.ts";
+import type { RecordLog } from "../core/record.ts";
+import { groupsOf } from "../core/shard-nodes.ts";
+
+export interface JumpParts {
+  readonly host: Host;
+  readonly record: RecordLog;
+  readonly groups: ReadonlyMap<string, Group>;
+}
+
+const retryMs = 50;
+const patienceMs = 10_000;
+/** After a jump, or with shards, each write uses up to 64 revisions. This factor allows an average of 25,000 writes a second. */
+const storeFactor = 16;
+
+/** The state machines have these commands, but their services do not offer them. Each may be repeated. */
+function commandOf(service: ServiceName, to: number): object {
+  if (service === "queues") return { type: "jump", version: 8, to };
+  return { type: "advance", revision: service === "store" ? storeFactor * to : to };
+}
+
+/**
+ * After a restore or a recovery, moves the job ids, revisions and fencing tokens beyond all lost ones. The cluster's record lists
+ * the groups that have jumped. So a service that the backup lacks jumps too, whenever and wherever it is first opened.
+ */
+export class NumberJump implements Disposable {
+  readonly #parts: JumpParts;
+  readonly #closed: AbortController = new AbortController();
+  readonly #jumps: Map<ServiceName, Promise<void>> = new Map();
+
+  constructor(parts: JumpParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves once an open service may hand out numbers. Throws `StoppedError`. */
+  complete(service: ServiceName): Promise<void> {
+    const jump = this.#jumps.get(service) ?? withoutContext(() => this.#jump(service));
+    this.#jumps.set(service, jump);
+    return jump;
+  }
+
+  async #jump(service: ServiceName): Promise<void> {
+    const { host, record, groups } = this.#parts;
+    const { signal } = this.#closed;
+    let warnAt = host.clock.now() + patienceMs;
+    for (let problem = "The nodes that hold its shards have not answered."; ; ) {
+      const { jump, sharding } = await record.read(null, { consistency: "stale" });
+      const left = jump ? groupsOf([service], sharding).filter((name) => !jump.done.includes(name)) : [];
+      if (jump === undefined || left.length === 0) return;
+      const held = left.filter((name) => groups.has(name));
+      const jumpIn = async (group: string): Promise<void> => {
+        await (groups.get(group) as RecordLog).propose(commandOf(service, jump.to) as never, { signal });
+        await record.propose({ type: "jumped", group }, { signal });
+      };
+      try {
+        await Promise.all(held.map(jumpIn));
+        if (held.length === left.length) return;
+      } catch (error) {
+        problem = errorText(error);
+      }
+      await sleep(host.clock, retryMs, signal);
+      if (host.clock.now() < warnAt) continue;
+      warnAt = Number.POSITIVE_INFINITY;
+      host.warn?.(
+        `The service ${service} opens for the first time since a restore or a recovery, and waits for its members. ${problem}`,
+      );
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#closed.abort(new StoppedError("The node was closed."));
+  }
+}
