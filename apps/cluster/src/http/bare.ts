@@ -84,7 +84,8 @@ export function createBareServer(logger?: FastifyBaseLogger): FastifyInstance {
 
   // The framework would turn a repeated parameter into a list, and leave an invalid percent escape undecoded.
   server.addHook("preValidation", (request, _reply, done) => {
-    request.query = queryOf(request.url);
+    // The routes refuse a list in these three, each with a code of its own.
+    request.query = queryOf(request.url, ["consistency", "timeoutMs", "force"]);
     done();
   });
 

@@ -30,10 +30,11 @@ export function decodeParameters(text: string): URLSearchParams {
 export function decodeQuery(text: string, lists: readonly string[] = []): Record<string, string> {
   const values = new Map<string, string>();
   for (const [name, value] of decodeParameters(text)) {
-    const earlier = values.get(name) ?? value;
-    if (earlier !== value && !lists.includes(name))
+    const earlier = values.get(name);
+    if (earlier === undefined) values.set(name, value);
+    else if (lists.includes(name)) values.set(name, `${earlier},${value}`);
+    else if (earlier !== value)
       throw new OptionError(`The parameter ${name.slice(0, 40)} has several values. Send only one.`);
-    values.set(name, earlier === value ? value : `${earlier},${value}`);
   }
   return Object.fromEntries(values);
 }

@@ -77,7 +77,7 @@ export function demandPlainBody(header: ApiRequest["header"]): void {
     throw new Problem(400, "MALFORMED_REQUEST", "Send the whole body, without Content-Range.");
 }
 
-/** The parameters of a URL. Many HTTP clients write a list as `tags=a&tags=b`. Throws `Problem`. */
-export function queryOf(url: string): ApiRequest["query"] {
-  return wellFormed(() => decodeQuery(/\?(.*)/s.exec(url)?.[1] ?? "", ["tags"]));
+/** The parameters of a URL. Joins the repeated values of `lists` with commas. Throws `Problem`. */
+export function queryOf(url: string, lists: readonly string[]): ApiRequest["query"] {
+  return wellFormed(() => decodeQuery(/\?(.*)/s.exec(url)?.[1] ?? "", lists));
 }

@@ -108,7 +108,8 @@ export async function runRoute(routes: Routes, path: string, request: RoutedRequ
     const allow = Object.keys(handlers).join(", ");
     return json(new Problem(405, "METHOD_NOT_ALLOWED", `Use ${allow} for ${route}.`), { allow }, 405);
   }
-  const query = queryOf(request.url ?? `?${request.query}`);
+  // Many HTTP clients write a list as `tags=a&tags=b`.
+  const query = queryOf(request.url ?? `?${request.query}`, ["tags"]);
   const wait = { signal, timeoutMs: timeoutMsOf(query) };
   const [name = "", ...moreNames] = namesIn(path, route)!.map(decoded);
   return handlers[method]!({ name, moreNames, query, header, body, wait, disconnected: signal, trace });
