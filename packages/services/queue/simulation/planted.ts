@@ -36,7 +36,7 @@ export const planted: readonly PlantedBug[] = [
     "The messages of a lost process are lost with it.",
     "core/leases.ts",
     {
-      find: 'if (isLost) suspect(state, state.history.endAttempt(message, "lost"), isToBlame, isCrowd);',
+      find: 'if (isLost) lose(state, state.history.endAttempt(message, "lost"), session);',
       replace: "if (isLost) state.change(message, undefined);",
     },
     5,

@@ -1,4 +1,6 @@
 // The queues for a process without a node, and the methods with which a gateway serves it.
+
+export { occupySlot } from "./node/delivery.ts";
 export { endFormerSessions } from "./node/former-sessions.ts";
 export { numberOfPut, recordsHistory } from "./node/history/readiness.ts";
 export {

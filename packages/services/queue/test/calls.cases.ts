@@ -188,16 +188,16 @@ test.serial(
 );
 
 test("a put uses room that has come while its refusal was on the way", async (t) => {
-  const { queue, until, log } = await laggingNodes({ bytesMax: 400 });
+  const { queue, until, log, sent } = await laggingNodes({ bytesMax: 400 });
   await until(queue.put("x"));
-  log.after = ({ type }) => type === "put" && log.entries.length === 3 && queue.purge();
+  log.after = ({ type }) => type === "put" && sent("put").length === 2 && queue.purge();
   t.is(await until(queue.put("y")), 2);
 });
 
 testOnNodes(
   "puts keep their order while the group is asked for its version, and it is asked again only later",
   async (t) => {
-    const { queue, until, log, clock, sent, state } = await laggingNodes();
+    const { queue, until, log, clock, sent, state } = await laggingNodes({}, { versionMax: 3 });
     log.before = ({ type }) => type === "upgrade" && never();
     const puts = [
       queue.put("first", { id: "x" }),
@@ -226,7 +226,7 @@ testOnNodes(
       [2, "reschedule"],
       [undefined, "reschedule"],
     ]) {
-      const { a, queue, until, log } = await laggingNodes();
+      const { a, queue, until, log } = await laggingNodes({}, { versionMax: 3 });
       await until(a.log.propose({ type: "open", client: "old", epoch: 1, leaseMs: 60_000, supports }));
       t.true(await until(queue.reschedule(await until(queue.put(0)), 500, { keyOrder: "due" })));
       t.is(log.proposed.at(-1).type, type);
@@ -237,7 +237,10 @@ testOnNodes(
 testOnNodes(
   "opening a queue sends a command only for a change, and needs version 3 only for its settings",
   async (t) => {
-    const { a, until, log, queue, sent } = await laggingNodes({ attemptsMax: 7, subjects: ["a"] });
+    const { a, until, log, queue, sent } = await laggingNodes(
+      { attemptsMax: 7, subjects: ["a"] },
+      { versionMax: 3 },
+    );
     const commandsOf = async (options) => {
       const { length } = sent("open-queue");
       await until(a.open("q", options));

@@ -22,6 +22,7 @@ test("a message that has crashed too many processes starts no handler, and its d
     const { body, acknowledge } = await until(take(queue));
     t.is(body, "harmless");
     await until(acknowledge());
+    await scene.clock.pass(300);
     t.like(await a.inspect(id), { queue: "q.dead", death: { attempts: 3 } });
     t.regex((await a.find(id)).death.reason, /its process has crashed/);
     const dead = await until(a.open("q.dead", { lostAttemptsMax: 2 }));
@@ -280,9 +281,9 @@ testOnNodes(
 );
 
 testOnNodes(
-  "a suspect that goes to a session which ends in the same command gets a failure, as in all releases, but starts no handler",
+  "a suspect that goes to a session which ends in the same command gets a failure, as before version 5, but starts no handler",
   async (t) => {
-    const { a, b, queue, until, clock, state } = await laggingNodes({ attemptsMax: 9 });
+    const { a, b, queue, until, clock, state } = await laggingNodes({ attemptsMax: 9 }, { versionMax: 4 });
     const propose = (command) => until(a.log.propose(command));
     const id = await until(queue.put("x"));
     await crashWith({ member: a.log, until, clock }, "q");
@@ -307,3 +308,30 @@ testOnNodes(
     t.like(state.messages.get(id), { attempt: 3, failures: 3, session: 0 });
   },
 );
+
+test("a handler that hangs beyond its time limit gives up its slot, and is reported until it ends", async (t) => {
+  const { a, queue, until, clock, warnings } = await laggingNodes({ holdMsMax: 1_000, attemptsMax: 3 });
+  const [hang, done] = [Promise.withResolvers(), []];
+  const consumer = queue.notify(({ body }) => (body === "bad" ? hang.promise : done.push(body)));
+  await until(queue.putAll(["bad", "good"]));
+  await clock.pass(5_000);
+  t.deepEqual([done, consumer.running], [[], 1], "a handler gets some time to stop");
+  await clock.pass(30_000);
+  t.deepEqual([done, consumer.running, a.metrics().abandonedHandlers], [["good"], 0, 3]);
+  t.regex(warnings.join(), /message 1 has ended\. It is abandoned/);
+  await until(consumer.close());
+  hang.resolve();
+  await clock.pass(0);
+  t.is(a.metrics().abandonedHandlers, 0);
+});
+
+test("a hung message without a time limit keeps one slot, however often its session ends", async (t) => {
+  const { a, queue, until, clock, member, state } = await laggingNodes();
+  const consumer = queue.notify(never, { concurrency: 3 });
+  await until(queue.put("bad"));
+  for (const _ of [1, 2, 3, 4]) {
+    await until(member.propose({ type: "close", session: [...state.sessions.keys()][0] }));
+    await clock.pass(10_000);
+  }
+  t.deepEqual([consumer.running, a.metrics().abandonedHandlers], [1, 4]);
+});

@@ -44,14 +44,15 @@ test("messages behind a hung handler or in a prefetch do not fail, and other con
     };
     queue.notify(handle, { prefetch: 10 });
     await queue.putAll([1, 2, "hangs", 3, 4]);
-    await sleep(10_000);
+    await sleep(5_000);
     t.deepEqual(done, [1, 2]);
     const other = (await b.open("q")).notify(handle);
-    await sleep(3_000);
+    await sleep(1_500);
+    t.deepEqual(done, [1, 2, 3, 4]);
     await other.close();
     await queue.put(5);
-    await sleep(10_000);
-    t.deepEqual(done, [1, 2, 3, 4, "hangs", 5]);
+    await sleep(20_000);
+    t.deepEqual(done, [1, 2, 3, 4, 5, "hangs"]);
     t.like(await queue.counts(), { acknowledged: 5, refused: 1 });
   }));
 
@@ -252,7 +253,8 @@ test("with keyOrder due, a delayed message holds back no others of its key, and 
 
 test("many calls that open a new queue share one command", (context) =>
   run(context, async ({ t, a }) => {
-    await a.open("first");
+    // The group upgrades itself after its first command.
+    for (const name of ["first", "second"]) await a.open(name);
     const before = a.log.status().lastIndex;
     await Promise.all(Array.from({ length: 50 }, (_, i) => a.open("q", i % 2 ? {} : { timeoutMs: 5_000 })));
     t.is(a.log.status().lastIndex, before + 1);

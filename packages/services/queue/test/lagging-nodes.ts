@@ -23,9 +23,10 @@ function network() {
 
 /**
  * Two nodes without a network, on a log that the test controls. Node `a` leads, and `queue` is its queue `q`. Through
- * clients, `a` and `b` are clients of these nodes. `member` is the log of the leader.
+ * clients, `a` and `b` are clients of these nodes. `member` is the log of the leader. With `versionMax`, the group refuses
+ * later upgrades until the test raises `log.versionMax`.
  */
-export async function laggingNodes(queueOptions = {}, options = {}) {
+export async function laggingNodes(queueOptions = {}, { versionMax, ...options } = {}) {
   const [clock, log, warnings] = [new ManualClock(), new LaggingLog(), []];
   clock.wall = () => clock.time + 1e9;
   const chosen = chooseOptions("test", { log() {}, voters: [], leaseMs: 3_000, ...options }, queuesTable);
@@ -43,6 +44,12 @@ export async function laggingNodes(queueOptions = {}, options = {}) {
     return connect(hostOf(id), [host.id], { leaseMs: 3_000, ...options }, 3_600_000);
   });
   const [member] = log.members.values();
+  const propose = member.propose.bind(member);
+  log.versionMax = versionMax;
+  member.propose = (command, wait) =>
+    command.type === "upgrade" && command.version > log.versionMax
+      ? Promise.reject(behind())
+      : propose(command, wait);
   const until = (call) => clock.until(call);
   const queue = await until(a.open("q", queueOptions));
   const sent = (type) => log.proposed.filter((command) => command.type === type);

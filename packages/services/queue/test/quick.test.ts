@@ -18,6 +18,7 @@ import "./reason.cases.ts";
 import "./scale.cases.ts";
 import "./stored.cases.ts";
 import "./subjects.cases.ts";
+import "./judges.cases.ts";
 import "./suspects.cases.ts";
 import "./watchdog.cases.ts";
 import "./timing.cases.ts";

@@ -1,146 +1,190 @@
-// What happens to the messages of lost sessions since version 5.
+// The search for a message that crashes its consumers. Workers are modelled around the state machine, in log time.
 import test from "ava";
-import { behind, laggingNodes } from "./lagging-nodes.ts";
 import { Scene, textOf } from "./scene.ts";
 
-const upgrade = { type: "upgrade", version: 5 };
+const [stepMs, leaseMs] = [100, 10_000];
+const queues = ["q", "long", "short"];
 
-function upgraded(settings) {
-  const scene = new Scene(settings);
-  scene.do(upgrade);
-  return scene;
-}
+/** A job's text is its name and its duration. A job named `poison` then crashes its worker, and `parent` waits for `child`. */
+class Workers {
+  scene = new Scene();
+  crashes = 0;
+  done = new Set();
+  /** The longest time from the put of a short job to its first delivery. */
+  waitedMsMax = 0;
+  #putAt = new Map();
+  #workers;
+  #started = 0;
 
-/** Starts a worker. If it ran before, its session is lost. */
-function start(scene, name, prefetch, leaseMs = 1e9) {
-  const session = scene.session(name, leaseMs, scene.machine.state.turn + 1);
-  scene.consume(session, prefetch);
-  return session;
-}
+  /** `isClient`: a new process does not end the session of the one before. */
+  constructor(count, { isClient = false, slots = 300, ...settings } = {}) {
+    Object.assign(this, { isClient, slots });
+    this.scene.do({ type: "upgrade", version: 8 });
+    for (const queue of queues) this.scene.open(queue, { attemptsMax: 5, bytesMax: 1e9, ...settings });
+    this.#workers = Array.from({ length: count }, (_, name) => ({ name, startsAt: 0 }));
+  }
 
-/** Lets a session take the messages, and returns a function that loses the session. */
-function doomed(scene, texts) {
-  start(scene, "doomed", texts.length);
-  for (const text of texts) scene.put(text);
-  scene.taken();
-  return () => scene.session("doomed", 1e9, 1e9);
-}
+  add(name, ms, queue = "q", count = 1) {
+    for (let i = 0; i < count; i++) {
+      const [id] = this.scene.put(`${name} ${ms}`, {}, queue).values;
+      if (queue === "short") this.#putAt.set(id, this.scene.time);
+    }
+  }
 
-const named = (prefix, length) => Array.from({ length }, (_, i) => `${prefix}${i}`);
+  kill(worker = this.#workers[0]) {
+    Object.assign(worker, { session: undefined, startsAt: this.scene.time + 500 });
+  }
 
-test("half of the sessions try one suspect each, also after a restore, and the others take new messages", async (t) => {
-  const scene = upgraded();
-  const lose = doomed(scene, named("s", 5));
-  const [w, x, y, z] = named("worker", 4).map((name) => start(scene, name, 5));
-  await scene.restore();
-  scene.taken();
-  lose();
-  for (const text of ["a", "b", "c"]) scene.put(text);
-  t.deepEqual(scene.taken(), [`s0>${w}`, `s1>${x}`, `a>${y}`, `b>${z}`, `c>${y}`]);
-  await scene.restore();
-  scene.taken();
-  scene.end("s1");
-  t.deepEqual(scene.taken(), [`s2>${x}`]);
-});
+  /** The names of the jobs that live workers hold. */
+  get running() {
+    return this.#workers.flatMap((worker) => this.#heldBy(worker)).map((one) => textOf(one).split(" ")[0]);
+  }
 
-test("a queue has one judge until the upgrade, which also speeds up the suspects that wait", (t) => {
-  const scene = new Scene();
-  const lose = doomed(scene, named("s", 20));
-  const [x, y] = named("worker", 4).map((name) => start(scene, name, 5));
-  lose();
-  t.deepEqual(scene.taken(), [`s0>${x}`]);
-  scene.do(upgrade);
-  t.deepEqual(scene.taken(), [`s1>${y}`]);
-});
+  get parked() {
+    return this.scene.waiting("q.dead").map((text) => text.split(" ")[0]);
+  }
 
-test("a session that becomes idle replaces a judge that waits for a long job of its own", (t) => {
-  const scene = upgraded();
-  const lose = doomed(scene, ["s"]);
-  const [x, y] = ["x", "y"].map((name) => start(scene, name, 5));
-  for (const text of ["short", "long"]) scene.put(text);
-  lose();
-  scene.put("a");
-  t.deepEqual(scene.taken(), [`short>${x}`, `long>${y}`, `a>${x}`]);
-  for (const text of ["short", "a"]) scene.end(text);
-  t.deepEqual(scene.taken(), [`s>${x}`]);
-  scene.put("b");
-  t.deepEqual(scene.taken(), [`b>${y}`]);
-});
-
-test("workers that die together do not get each other's suspects", (t) => {
-  const scene = upgraded({ attemptsMax: 1 });
-  start(scene, "first", 2, 3_000);
-  for (const text of ["a", "b"]) scene.put(text);
-  scene.pass(900);
-  start(scene, "second", 2, 3_000);
-  const alive = start(scene, "alive", 2, 4_000);
-  scene.taken();
-  scene.pass(2_102);
-  t.deepEqual(scene.taken(), [], "the renewals of both are overdue");
-  scene.do({ type: "renew", session: alive });
-  scene.end("a");
-  t.deepEqual(scene.taken(), [`a>${alive}`, `b>${alive}`]);
-});
-
-for (const workers of [1, 4])
-  test(`${workers} busy workers: a message that crashes them is found after three crashes, and no other is blamed`, async (t) => {
-    const scene = upgraded({ attemptsMax: 1 });
-    for (const text of named("m", 300).with(20, "poison")) scene.put(text);
-    for (const name of named("worker", workers)) start(scene, name, 50);
-    let crashes = 0;
-    while (scene.held.length > 0 && crashes < 9) {
-      const poison = scene.held.find((message) => textOf(message) === "poison");
-      if (poison === undefined) scene.end(textOf(scene.held[0]));
-      else {
-        await scene.restore();
-        start(scene, scene.machine.state.sessions.get(poison.session).client, 50);
-        crashes++;
+  /** Runs for `ms`, or until `isDone`, and returns the time that has passed. `each` is called every second. */
+  async run(ms, isDone = () => false, each = () => {}) {
+    const { scene } = this;
+    const began = scene.time;
+    do {
+      const { crashes } = this;
+      scene.time += stepMs;
+      if (scene.machine.state.nextDue <= scene.time) scene.pass(0);
+      if (scene.time % 1_000 === 0) each();
+      for (const worker of this.#workers) this.#step(worker);
+      for (const { id, attempt, session, losses } of scene.handed.splice(0)) {
+        if (attempt === 1 && this.#putAt.has(id))
+          this.waitedMsMax = Math.max(this.waitedMsMax, scene.time - this.#putAt.get(id));
+        const worker = this.#workers.find((one) => one.session === session);
+        if (losses && worker) worker.renewsAt = Math.min(worker.renewsAt, scene.time + 200);
       }
-    }
-    t.deepEqual([crashes, scene.waiting("q.dead"), scene.waiting()], [3, ["poison"], []]);
-  });
-
-/** 20 workers run jobs of ten seconds for ten minutes, and one is killed every minute. The queue never runs out of jobs. */
-function underKills(scene, prefetch) {
-  const { state } = scene.machine;
-  const queue = state.queues.get("q");
-  for (const name of named("worker", 20)) start(scene, name, prefetch);
-  let suspectsMax = 0;
-  for (let step = 1; step <= 60; step++) {
-    const messages = Array(20 * prefetch - queue.places.ready.size).fill({ body: Uint8Array.of(1) });
-    scene.do({ type: "put", queue: "q", messages });
-    if (step % 6 === 1) start(scene, `worker${(step * 7) % 20}`, prefetch);
-    scene.time += 10_000;
-    for (const [session, held] of Map.groupBy(scene.held, ({ session }) => session)) {
-      const endings = held.map(({ id, attempt }) => ({ id, attempt, how: "acknowledged" }));
-      scene.do({ type: "settle", session, endings });
-    }
-    suspectsMax = Math.max(suspectsMax, queue.places.suspect.size);
+      if (this.crashes === crashes) continue;
+      await scene.restore();
+      scene.taken();
+    } while (scene.time < began + ms && !isDone());
+    return scene.time - began;
   }
-  return { suspectsMax, share: queue.totals.acknowledged / (60 * 20 * prefetch) };
+
+  #heldBy({ session }) {
+    const { sessions, messages } = this.scene.machine.state;
+    return [...(sessions.get(session)?.held ?? [])].map((id) => messages.get(id));
+  }
+
+  #step(worker) {
+    const { scene } = this;
+    const lease = (command) => {
+      const [value, isUrgent] = scene.do(command).values;
+      worker.renewsAt = scene.time + (isUrgent ? 200 : leaseMs / 3);
+      return value;
+    };
+    if (scene.time < worker.startsAt) return;
+    if (worker.session === undefined) {
+      const epoch = ++this.#started;
+      worker.session = lease({
+        type: "open",
+        client: `w${this.isClient ? epoch : worker.name}`,
+        epoch,
+        leaseMs,
+      });
+      for (const [i, queue] of queues.toReversed().entries())
+        scene.consume(worker.session, this.slots, queue, i);
+    }
+    for (const message of this.#heldBy(worker)) {
+      const [name, ms] = textOf(message).split(" ");
+      if (scene.time < message.heldSince + Number(ms) || (name === "parent" && !this.done.has("child")))
+        continue;
+      if (name === "poison") {
+        this.crashes++;
+        return this.kill(worker);
+      }
+      this.done.add(name);
+      const endings = [{ id: message.id, attempt: message.attempt, how: "acknowledged" }];
+      scene.do({ type: "settle", session: worker.session, endings });
+    }
+    if (scene.time >= worker.renewsAt) lease({ type: "renew", session: worker.session });
+  }
 }
 
-test("suspects do not pile up if workers are killed at random, and cost little throughput", (t) => {
-  t.true(underKills(new Scene(), 10).suspectsMax > 30, "they do before the upgrade");
-  for (const prefetch of [10, 20]) {
-    const { suspectsMax, share } = underKills(upgraded({ bytesMax: 1e9 }), prefetch);
-    t.true(suspectsMax <= 10 && share > 0.85, `${suspectsMax} suspects, ${share} of the throughput`);
+test("lost jobs come back at once after one kill, and within a bounded time after each further kill", async (t) => {
+  const workers = new Workers(1);
+  workers.add("video", 1e9, "long", 200);
+  await workers.run(20_000);
+  const seconds = [];
+  for (let kills = 1; kills <= 5; kills++) {
+    workers.kill();
+    const mail = () => workers.add("mail", 100, "short");
+    seconds.push((await workers.run(600_000, () => workers.running.length >= 200, mail)) / 1_000);
   }
+  t.is(seconds[0], 0.5, "the time of the restart");
+  t.true(seconds[1] > 0.5 && seconds[1] < 2 && seconds[4] < 25, seconds.join());
+  t.deepEqual([workers.parked, workers.waitedMsMax], [[], 0]);
 });
 
-test("the leader upgrades after the first lost delivery, once all consumers and members can follow", async (t) => {
-  const { a, queue, until, clock, log, sent, state } = await laggingNodes();
-  const propose = async (command) => (await until(a.log.propose(command))).values[0];
-  const attempts = (ms) =>
-    clock.pass(ms).then(() => sent("upgrade").filter((one) => one.version === 5).length);
-  const counts = [await attempts(6_000)];
-  await propose({ type: "open", client: "old", epoch: 1, leaseMs: 12_000, supports: 4 });
-  const session = await propose({ type: "open", client: "lost", epoch: 1, leaseMs: 100, supports: 5 });
-  await propose({ type: "consume", session, consumer: 1, queue: "q", prefetch: 1, wants: 1, mayWait: true });
-  await until(queue.put(0));
-  log.before = ({ version }) => version === 5 && Promise.reject(behind());
-  for (const ms of [11_000, 5_000]) counts.push(await attempts(ms));
-  log.before = () => {};
-  counts.push(await attempts(140_000));
-  t.deepEqual([counts, state.hasManyJudges], [[0, 0, 1, 2], true]);
+test("a suspect that waits for another suspect gets it, even if it has started later", async (t) => {
+  const workers = new Workers(1);
+  workers.add("child", 100_000, "long");
+  workers.add("parent", 0);
+  for (let kills = 1; kills <= 2; kills++) {
+    await workers.run(90_000);
+    workers.kill();
+  }
+  await workers.run(800);
+  t.deepEqual(workers.running, ["parent"]);
+  await workers.run(102_000);
+  t.deepEqual([...workers.done], ["child", "parent"]);
+});
+
+for (const [count, isClient] of [
+  [1, false],
+  [1, true],
+  [2, true],
+])
+  for (const crashMs of [0, 1_500, 20_000])
+    for (const [videos, attemptsMax, kills] of [
+      [1, 5, 5],
+      [12, 5, 5],
+      [12, 1, 0],
+    ])
+      test(`${count} ${isClient ? "clients" : "node"}, ${videos} long jobs, ${attemptsMax} attempts, ${kills} kills: only the job that crashes after ${crashMs} ms is parked`, async (t) => {
+        const workers = new Workers(count, { isClient, attemptsMax });
+        const mail = () => workers.add("mail", 2_500, "short");
+        workers.add("video", 1e9, "long", videos);
+        await workers.run(5_000, undefined, mail);
+        for (let i = 0; i < kills; i++) {
+          workers.kill();
+          await workers.run(14_000, undefined, mail);
+        }
+        workers.add("poison", crashMs);
+        workers.add("video", 1e9, "q", videos - 1);
+        await workers.run(3_600_000, () => workers.parked.length > 0, mail);
+        await workers.run(2_000);
+        t.is(workers.running.filter((name) => name === "video").length, 2 * videos - 1);
+        t.deepEqual([workers.parked, workers.waitedMsMax], [["poison"], 0]);
+        t.true(workers.crashes <= 12, `${workers.crashes} crashes`);
+      });
+
+test("several jobs that crash their worker are all parked, and no other", async (t) => {
+  const workers = new Workers(1, { slots: 3 });
+  workers.add("video", 1e9, "long", 2);
+  workers.add("poison", 0, "q", 8);
+  await workers.run(3_600_000, () => workers.parked.length === 8);
+  t.deepEqual(workers.parked, Array(8).fill("poison"));
+  t.true(workers.crashes <= 8 * 8, `${workers.crashes} crashes`);
+});
+
+test("the upgrade frees a session that tries a suspect by the earlier rules", (t) => {
+  const scene = new Scene();
+  scene.consume(scene.session("app"), 5);
+  for (const text of ["a", "b"]) scene.put(text);
+  scene.taken();
+  const session = scene.session("app", 1e6, 2);
+  scene.consume(session, 5);
+  scene.put("new");
+  scene.pass(1_000);
+  scene.do({ type: "renew", session });
+  t.deepEqual(scene.taken(), [`a>${session}`]);
+  scene.do({ type: "upgrade", version: 8 });
+  t.deepEqual(scene.taken(), [`b>${session}`, `new>${session}`]);
 });

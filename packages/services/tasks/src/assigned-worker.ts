@@ -10,6 +10,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
+import { occupySlot } from "@coterie/queue/remote";
 import type { Report } from "./assignment/controller.ts";
 import { checkOptions, type WorkOptions, workerTable } from "./options.ts";
 
@@ -126,7 +127,8 @@ export class AssignedWorker<Body> implements Consumer {
     if (message === null) return;
     this.report();
     this.running++;
-    await this.#handle(message);
+    await occupySlot(message, this.#handle(message));
+    this.#started.delete(message);
     this.running--;
   }
 
@@ -144,7 +146,7 @@ export class AssignedWorker<Body> implements Consumer {
     }
   }
 
-  /** Pauses after a turn without a task. Other workers were faster, or the queue is delivering to a single process for now. */
+  /** Pauses after a turn without a task. Other workers were faster, or the queue has only suspects that must wait. */
   #pause(): Promise<void> {
     const ms = Math.min(pauseMsMax, pauseMs * 2 ** this.#misses++);
     return sleep(this.#clock, ms, this.#closing.signal).catch(() => {});
@@ -166,8 +168,6 @@ export class AssignedWorker<Body> implements Consumer {
         }),
       );
       message.reject(rejectionOf(error, message, this.#retryAfterMs)).catch(() => {});
-    } finally {
-      this.#started.delete(message);
     }
   }
 

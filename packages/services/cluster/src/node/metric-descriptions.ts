@@ -55,6 +55,7 @@ export const gauges: Readonly<Record<string, string>> = {
   tasks_unserved: "Tasks that are ready, but that no worker takes.",
   queue_sessions: "Number of processes that have a session for consuming messages.",
   queue_held: "Messages that have been delivered but not yet acknowledged.",
+  queue_abandoned_handlers: "Handlers in this process that still run after their attempt has ended.",
   queue_held_here: "Unacknowledged messages that this node holds.",
   objects_nodes: "Number of nodes that host objects.",
   objects_awake: "Number of objects that are loaded on this node.",

@@ -8,7 +8,7 @@ import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
 
 /** A consumer that was able to reject or postpone a message did not crash because of it. */
-const cleared = { isSuspect: false, wasLost: false } as const;
+const cleared = { isSuspect: false, wasLost: false, losses: null } as const;
 
 /** Adds a consumer. Repeating the command has no effect. Returns the ids of the messages that were delivered immediately. */
 export function* consume(

@@ -7,6 +7,7 @@ import { isExpired, type Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import type { State } from "./state.ts";
+import { nextTrial, watch } from "./suspects.ts";
 
 /** Updates the queue's `takers`, the consumers that can get a message, after a change to this consumer. */
 function updateTaker(state: State, consumer: Consumer, session: Session): void {
@@ -32,6 +33,7 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
     consumer: consumer.number,
     turn,
     attempt: message.attempt + 1,
+    heldSince: state.isVersion8 ? state.time : 0,
     availableAt: holdMsMax === Number.POSITIVE_INFINITY ? 0 : state.time + holdMsMax,
     isAside: message.isAside || (message.key !== "" && sharesKeys(queue.settings)),
     life: state.history.onDelivery(message, queue),
@@ -41,6 +43,7 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
   queue.rate.add(state.time, queue.settings);
   queue.keyLimits.onDelivered(delivered, state.time, queue.settings);
   session.held.add(message.id);
+  watch(session, delivered);
   // The takers are sorted by turn, so the consumer is removed before its turn changes.
   queue.takers.delete(consumer);
   consumer.turn = turn;
@@ -53,10 +56,16 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
 export function* dispatch(state: State): Steps {
   tellParents(state);
   for (const queue of state.limited.openAt(state.time)) state.touched.add(queue);
+  // Messages that were lost once go first. Otherwise they would start next to a suspect, and hide its guilt.
+  if (state.isVersion8 && state.hasJustLost)
+    for (const queue of state.touched)
+      while (!queue.isPaused && queue.next?.losses && deliverReady(state, queue)) yield;
+  state.hasJustLost = false;
   for (const queue of state.touched) {
     state.touched.delete(queue);
     if (queue.isPaused) continue;
-    trySuspects(state, queue);
+    if (state.isVersion8) while (deliverSuspect(state, queue)) yield;
+    else trySuspects(state, queue);
     while (deliverReady(state, queue)) yield;
     // Children may have expired.
     tellParents(state);
@@ -97,8 +106,20 @@ function deliverReady(state: State, queue: Queue): boolean {
   return true;
 }
 
+/** Like `deliverReady`, for suspects. */
+function deliverSuspect(state: State, queue: Queue): boolean {
+  if (queue.places.suspect.size === 0 || queue.opensAt > state.time) return false;
+  const trial = nextTrial(state, queue.name);
+  if (trial === undefined) return false;
+  const message = state.messages.get(trial.suspect.id)!;
+  if (isExpired(message, state.time)) state.expire(message);
+  else if (!holdBack(state, state.queues.get(message.queue)!, message))
+    deliver(state, message, trial.consumer);
+  return true;
+}
+
 /**
- * If a process dies while it holds several messages, any of them may be the cause. Each suspect is redelivered to a session that
+ * Before version 8, each suspect is redelivered to a session that
  * holds no other message. If that session is lost too, the message is to blame. A session that still holds other messages gets
  * no more messages until it has settled them.
  */
@@ -126,12 +147,12 @@ function nextSuspect(state: State, queue: Queue): Message | undefined {
   return suspect === undefined || queue.opensAt > state.time ? undefined : suspect;
 }
 
-function release(state: State, judge: Session): void {
+export function release(state: State, judge: Session): void {
   judge.judges = null;
   updateTakers(state, judge);
 }
 
-/** Must be called when a session was renewed or has become idle. It may now become a judge, or replace a busy one. */
+/** Must be called when a session was renewed or has settled a message. It may now get a suspect. */
 export function offerAsJudge(state: State, session: Session): void {
   if (!state.hasManyJudges || state.suspects === 0) return;
   for (const consumer of session.consumers.values()) {
@@ -143,6 +164,7 @@ export function offerAsJudge(state: State, session: Session): void {
 /** Updates the session after one of its messages was settled or has timed out. */
 export function settled(state: State, session: Session, message: Message): void {
   session.held.delete(message.id);
+  if (session.watched.delete(message.id)) offerAsJudge(state, session);
   const consumer = session.consumers.get(message.consumer);
   if (consumer !== undefined) {
     consumer.holds--;

@@ -1,8 +1,10 @@
+// The rules for suspects before version 8, which old log entries and groups with old members still need.
 // A judge is a session that is reserved for one suspect. It gets no other messages, and gets the suspect once it holds none.
 import type { Sorted } from "./collections.ts";
+import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
-import type { Consumer, Session } from "./sessions.ts";
+import { type Consumer, isSilent, type Session } from "./sessions.ts";
 
 /** The parts of the state on which the choice depends. */
 interface State {
@@ -11,6 +13,20 @@ interface State {
   readonly hasManyJudges: boolean;
   readonly sessions: ReadonlyMap<number, Session>;
   readonly messages: Sorted<number, Message>;
+}
+
+/** A lost message is charged with a failure if its session held no other message. */
+export function earlierVerdictOn(
+  state: State,
+  { places }: Queue,
+  message: Message,
+  { held }: Session,
+): { readonly charged: number } & Partial<Pick<Message, "isSuspect" | "wasLost">> {
+  if (held.size === 1) return { charged: 1, isSuspect: true };
+  // Each suspect occupies a whole session, so many suspects cost more than another crash.
+  const areMany = held.size > limits.suspectsMax || places.suspect.size >= limits.suspectsMax;
+  if (state.hasManyJudges && areMany && !message.wasLost) return { charged: 0, wasLost: true };
+  return { charged: 0, isSuspect: true };
 }
 
 /** A consumer whose session is to become a judge. */
@@ -53,15 +69,10 @@ function candidates(state: State, queue: Queue, onlyIdle: boolean): [Session, Co
   const found = new Map<Session, Consumer>();
   for (const consumer of queue.takers.keys()) {
     const session = state.sessions.get(consumer.session)!;
-    if (found.has(session) || isSilent(state, session) || (onlyIdle && session.held.size > 0)) continue;
+    if (found.has(session) || isSilent(session, state.time) || (onlyIdle && session.held.size > 0)) continue;
     found.set(session, consumer);
   }
   return [...found].sort(([a], [b]) => busySince(state, b) - busySince(state, a));
-}
-
-/** Whether a renewal is overdue. The process may have died, and a suspect would then get the blame. */
-function isSilent(state: State, { expiresAt, leaseMs }: Session): boolean {
-  return expiresAt - state.time < leaseMs / 2;
 }
 
 /** The number of the oldest delivery that the session holds. For an idle session, a number that is higher than all others. */

@@ -1,14 +1,17 @@
 import type { CommandOf } from "./commands.ts";
 import { endJudging, offerAsJudge, removeConsumer } from "./dispatch.ts";
+import { earlierVerdictOn } from "./judges.ts";
 import { limits } from "./limits.ts";
 import { attemptsMaxOf, type Message, storedLostReason } from "./message.ts";
 import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
+import { endWatches, verdictOn } from "./suspects.ts";
 
 export function renew(state: State, session: Session): void {
   // Log time has whole milliseconds. The extra millisecond ensures that the lease is not shorter than the client assumes.
   session.expiresAt = state.time + session.leaseMs + 1;
   state.nextExpiry = Math.min(state.nextExpiry, session.expiresAt);
+  endWatches(session);
   offerAsJudge(state, session);
 }
 
@@ -21,8 +24,18 @@ export function openSession(
   for (const session of state.sessionsOf(client))
     if (session.epoch < epoch) closeSession(state, session, true);
   if (state.sessions.size >= limits.sessionsMax) return undefined;
-  const held = new Set<number>();
-  const session = { id, client, epoch, leaseMs, expiresAt: 0, consumers: new Map(), held, judges: null };
+  const session: Session = {
+    id,
+    client,
+    epoch,
+    leaseMs,
+    expiresAt: 0,
+    consumers: new Map(),
+    held: new Set(),
+    watched: new Map(),
+    judges: null,
+    ...(state.isVersion8 && { openedAt: state.time }),
+  };
   state.addSession(session);
   renew(state, session);
   return session;
@@ -31,11 +44,9 @@ export function openSession(
 /** Ends a session and requeues its messages. If the session was lost, one of these messages may be the cause. */
 export function closeSession(state: State, session: Session, isLost: boolean): void {
   for (const consumer of [...session.consumers.values()]) removeConsumer(state, session, consumer);
-  const isToBlame = session.held.size === 1;
-  const isCrowd = session.held.size > limits.suspectsMax;
   for (const id of session.held) {
     const message = state.messages.get(id)!;
-    if (isLost) suspect(state, state.history.endAttempt(message, "lost"), isToBlame, isCrowd);
+    if (isLost) lose(state, state.history.endAttempt(message, "lost"), session);
     else state.requeue(message);
   }
   session.held.clear();
@@ -43,19 +54,19 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
   state.deleteSession(session);
 }
 
-/** Requeues a message whose session was lost. The message is to blame if the session held no other message. */
-function suspect(state: State, message: Message, isToBlame: boolean, isCrowd: boolean): void {
-  const failures = message.failures + (isToBlame ? 1 : 0);
-  const { settings, places } = state.queues.get(message.queue)!;
+/** Requeues a message whose session was lost, unless it has failed too often. */
+function lose(state: State, message: Message, session: Session): void {
+  const queue = state.queues.get(message.queue)!;
+  const { charged, ...marks } = state.isVersion8
+    ? verdictOn(state, message, session)
+    : earlierVerdictOn(state, queue, message, session);
+  const failures = message.failures + charged;
   state.lost++;
+  state.hasJustLost = true;
   state.observer?.onAttemptEnded(message, "lost");
-  if (failures >= attemptsMaxOf(message, settings)) return state.bury(message, storedLostReason);
-  // Most processes die for other reasons, and each suspect occupies a whole session. So many suspects cost more than another crash.
-  const areMany = isCrowd || places.suspect.size >= limits.suspectsMax;
-  if (state.hasManyJudges && areMany && !isToBlame && !message.wasLost)
-    return state.requeue(message, { wasLost: true });
-  const blame = isToBlame && { lost: message.lost + 1, reason: storedLostReason, error: "" };
-  state.requeue(message, { failures, isSuspect: true, ...blame });
+  if (failures >= attemptsMaxOf(message, queue.settings)) return state.bury(message, storedLostReason);
+  const blame = charged > 0 && { lost: message.lost + charged, reason: storedLostReason, error: "" };
+  state.requeue(message, { failures, ...marks, ...blame });
 }
 
 /** Ends the sessions whose leases have expired. Skips the search if no lease can have expired yet. */

@@ -15,7 +15,7 @@ export const limits = {
   consumersMax: 1_000,
   /** Messages that one consumer may hold. */
   prefetchMax: 10_000,
-  /** Beyond this many messages in a session, or suspects in a queue, a message becomes a suspect only at its second loss. */
+  /** In versions 5 to 7: beyond this many messages in a session, or suspects in a queue, a message becomes a suspect only at its second loss. */
   suspectsMax: 10,
   /** Subject patterns of one queue. */
   subjectsMax: 1_000,

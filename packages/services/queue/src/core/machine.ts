@@ -21,8 +21,10 @@ import {
 import { move, openQueue, publish, purge, put, removeQueue } from "./puts.ts";
 import type { Queue } from "./queue.ts";
 import { shownSettings } from "./quota.ts";
+import type { Session } from "./sessions.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 import { State } from "./state.ts";
+import { needsSignOfLife } from "./suspects.ts";
 
 /** The state machine of a group's queues, wherever it keeps its state. */
 export class QueuesMachine {
@@ -152,7 +154,7 @@ function* perform(state: State, command: Command, index: number): Steps<Result> 
     const session = openSession(state, index, command);
     if (session && command.supports) session.supports = command.supports;
     return session
-      ? { values: [session.id] }
+      ? { values: [session.id, ...urgencyOf(state, session)] }
       : { refused: "full", what: "sessions", limit: limits.sessionsMax };
   }
   if (command.type === "publish") return publish(state, command);
@@ -196,7 +198,7 @@ function* performInSession(
       renew(state, session);
       if (command.supports) session.supports = command.supports;
       // The node compares this number with its own copy of the state, to notice that the copy has fallen behind.
-      return { values: [state.turn] };
+      return { values: [state.turn, ...urgencyOf(state, session)] };
     case "close":
       closeSession(state, session, false);
       return { values: [] };
@@ -213,6 +215,11 @@ function* performInSession(
     case "settle":
       return settle(state, session, command);
   }
+}
+
+/** A second value in the result of `open` and `renew` asks the consumer to renew again soon. */
+function urgencyOf(state: State, session: Session): number[] {
+  return state.isVersion8 && needsSignOfLife(session, state.suspects) ? [1] : [];
 }
 
 function ask(state: State, query: Query): Answer {

@@ -46,6 +46,22 @@ export interface Children {
   readonly isOutdated?: true;
 }
 
+/** The attempts in a row that a message has lost with their sessions. `suspects.ts` has the rules. */
+export interface Losses {
+  readonly count: number;
+  /** How many of them may still count as failures. */
+  readonly uncounted: number;
+  /** Whether the latest loss points to this message. */
+  readonly isAccused: boolean;
+  /** How many suspects may start together in the next attempt. */
+  readonly groupMax: number;
+  /** How long the next attempt is watched. */
+  readonly watchMs: number;
+  /** The log times at which the latest attempt has begun and was lost. */
+  readonly startedAt: number;
+  readonly lostAt: number;
+}
+
 /** A message. Each change creates a new record, because snapshots need the old one. Snapshots contain these field names. */
 export interface Message {
   /** The message's number, in the order of the puts. Changes only if the message moves to a queue of another cluster. */
@@ -65,9 +81,9 @@ export interface Message {
   readonly attempt: number;
   /** How many of the attempts count as failures. */
   readonly failures: number;
-  /** Whether the message is delivered alone, because a session that held it was lost, perhaps because of the message. */
+  /** Whether the message is delivered apart from other lost messages, because it may have crashed its consumers. */
   readonly isSuspect: boolean;
-  /** Since version 5: whether the message was lost with a session, but is not a suspect yet. */
+  /** In versions 5 to 7: whether the message was lost with a session, but is not a suspect yet. */
   readonly wasLost: boolean;
   /** The session and the consumer that hold the message; 0: none. */
   readonly session: number;
@@ -100,6 +116,10 @@ export interface Message {
   readonly keyTurn: number;
   /** What the history knows of the message. No delivery depends on it. */
   readonly life: Life | null;
+  // The following fields are set since the `upgrade` to version 8.
+  /** The log time of the current delivery; 0: none. */
+  readonly heldSince: number;
+  readonly losses: Losses | null;
   // Earlier releases do not record the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
@@ -122,7 +142,7 @@ export const storedLostReason = "whoever had it was lost";
 export const cancelledReason = "cancelled";
 
 /** Fields of a message that no consumer holds. */
-export const unheld = { session: 0, consumer: 0, turn: 0, availableAt: 0 } as const;
+export const unheld = { session: 0, consumer: 0, turn: 0, availableAt: 0, heldSince: 0 } as const;
 
 /** The usual value of each field. Files on disk depend on the order of the fields, so a new field goes to the end. */
 export const usual: Omit<Message, "id" | "queue" | "body"> = {
@@ -157,6 +177,8 @@ export const usual: Omit<Message, "id" | "queue" | "body"> = {
   isCancelled: false,
   keyTurn: 0,
   life: null,
+  heldSince: 0,
+  losses: null,
 };
 
 export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];

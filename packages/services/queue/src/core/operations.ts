@@ -1,5 +1,6 @@
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
+import { release } from "./dispatch.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
 import type { Report } from "./history/recorder.ts";
 import { closeSession } from "./leases.ts";
@@ -66,7 +67,9 @@ export type Addition =
   /** Lets the limits of queues and of their ids follow the group's limit, and keeps room for replies. */
   | { readonly type: "upgrade"; readonly version: 6 }
   /** Only records that all members support this version. `put`, `publish`, `put-flows` and `open-queue` may also have it. */
-  | { readonly type: "upgrade"; readonly version: 7 };
+  | { readonly type: "upgrade"; readonly version: 7 }
+  /** Includes version 5, and replaces its rules for the messages of lost sessions. */
+  | { readonly type: "upgrade"; readonly version: 8 };
 
 const additions = new Set<string>([
   "upgrade",
@@ -89,6 +92,7 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
   switch (command.type) {
     case "upgrade":
       if (command.version === 5) allowManyJudges(state);
+      if (command.version === 8) dismissJudges(state);
       if (command.version === 6) state.followsQuota = true;
       return { values: [] };
     case "forget-ids":
@@ -161,6 +165,12 @@ function allowManyJudges(state: State): void {
     queue.judge = 0;
     state.touched.add(queue);
   }
+}
+
+function dismissJudges(state: State): void {
+  allowManyJudges(state);
+  state.isVersion8 = true;
+  for (const session of state.sessions.values()) if (session.judges !== null) release(state, session);
 }
 
 export function isOperation(command: object): command is Operation {

@@ -16,6 +16,7 @@ import { type IdsGroup, PutIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import { type QueueSettings, unlimited } from "./settings.ts";
+import { Suspects } from "./suspects.ts";
 import { type Tree, tree } from "./tree.ts";
 
 /** Totals since the queue was created. */
@@ -57,6 +58,7 @@ export class Queue {
   readonly places: Readonly<Record<Place, Sorted<Message>>>;
   /** In a queue with ageing or with limits for keys, the ready messages in the order of delivery. */
   #line: Sorted<Message> | undefined;
+  readonly suspects: Suspects = new Suspects();
   readonly rate: Rate = new Rate();
   /** The number of the message with each `putId`. */
   readonly #putIds: Sorted<string, number>;
@@ -190,6 +192,7 @@ export class Queue {
     const place = placeOf(message);
     this.places[place].set(message, undefined);
     if (place === "ready") this.#line?.set(message, undefined);
+    if (place === "suspect") this.suspects.add(message);
     if (place === "held") this.keyLimits.countHeld(message, 1);
     if (message.putId !== "") this.#putIds.set(message.putId, message.id);
     this.bytes += sizeOf(message);
@@ -200,6 +203,7 @@ export class Queue {
     const place = placeOf(message);
     this.places[place].delete(message);
     if (place === "ready") this.#line?.delete(message);
+    if (place === "suspect") this.suspects.delete(message);
     if (place === "held") this.keyLimits.countHeld(message, -1);
     if (message.putId !== "") this.#putIds.delete(message.putId);
     this.bytes -= sizeOf(message);

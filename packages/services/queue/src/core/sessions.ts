@@ -24,8 +24,20 @@ export interface Session {
   expiresAt: number;
   readonly consumers: Map<number, Consumer>;
   readonly held: Set<number>;
-  /** If not null, the session is reserved for a suspect of this queue. It always holds a message, and gets no others. */
+  /** The held messages that are watched, with the log times of each watch. */
+  readonly watched: Map<
+    number,
+    { readonly since: number; readonly until: number; readonly groupMax: number }
+  >;
+  /** Since version 8: the log time at which the session was opened. */
+  readonly openedAt?: number;
+  /** Before version 8: if not null, the session is reserved for a suspect of this queue. It always holds a message, and gets no others. */
   judges: string | null;
   /** The version of the client's state machine. Earlier releases do not record it, so no command may depend on it. */
   supports?: number;
+}
+
+/** Whether a renewal is overdue. The process may have died, and a suspect would then get the blame. */
+export function isSilent({ expiresAt, leaseMs }: Session, time: number): boolean {
+  return expiresAt - time < leaseMs / 2;
 }

@@ -10,6 +10,7 @@ import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import type { QueueSettings } from "./settings.ts";
 import { State } from "./state.ts";
+import { watch } from "./suspects.ts";
 import { noShift, type Shift } from "./timers.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a head, the queues, the sessions with their
@@ -26,6 +27,8 @@ interface Head {
   readonly hasManyJudges?: true;
   readonly followsQuota?: true;
   readonly isVersion7?: true;
+  readonly isVersion8?: true;
+  readonly solvedAt?: number;
   readonly lost?: number;
   readonly shapesAfter?: number;
   readonly quota?: number;
@@ -44,7 +47,7 @@ interface StoredQueue {
   readonly keyLimits?: { readonly since: number; readonly keylessTurn: number };
 }
 
-interface StoredSession extends Omit<Session, "consumers" | "held"> {
+interface StoredSession extends Omit<Session, "consumers" | "held" | "watched"> {
   readonly consumers: readonly Consumer[];
 }
 
@@ -90,6 +93,7 @@ export function headsOf(state: State): StoredRecord[] {
     ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
     ...(quota !== undefined && { quota }),
     ...(state.followsQuota && { followsQuota: state.followsQuota }),
+    ...(state.isVersion8 && { isVersion8: state.isVersion8, solvedAt: state.solvedAt }),
     ...(state.isVersion7 && {
       isVersion7: state.isVersion7,
       history: { ...state.history.archive.head, clock: { ...state.history.clock } },
@@ -159,7 +163,7 @@ function* storedIds(
   }
 }
 
-function storedSession({ held: _, consumers, ...session }: Session): StoredSession {
+function storedSession({ held: _, watched: __, consumers, ...session }: Session): StoredSession {
   return { ...session, consumers: [...consumers.values()].map((consumer) => ({ ...consumer })) };
 }
 
@@ -193,8 +197,15 @@ export async function readSnapshot(
 /** Must be called after the last `take`. */
 export function resume(state: State): void {
   // When a session ends, its messages are requeued in the order of their deliveries.
-  for (const { id, session } of state.held) state.sessions.get(session)!.held.add(id);
-  for (const { keyLimits, places } of state.queues.values()) keyLimits.recount(places.held.keys());
+  for (const message of state.held) {
+    const session = state.sessions.get(message.session)!;
+    session.held.add(message.id);
+    watch(session, message);
+  }
+  for (const { keyLimits, places, suspects } of state.queues.values()) {
+    keyLimits.recount(places.held.keys());
+    for (const message of places.suspect.keys()) suspects.add(message);
+  }
   // The records were written after all possible deliveries, so no queue has messages to deliver now.
   state.touched.clear();
 }
@@ -232,6 +243,8 @@ function takeHead(state: State, head: Head): void {
   state.hasManyJudges = head.hasManyJudges ?? false;
   state.followsQuota = head.followsQuota ?? false;
   state.isVersion7 = head.isVersion7 ?? false;
+  state.isVersion8 = head.isVersion8 ?? false;
+  state.solvedAt = head.solvedAt ?? 0;
   state.quota = head.quota;
   if (head.history) state.history.archive.head = head.history;
   Object.assign(state.history.clock, head.history?.clock);
@@ -240,7 +253,7 @@ function takeHead(state: State, head: Head): void {
 }
 
 function takeSession(state: State, stored: StoredSession): void {
-  const session: Session = { ...stored, consumers: new Map(), held: new Set() };
+  const session: Session = { ...stored, consumers: new Map(), held: new Set(), watched: new Map() };
   state.addSession(session);
   for (const consumer of stored.consumers) addConsumer(state, session, { ...consumer });
 }

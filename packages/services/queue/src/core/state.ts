@@ -24,6 +24,7 @@ import { Queue } from "./queue.ts";
 import { isForReplies } from "./quota.ts";
 import type { Session } from "./sessions.ts";
 import { hasLimits, type QueueSettings, unlimited, version7Settings } from "./settings.ts";
+import { nextTrial } from "./suspects.ts";
 import { Timers } from "./timers.ts";
 
 const expiredReason = "expired";
@@ -42,6 +43,10 @@ export class State {
   followsQuota = false;
   /** Whether a command of version 7 was applied. Since then, dead letters remember their parents, and postponing is no failure. */
   isVersion7 = false;
+  /** Whether the `upgrade` to version 8 was applied. Since then, suspects hold back no other messages. */
+  isVersion8 = false;
+  /** The log time at which a message that crashes its consumers has last failed permanently. */
+  solvedAt = 0;
   lastId = 0;
   /** The number to which the ids have jumped after the latest restore or recovery; 0: there was none. */
   jumpedTo = 0;
@@ -55,6 +60,8 @@ export class State {
   quota: number | undefined;
   /** The number of suspects in all queues. */
   suspects = 0;
+  /** Whether the current command has lost messages that it has not offered to the consumers yet. */
+  hasJustLost = false;
   /** How many expired messages the current command has met while delivering. */
   passedOver = 0;
   /** Counts the deliveries that were lost with their session. No command may depend on it. */
@@ -142,7 +149,8 @@ export class State {
   /** Whether a consumer could get a message now, if the queue had no limits. */
   #hasDemand(queue: Queue): boolean {
     if (queue.takers.size === 0 || queue.isPaused) return false;
-    return queue.places.ready.size > 0 || chooseJudges(this, queue).length > 0;
+    if (queue.places.ready.size > 0) return true;
+    return this.isVersion8 ? nextTrial(this, queue.name) !== undefined : chooseJudges(this, queue).length > 0;
   }
 
   /** The fields of a message that can be delivered after this delay. */
@@ -331,6 +339,7 @@ export class State {
     if (message.isCancelled || message.children?.isOutdated) return this.requeue(message);
     const { name, settings, totals } = this.queues.get(message.queue)!;
     totals.died++;
+    if (message.losses?.isAccused) this.solvedAt = this.time;
     const death: StoredDeath = {
       queue: name,
       reason: reason.slice(0, limits.reasonLengthMax),
@@ -380,6 +389,7 @@ export const fresh: Pick<
   | "failures"
   | "isSuspect"
   | "wasLost"
+  | "losses"
   | "expiresAt"
   | "reason"
   | "error"
@@ -392,6 +402,7 @@ export const fresh: Pick<
   failures: 0,
   isSuspect: false,
   wasLost: false,
+  losses: null,
   expiresAt: 0,
   reason: "",
   error: "",

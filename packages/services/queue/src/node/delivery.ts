@@ -8,6 +8,7 @@ import type { Death, Message, Outcome } from "../core/message.ts";
 import { DeliveryCancelledError, DeliveryLostError } from "../errors.ts";
 import { checkDelay, checkRejection, type RejectOptions, type RequeueOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
+import type { Handlers } from "./handlers.ts";
 import { Reports } from "./history/reports.ts";
 import type { ReportOptions } from "./history/types.ts";
 import { shownDeath, shownReason } from "./lost-attempts.ts";
@@ -104,7 +105,10 @@ export type Delivered = Omit<
   | "attemptsMax"
   | "keyTurn"
   | "life"
+  | "heldSince"
+  | "losses"
 > & {
+  readonly losses?: { readonly count: number } | null;
   /** Only its presence matters. */
   readonly life?: object | null;
   /** The gateways of earlier releases do not send it. */
@@ -143,6 +147,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly #acks: AckBatcher;
   readonly #settling: (message: HeldMessage<Body>) => void;
   readonly #hasRoom: () => boolean;
+  readonly #handlers: Handlers | undefined;
   /** Created on demand: most deliveries end before their signal is used. */
   #lost: AbortController | undefined;
   #isLost = false;
@@ -155,6 +160,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     acks: AckBatcher,
     settling: (message: HeldMessage<Body>) => void = () => {},
     hasRoom: () => boolean = () => false,
+    handlers?: Handlers,
   ) {
     this.id = message.id;
     this.queue = message.queue;
@@ -176,6 +182,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     if (message.isCancelled) this.cancel();
     this.#settling = settling;
     this.#hasRoom = hasRoom;
+    this.#handlers = handlers;
     try {
       this.body = bodies.decode(bytesOf(message.body)) as Body;
     } catch (error) {
@@ -258,6 +265,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     // First, so that a listener of the signal cannot reject the message.
     const requeued = this.requeue(wait);
     this.#isInterrupted = true;
+    this.#handlers?.forget(this);
     this.#lost ??= new AbortController();
     withoutContext(() =>
       this.#lost?.abort(new StoppedError(`The work on message ${this.id} of ${this.queue} was interrupted.`)),
@@ -330,7 +338,13 @@ export class HeldMessage<Body> implements Delivery<Body> {
     withoutContext(() => this.#lost?.abort(new DeliveryCancelledError(this.queue, this.id)));
   }
 
+  /** Resolves when the handler's `work` has ended, or was abandoned. */
+  occupy(work: Promise<void>): Promise<void> {
+    return this.#handlers?.track(this, work) ?? work;
+  }
+
   timeOut(): void {
+    this.#handlers?.abandon(this);
     this.#isOverdue = true;
     this.#isLostToLimit = !this.#isLost;
     this.lose();
@@ -339,6 +353,11 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #error(): Error {
     return new DeliveryLostError(this.queue, this.id, this.attempt, false, this.#isLostToLimit);
   }
+}
+
+/** For workers outside this package: resolves when the handler's `work` no longer takes a slot. `work` must not reject. */
+export function occupySlot<Body>(message: Delivery<Body>, work: Promise<void>): Promise<void> {
+  return message instanceof HeldMessage ? message.occupy(work) : work;
 }
 
 export function childOutcomeOf({ id, isDone, result, reason, error }: Outcome): ChildOutcome {

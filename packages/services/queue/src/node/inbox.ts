@@ -1,4 +1,4 @@
-import { type Chosen, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
+import { type Cancel, type Chosen, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
 import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
 import type { Result, Wanted } from "../core/commands.ts";
 import { hasKeyLimits } from "../core/key-limits.ts";
@@ -7,6 +7,7 @@ import { errorOf, isDenial } from "../errors.ts";
 import type { QueuesLog, QueuesOptions, Sessions } from "../options.ts";
 import { AckBatcher, closingMs } from "./ack-batcher.ts";
 import { type Delivered, HeldMessage } from "./delivery.ts";
+import { Handlers } from "./handlers.ts";
 import { lostAttemptsMaxDefault, lostReason } from "./lost-attempts.ts";
 import type { InboxView } from "./views.ts";
 
@@ -24,6 +25,9 @@ export interface Receiver extends Wanted {
 
 const timedMin = 100;
 const parkedMs = 3_600_000;
+/** The time between renewals while the group searches for a message that crashes its consumers. */
+const signOfLifeMs = 220;
+const warnEveryMs = 60_000;
 
 /**
  * Receives this process's messages. Each receiver is announced to the group once per session. The group then delivers messages as
@@ -37,6 +41,7 @@ export class Inbox {
   readonly #sessions: Sessions;
   readonly #receivers: SessionRequests<Receiver>;
   readonly acks: AckBatcher;
+  readonly #handlers: Handlers;
   readonly #held: Map<number, HeldMessage<unknown>> = new Map();
   /** Deliveries with a time limit, until the group has ended them. */
   readonly #timed: Map<number, { readonly held: HeldMessage<unknown>; readonly receiver: Receiver }> =
@@ -54,6 +59,8 @@ export class Inbox {
   #delivered = 0;
   /** Why there will be no more messages. */
   #failure: Error | undefined;
+  #cancelSignOfLife: Cancel | undefined;
+  #warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     host: Host,
@@ -67,6 +74,7 @@ export class Inbox {
     this.#log = log;
     this.#timeoutMs = timeoutMs;
     this.#released = new ChangeWaiter(clock);
+    this.#handlers = new Handlers(host);
     const { supports } = view;
     this.#sessions = new SessionKeeper({
       log,
@@ -74,11 +82,11 @@ export class Inbox {
       leaseMs,
       commands: {
         open: () => ({ type: "open", client, epoch, leaseMs, supports, at: Math.round(clock.wall()) }),
-        opened: (result) => (result.refused === undefined ? result.values[0]! : errorOf(result, "")),
+        opened: (result) => (result.refused === undefined ? this.#read(result.values) : errorOf(result, "")),
         // If this node's state is outdated, the node does not see its deliveries. So it lets its lease expire.
         renew: (session) =>
           view.hasSeen(this.#delivered) ? { type: "renew", session, supports } : undefined,
-        renewed: (result) => (result.refused === undefined ? result.values[0]! : undefined),
+        renewed: (result) => (result.refused === undefined ? this.#read(result.values) : undefined),
         close: (session) => ({ type: "close", session }),
       },
       events: {
@@ -94,6 +102,9 @@ export class Inbox {
         ended: () => {
           view.onSession?.(undefined);
           this.#held.clear();
+          // The group no longer enforces the time limits of these attempts.
+          for (const { held } of this.#timed.values())
+            this.#handlers.abandon(held, this.#holdMsOf(held.queue));
           this.#timed.clear();
           this.#late = [];
           this.#onReleased();
@@ -117,6 +128,25 @@ export class Inbox {
     this.acks = new AckBatcher(log, clock, timeoutMs, this.#sessions, view.upgradeTo7);
   }
 
+  /** Returns the value of an `open` or a `renew`. */
+  #read([value, isUrgent]: readonly number[]): number {
+    if (isUrgent) this.#renewSoon();
+    return value!;
+  }
+
+  #renewSoon(): void {
+    if (this.#failure) return;
+    this.#cancelSignOfLife ??= this.clock.wake(this.clock.now() + signOfLifeMs, () => {
+      this.#cancelSignOfLife = undefined;
+      this.#sessions.renewNow();
+    });
+  }
+
+  #holdMsOf(queue: string): number {
+    const { holdMsMax = 0 } = this.settingsOf(queue) ?? {};
+    return Number.isFinite(holdMsMax) ? holdMsMax : 0;
+  }
+
   /** Undefined while this node's copy of the state is older than the session: the node would not see its deliveries. */
   get #appliedSession(): number | undefined {
     const { session } = this.#sessions;
@@ -130,6 +160,10 @@ export class Inbox {
 
   get clock(): Clock {
     return this.#host.clock;
+  }
+
+  metrics(): Record<string, number> {
+    return { heldHere: this.holds, abandonedHandlers: this.#handlers.abandoned };
   }
 
   get holds(): number {
@@ -303,6 +337,7 @@ export class Inbox {
       this.acks,
       (ended) => this.#release(ended),
       () => this.#hasRoom(message.consumer),
+      this.#handlers,
     );
     if (receiver === undefined) {
       // The receiver gave up before the message arrived. The group does not know this yet, or the `cancel` command was lost.
@@ -313,7 +348,18 @@ export class Inbox {
     this.#held.set(message.id, held);
     if (message.availableAt !== 0) this.#watch(held, receiver);
     if (receiver.wants === 1) this.#receivers.delete(message.consumer);
+    if (message.losses) this.#onLostBefore(message, message.losses.count);
     receiver.receive(held);
+  }
+
+  #onLostBefore({ id, queue }: Delivered, count: number): void {
+    this.#renewSoon();
+    if (count < 2 || this.clock.now() < this.#warnedAt + warnEveryMs) return;
+    this.#warnedAt = this.clock.now();
+    this.warn(
+      `Message ${id} of ${queue} was lost with its process ${count} times in a row. Such messages start one after another, to find out whether one of them causes the crashes.`,
+      queue,
+    );
   }
 
   /** Removes a receiver, which keeps its messages. Resolves once the group has confirmed the removal, or after a timeout. */
@@ -352,6 +398,8 @@ export class Inbox {
 
   async close(error: () => Error): Promise<void> {
     this.#failure = error();
+    this.#cancelSignOfLife?.();
+    this.#handlers.close();
     this.#failAll(this.#failure);
     for (const consumer of this.consumers) consumer.stop();
     // Tries to settle the remaining deliveries, for as long as an election may take.

@@ -209,7 +209,6 @@ export class QueuesNode extends BaseQueues {
       for (const name of Object.keys(totals) as (keyof typeof totals)[]) sums[name] += totals[name];
       sums.held += places.held.size;
     }
-    const here = this.parts.inbox.holds;
     return {
       queues: queues.size,
       messages: messages.size,
@@ -220,7 +219,7 @@ export class QueuesNode extends BaseQueues {
       historyBytes: this.machine.state.history.archive.blobs.bytes,
       fullestRatio: fullestRatio(this.machine.state),
       sessions: sessions.size,
-      heldHere: here,
+      ...this.parts.inbox.metrics(),
       lost,
       ...sums,
     };

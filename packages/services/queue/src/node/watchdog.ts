@@ -1,7 +1,6 @@
 import { type Cancel, Events, type Host } from "@coterie/host";
 import { ifAvailable } from "@coterie/service-kit/disk";
 import type { Command } from "../core/commands.ts";
-import { limits } from "../core/limits.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition } from "../core/operations.ts";
@@ -43,6 +42,7 @@ export class Watchdog {
   readonly #retriesAt: Map<number, number> = new Map();
   #cancel: Cancel;
   #isClosed = false;
+  #hasOldMembers = false;
   /** The upgrade that `onChange` has tried last, and when it may try that upgrade again. */
   #looked = { version: 0, until: 0 };
 
@@ -102,32 +102,36 @@ export class Watchdog {
     const isOutdated = ({ memories }: Queue): boolean =>
       Object.values(memories).some(([ids, forMs]) => ids.areOutdated(time, forMs));
     if (queues.some(isOutdated)) void this.#propose({ type: "forget-ids", version: 4 });
-    const { lost, hasManyJudges } = this.#machine.state;
-    this.#upgrade(lost > 0 && !hasManyJudges ? 5 : this.#wantedVersion);
+    this.#upgrade();
   }
 
-  /** Must be called whenever the state has changed. Delays that begin before the upgrade must be rewritten, so it should come early. */
+  /** Must be called whenever the state has changed. A new group must not meet its first crash with the rules of an old version. */
   onChange(): void {
     const { id, clock } = this.#host;
-    const version = this.#wantedVersion;
+    const [version] = this.#missingVersions;
     if (version === undefined || (version === this.#looked.version && clock.now() < this.#looked.until))
       return;
+    if (this.#log.status().leader !== id) return;
     this.#looked = { version, until: clock.now() + checkMs };
     // A command is being applied.
-    if (this.#log.status().leader === id) queueMicrotask(() => this.#upgrade(version));
+    queueMicrotask(() => this.#upgrade());
   }
 
-  /** An upgrade rules out a rollback, so it waits until the group has a use for it. */
-  get #wantedVersion(): 5 | 6 | 7 | undefined {
-    const { hasManyJudges, timers, quota, followsQuota, isVersion7 } = this.#machine.state;
-    if (!hasManyJudges && timers.size >= limits.stepMax) return 5;
-    if (quota === undefined) return undefined;
-    if (!followsQuota) return 6;
-    return isVersion7 ? undefined : 7;
+  /** Version 8 includes 5 and 7, which a group needs by themselves only while a member runs an earlier release. */
+  get #missingVersions(): (5 | 6 | 7 | 8)[] {
+    const { hasManyJudges, quota, followsQuota, isVersion7, isVersion8 } = this.#machine.state;
+    const missing: (5 | 6 | 7 | 8)[] = quota === undefined || followsQuota ? [] : [6];
+    if (isVersion8) return missing;
+    if (this.#hasOldMembers && !hasManyJudges) missing.push(5);
+    if (this.#hasOldMembers && !isVersion7) missing.push(7);
+    return [...missing, 8];
   }
 
-  #upgrade(version: 5 | 6 | 7 | undefined): void {
-    if (version !== undefined) void this.#propose({ type: "upgrade", version });
+  #upgrade(): void {
+    for (const version of this.#missingVersions)
+      void this.#propose({ type: "upgrade", version }).then(() => {
+        if (version === 8) this.#hasOldMembers = !this.#machine.state.isVersion8;
+      });
   }
 
   /** Consumers that poll are not always registered, so a queue counts only if no delivery has ended between two checks. */

@@ -103,7 +103,7 @@ export class Worker<Body> implements Consumer {
       overdue: ({ id }) =>
         this.#warn(
           "overdue",
-          `The handler of ${this.#queue} has exceeded holdMsMax with message ${id}, which counts as a failure. Its signal has been aborted. If a handler ignores its signal, it counts against concurrency until it ends.`,
+          `The handler of ${this.#queue} has exceeded holdMsMax with message ${id}, which counts as a failure. Its signal has been aborted.`,
         ),
       fail: (error) => {
         if (error instanceof StoppedError) return this.stop();
@@ -151,7 +151,7 @@ export class Worker<Body> implements Consumer {
   #next(): void {
     while (this.#running.size < this.#concurrency && this.#waiting.length > 0) {
       const message = this.#waiting.shift()!;
-      const handled = this.#handle(message).finally(() => {
+      const handled = message.occupy(this.#handle(message)).then(() => {
         this.#running.delete(handled);
         this.#next();
       });

@@ -200,6 +200,16 @@ function deliveredOf(message: Message): Delivered {
     error,
     putAt,
   };
-  const { isCancelled, life } = message;
-  return { ...ofMessage, session, consumer, turn, attempt, availableAt, isCancelled, life: life && {} };
+  const { isCancelled, life, losses } = message;
+  return {
+    ...ofMessage,
+    session,
+    consumer,
+    turn,
+    attempt,
+    availableAt,
+    isCancelled,
+    life: life && {},
+    ...(losses && { losses: { count: losses.count } }),
+  };
 }

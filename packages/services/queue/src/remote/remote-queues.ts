@@ -78,7 +78,7 @@ class QueuesClient extends BaseQueues {
     const inspector = new Inspector(log, clock, 0);
     this.parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
     this.history = new HistoryReader(this.parts, this.catalog, this.#awaitNews.bind(this));
-    this.#measured = host.measure?.("queue", () => ({ heldHere: inbox.holds }));
+    this.#measured = host.measure?.("queue", () => inbox.metrics());
     link.stopped.addEventListener("abort", this.#onStopped);
   }
 
@@ -131,7 +131,7 @@ class QueuesClient extends BaseQueues {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return { ...this.log.metrics(), heldHere: this.parts.inbox.holds };
+    return { ...this.log.metrics(), ...this.parts.inbox.metrics() };
   }
 
   /** If a gateway has refused the client's token, the consumers end with that error. */

@@ -7,20 +7,26 @@ import { type Message, optionalFields, usual } from "../../core/message.ts";
 export const messageRowsSchema: string = "CREATE TABLE messages (id INTEGER PRIMARY KEY, record BLOB);";
 
 // A row has a bit for each of the `optionalFields` whose value is not the usual one (u32), and the length of a list (u32). Then
-// come the list, with the queue and the values of these fields, and the body.
+// come the list, with the queue and the values of these fields, and the body. The last bit stands for all further fields.
 const headBytes = 8;
+const lastBit = 31;
+const furtherFields = optionalFields.slice(lastBit);
 const lists = values<readonly unknown[]>();
 
 /** Returns the row's checksum, which the index keeps. So a row that is changed, lost or outdated is noticed. */
 export function writeMessage(file: SqliteFile, message: Message): number {
   const list: unknown[] = [message.queue];
   let bits = 0;
-  for (let i = 0; i < optionalFields.length; i++) {
+  for (let i = 0; i < lastBit; i++) {
     const field = optionalFields[i]!;
     const value = message[field];
     if (value === usual[field]) continue;
     bits |= 1 << i;
     list.push(value);
+  }
+  if (furtherFields.some((field) => message[field] !== usual[field])) {
+    bits |= 1 << lastBit;
+    list.push(...furtherFields.map((field) => message[field]));
   }
   const encoded = encodePooled(list);
   const record = Buffer.allocUnsafe(headBytes + encoded.length + message.body.length);
@@ -45,8 +51,8 @@ export function readMessage(file: SqliteFile, id: number, checksum: number): Mes
   const list = lists.decode(record.subarray(headBytes, bodyAt));
   const body = record.toString("latin1", bodyAt) as Body;
   const message: Record<string, unknown> = { ...blank, id, queue: list[0], body };
-  for (let [bits, i, at] = [record.readInt32LE(0), 0, 1]; bits !== 0; bits >>>= 1, i++)
-    if (bits & 1) message[optionalFields[i]!] = list[at++];
+  for (let [bits, i, at] = [record.readInt32LE(0), 0, 1]; at < list.length; bits >>>= 1, i++)
+    if (bits & 1 || i > lastBit) message[optionalFields[i]!] = list[at++];
   return message as unknown as Message;
 }
 
