@@ -1,7 +1,15 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { BusyError, chooseOptions, type OptionTable, StoppedError, TimeoutError } from "@coterie/host";
+import {
+  BusyError,
+  chooseOptions,
+  OptionError,
+  type OptionTable,
+  StoppedError,
+  TimeoutError,
+} from "@coterie/host";
 import { listenOn } from "@coterie/service-kit/node";
+import { decodeQuery } from "@coterie/service-kit/page-server";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
 import { metricsTextOf, metricsType } from "../node/metrics-text.ts";
@@ -133,7 +141,11 @@ async function replyTo(shared: Shared, request: IncomingMessage, signal: AbortSi
   authorize({ server, login }, match);
   const isLong = method === "POST" && /^definitions|^exchanges/.test(below!);
   const body = await readFields(request, isLong ? longBodyBytesMax : bodyBytesMax);
-  const about = { params: match.params, query: new URLSearchParams(search), headers: request.headers };
+  const about = {
+    params: match.params,
+    query: new URLSearchParams(decodeQuery(search, ["columns"])),
+    headers: request.headers,
+  };
   return match.handle({ ...shared, ...about, login, body, wait: { signal } });
 }
 
@@ -146,6 +158,7 @@ function errorReply(error: Error): Reply {
 
 function httpErrorOf(error: Error): HttpError {
   if (error instanceof HttpError) return error;
+  if (error instanceof OptionError) return new HttpError(400, "bad_request", error.message);
   if (error instanceof BrokerRefusedError) {
     const text = error.message.replace(/^[A-Z_]+ - /, "");
     if (error.reason === "not-found") return new HttpError(404, "not_found", text);
