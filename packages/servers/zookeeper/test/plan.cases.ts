@@ -1,6 +1,11 @@
+import { EventEmitter, once } from "node:events";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ListenerCertificates } from "@coterie/service-kit/node";
 import test from "ava";
 import { settingsOf } from "../src/options.ts";
-import { plan, stores } from "./plans.ts";
+import { certificate, plan, stores } from "./plans.ts";
 
 const optionsOf = async (...args) => settingsOf({ ...(await plan(...args)).options, log: () => {} });
 const jaas = (module) => `Server {\n ${module} required\n user_ann="pw";\n};`;
@@ -121,6 +126,30 @@ test("a required scheme must be one that clients can use", async (t) => {
   await t.throwsAsync(enforced(), { message: /needs enforce.auth.schemes/ });
   await t.throwsAsync(enforced("enforce.auth.schemes=x509"), { message: /cannot use certificates/ });
   await t.throwsAsync(enforced("enforce.auth.schemes=own"), { message: /requiredSchemes/ });
+});
+
+test("a renewed key store reaches the port, which keeps its CA and its lowest version", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "coterie-stores-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "store");
+  copyFileSync(certificate("server.p12"), file);
+  const { tls } = await optionsOf([
+    "secureClientPort=2281",
+    `ssl.keyStore.location=${file}`,
+    ...stores().slice(1),
+  ]);
+  const clock = {
+    now: Date.now,
+    wall: Date.now,
+    wake: (_, act) => clearImmediate.bind(null, setImmediate(act)),
+  };
+  using certificates = new ListenerCertificates({ clock });
+  const port = certificates.secure(tls, { minVersion: "TLSv1.3" }, () => new EventEmitter());
+  port.setSecureContext = (options) => port.emit("renewed", options);
+  copyFileSync(certificate("ada.pem"), file);
+  const [renewed] = await once(port, "renewed");
+  t.like(renewed, { ca: tls.clientCa, minVersion: "TLSv1.3" });
+  t.true(readFileSync(file, "utf8").includes(renewed.cert));
 });
 
 test("stores in PEM and PKCS12 give the same keys, and other stores get advice", async (t) => {
