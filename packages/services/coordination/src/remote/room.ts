@@ -2,7 +2,7 @@ import { BusyError } from "@coterie/host";
 import { limits } from "../core/limits.ts";
 import type { Order } from "../core/machine.ts";
 import type { State } from "../core/state.ts";
-import type { Observer } from "../node/coordination.ts";
+import type { Observer } from "../node/topics.ts";
 
 /** Clients leave the other sessions to the nodes. */
 const sessionsShare = 0.9;
