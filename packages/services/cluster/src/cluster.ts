@@ -250,8 +250,8 @@ export interface ClusterHandle extends Cluster {
     options?: ClusterObjectsOptions,
   ): Promise<Objects<Types>>;
   /**
-   * Serves clients from your HTTP server. Call it for the server's event `upgrade`. Returns false, and leaves the socket alone, if
-   * the request is not from a client.
+   * Serves clients from your HTTP server: `server.on("upgrade", cluster.upgrade)`. A request that only offers HTTP/2 or TLS goes
+   * to the server's request handler. Returns false, and leaves the socket alone, if the upgrade may be for your own listener.
    */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean;
   /**

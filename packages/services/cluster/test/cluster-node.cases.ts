@@ -30,6 +30,7 @@ function node(up = "abcd", voters = "abc", learners = "d") {
     damagedLogs: { [Symbol.dispose]: () => scene.ended.push("repairs") },
     gateway: gatewaySettings(undefined),
     groups: new Map(),
+    meter: { problems: [] },
     quotas: new QuotaKeeper(scene),
     voting: { voters: 3, steadyMs: 0, replaceAfterMs: 60_000 },
     release: async () => void scene.ended.push("groups"),

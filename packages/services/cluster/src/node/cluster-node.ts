@@ -1,5 +1,3 @@
-import type { IncomingMessage } from "node:http";
-import type { Duplex } from "node:stream";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
@@ -46,6 +44,7 @@ import { TokenKeeper } from "../gateway/token-keeper.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import type { HttpHandler } from "../http/handler.ts";
+import { type UpgradeHandler, upgradeHandler } from "../http/upgrade-handler.ts";
 import type { Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
@@ -100,6 +99,7 @@ export class ClusterNode implements ClusterHandle {
   readonly tokens: Tokens;
   readonly inspector: Inspector;
   readonly handle: HttpHandler;
+  readonly upgrade: UpgradeHandler = upgradeHandler((...offer) => this.gateway.upgrade(...offer));
   readonly gateway: NodeGateway;
   readonly tokenKeeper: TokenKeeper;
   readonly #parts: ClusterNodeParts;
@@ -381,10 +381,6 @@ export class ClusterNode implements ClusterHandle {
   /** Whether the node is running, and any node has used this service. */
   uses(name: ServiceName): boolean {
     return !this.#closed && this.#used().includes(name);
-  }
-
-  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
-    return this.gateway.upgrade(request, socket, head);
   }
 
   status(): ClusterStatus {
