@@ -1,7 +1,6 @@
 // The output of steps is stored as broadcasts of their run. The last broadcast of a run that has ended is its status.
 import { OptionError, sleep } from "@coterie/host";
-import { abortableStream, type StreamEvent } from "@coterie/service-kit";
-import { publicMarkOf } from "@coterie/service-kit/remote";
+import { abortableStream, publicMarkOf, type StreamEvent } from "@coterie/service-kit";
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";
