@@ -17,6 +17,7 @@ import "./metrics-history.cases.ts";
 import "./recovery.cases.ts";
 import "./restored-work.cases.ts";
 import "./starting-node.cases.ts";
+import "./upgrade-offers.cases.ts";
 
 const counter = { initial: 0, methods: { add: (object) => ++object.state } };
 

@@ -1,3 +1,4 @@
+import { keyedBy, keyOption } from "@coterie/service-kit";
 import test from "ava";
 import { z } from "zod";
 import { connectTasks, defineWorkflow, resultOf, searchRuns } from "../src/workflows/index.ts";
@@ -61,7 +62,8 @@ test("a task is added through its definition, and again when its run is retried"
   await end(0, { isDone: false, error: "a late copy" });
   await end(1, { isDone: true, output: "sent" });
   t.is(await resultOf(objects, "flow", "1"), "sent");
-  t.deepEqual(added[1].children, [{ name: "email", input: "ada", priority: 3, key: "k" }]);
+  const sameKey = keyedBy(keyOption(added[0].children[0]));
+  t.deepEqual(added[1].children, [{ name: "email", input: "ada", priority: 3, key: "k", ...sameKey }]);
   t.not(added[0].id, added[1].id);
 });
 

@@ -16,7 +16,7 @@ export class AccessDeniedError extends Error {
 /**
  * A client has stopped, because its address now leads to another cluster, as after a restore or a recovery.
  * - May have happened: check `mayCommit`
- * - What to do: Restart the client. If nobody has restored the cluster, check that all nodes behind the address are one cluster.
+ * - What to do: Restart the client. If the cluster was not restored, check that all nodes behind the address are one cluster.
  */
 export class ClusterChangedError extends Error {
   readonly code = "COTERIE_CLUSTER_CHANGED";
