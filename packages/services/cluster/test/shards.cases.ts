@@ -127,6 +127,8 @@ test("shards: a restart moves nothing, and the shards of a lost node get new rep
   );
   nodes.world.crash("b");
   t.is(await count("c"), keys.length);
+  // A recovery opens the journal, which the node must no longer write.
+  await nodes.ask("c", (cluster) => cluster.close());
   const error = await nodes.ask("c", ({ host }) => recoverOn(host.disk, "c", false).catch((error) => error));
   t.regex(error.message, /has shards, so one node cannot continue it/);
 });
