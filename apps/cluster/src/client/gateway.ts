@@ -14,7 +14,7 @@ interface GatewayRequest {
   /** The segments that follow `/coterie/v1`. */
   readonly path: readonly (string | number)[];
   readonly query?: Readonly<Record<string, string | number | undefined>>;
-  readonly body?: string | Uint8Array | undefined;
+  readonly body?: string | Uint8Array<ArrayBuffer> | undefined;
   /** Whether the request must not be sent again after it may have had an effect. */
   readonly isOnce?: boolean;
 }

@@ -382,3 +382,13 @@ test("HTTP: requests wait for memory and are then refused, while another token i
     t.is(refused.length, 10 - accepted);
   }
 });
+
+test("HTTP: reading jobs reserves memory for their inputs, unless the request waits", async (t) => {
+  const { cluster, ask } = await start(t);
+  let reserved = 0;
+  cluster.gateway.gateway.memory.shareOf = () => ({ hasRoom: (bytes) => (reserved = bytes) > 0, add() {} });
+  for (const [path, mebibytes] of Object.entries({ a: 8, "a/1": 2, "a/1?waitMs=1": 0 })) {
+    await ask(`GET /jobs/${path}`);
+    t.is(reserved >> 20, mebibytes);
+  }
+});

@@ -27,7 +27,8 @@ export async function sendAnswer(
 ): Promise<void> {
   request.resume();
   response.writeHead(status, headers);
-  if (!isStream(body)) response.end(body);
+  // A string would stay in the heap until a slow client has read it.
+  if (!isStream(body)) response.end(typeof body === "string" ? Buffer.from(body) : body);
   // After an error, the connection is closed in the middle of the body, and the client notices that.
   else await pipeline(body, response).catch(() => {});
 }

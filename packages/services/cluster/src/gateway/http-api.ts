@@ -149,8 +149,10 @@ export class HttpApi {
     };
     counts.calls++;
     try {
-      const answering = budget.spend({ ...call, signal: ending.signal }, ({ body }) =>
-        withoutContext(() => runRoute(routes, path, { ...request, body })),
+      const answering = budget.spend(
+        { ...call, signal: ending.signal },
+        ({ body }) => withoutContext(() => runRoute(routes, path, { ...request, body })),
+        call.method === "GET" ? readBytesOf(path, request.query) : 0,
       );
       const answer = await answerSafely(call.method, answering);
       if (answer.status === 429) counts.throttled++;
@@ -174,6 +176,12 @@ export class HttpApi {
     };
     return { request: { isPoll: true, run } };
   }
+}
+
+/** Reading jobs decodes their inputs: one, or a page of about 4 MiB. A request that waits must not keep that much reserved. */
+function readBytesOf(path: string, query: URLSearchParams): number {
+  if (/^\/jobs\/[^/]+$/.test(path)) return 4 * bodyBytesMax;
+  return /^\/jobs\/[^/]+\/\d+$/.test(path) && !Number(query.get("waitMs")) ? bodyBytesMax : 0;
 }
 
 function within(access: Access, keys: ApiKeys): ApiKeys {

@@ -50,8 +50,12 @@ export class HttpBudget {
     this.#limits = limits;
   }
 
-  /** Runs a request, or answers it with status 429. */
-  async spend(call: HttpCall, run: (call: HttpCall) => Promise<ApiAnswer>): Promise<ApiAnswer> {
+  /** Runs a request, or answers it with status 429. `readBytes` is the size of the stored values that it may decode. */
+  async spend(
+    call: HttpCall,
+    run: (call: HttpCall) => Promise<ApiAnswer>,
+    readBytes = 0,
+  ): Promise<ApiAnswer> {
     const seconds = Math.ceil((this.#paidAt - this.#clock.now() - burstMs) / 1_000);
     if (seconds > 0) return refusal(tooMany("The token exceeds the gateway's rate.", seconds), seconds);
     if (this.#requests >= requestsMax) return refusal(tooMany("Too many requests are running."));
@@ -73,7 +77,7 @@ export class HttpBudget {
     };
     try {
       const giveUpAt = this.#clock.now() + patienceMs;
-      while (!hold(costOfRequest(call.bodyBytes))) {
+      while (!hold(costOfRequest(call.bodyBytes + readBytes))) {
         if (this.#clock.now() >= giveUpAt) throw lackOfMemory();
         await sleep(this.#clock, recheckMs, call.signal);
       }
