@@ -266,3 +266,23 @@ test("the previous value of a key that a transaction changes twice is that of th
   await turns();
   t.deepEqual(stream.take(), ["0 created", "0 a=2 was 1 no a was 1"]);
 });
+
+test("a watch does not read the changes of other keys, and their compaction does not end it", async (t) => {
+  const { server, put } = await start();
+  const { api } = server.backend;
+  const { follow } = api;
+  let reads = 0;
+  api.follow = (...args) => {
+    const position = follow(...args);
+    const { next } = position;
+    return Object.assign(position, { next: () => ++reads && next() });
+  };
+  const stream = new Stream(server);
+  await stream.create(keysOf("a"));
+  for (let i = 0; i < 5; i++) await put("b", "1");
+  await server.call("KV/Compact", { revision: api.revision, physical: false }, {});
+  await put("a", "1");
+  await turns();
+  t.deepEqual(stream.take(), ["0 created", "0 a=1"]);
+  t.is(reads, 1);
+});

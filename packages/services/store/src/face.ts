@@ -65,6 +65,8 @@ export interface ServerApi extends StoreApi {
   readonly oldestFollowed: number;
   /** Wakes callers when this member has applied a command. */
   readonly changes: Pick<ChangeWaiter, "count" | "check" | "next">;
+  /** Resolves when the signal is aborted or the store stops. For callers whose positions all sleep. Call `changes.check` first. */
+  idle?(signal: AbortSignal): Promise<void>;
   /** Follows the changes after a revision. The changes of the compacted revision have no previous versions. */
   follow(keys: KeyRange, after: number): Position;
   /** This member's keys and their history. Read `base` and then `history` to the end, because they may hold a file open. */
@@ -88,6 +90,7 @@ export function apiOf(store: Store): ServerApi {
   base.allowSnapshots();
   return {
     changes: feed,
+    idle: (signal) => feed.nextFor({ sleep: () => () => {} }, [signal], 0),
     follow: (keys, after) => base.followFromCompacted(keys, after),
     snapshot: () => base.state.keyspace.snapshot(),
     get bytesMax() {

@@ -1,3 +1,4 @@
+import type { Cancel } from "@coterie/host";
 import type { Position, Version } from "@coterie/store/face";
 import * as wire from "../gen/etcd.ts";
 import { keyValue } from "./operations.ts";
@@ -19,6 +20,7 @@ export class Watch {
   #sent = 0;
   #hadEvents = false;
   #isProgressDue = false;
+  #cancelSleep: Cancel | undefined;
 
   constructor(request: wire.WatchCreateRequest, position: Position) {
     this.request = request;
@@ -62,6 +64,17 @@ export class Watch {
     this.#hadEvents = true;
     this.#isProgressDue = false;
     return { events, fragment: this.hasEventsLeft };
+  }
+
+  /** Lets the position pass the changes of other keys by itself, until it calls `wake`. Returns false if it cannot. */
+  sleep(wake: () => void): boolean {
+    if (!this.#isProgressDue) this.#cancelSleep = this.#position.sleep?.(wake);
+    return this.#cancelSleep !== undefined;
+  }
+
+  endSleep(): void {
+    this.#cancelSleep?.();
+    this.#cancelSleep = undefined;
   }
 
   /** Called after each interval of progress notifications. A watch gets one only after an interval without events. */

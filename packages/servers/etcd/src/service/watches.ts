@@ -38,9 +38,11 @@ class Watches {
   readonly #caller: Caller;
   readonly #stream: Stream;
   readonly #open: Map<number, Watch> = new Map();
+  /** The watches that may have something to send. The others sleep, and cost a write nothing. */
+  readonly #awake: Map<number, Watch> = new Map();
   #nextId = 0;
   #isClosed = false;
-  /** Aborted to wake the loop when there is work without a new revision. */
+  /** Aborted to wake the loop when there is work. */
   #idle: AbortController = new AbortController();
   /** The number of progress requests that wait for a response. */
   #progressRequests = 0;
@@ -98,6 +100,7 @@ class Watches {
     const { api } = this.#backend;
     const after = request.startRevision > 0 ? request.startRevision - 1 : api.revision;
     this.#open.set(id, new Watch(request, api.follow(keys, after)));
+    this.#wake(id);
     if (request.progressNotify && this.#cancelTimer === undefined) this.#startTimer();
     void this.#respond(id, { created: true });
   }
@@ -107,17 +110,28 @@ class Watches {
   }
 
   #cancel(id: number, reason: Partial<wire.WatchResponse>): Promise<void> | undefined {
+    this.#open.get(id)?.endSleep();
+    this.#awake.delete(id);
     return this.#open.delete(id) ? this.#respond(id, { canceled: true, ...reason }) : undefined;
+  }
+
+  #wake(id: number): void {
+    const watch = this.#open.get(id)!;
+    watch.endSleep();
+    this.#awake.set(id, watch);
+    this.#idle.abort(null);
   }
 
   #startTimer(): void {
     const { host, progressMs } = this.#backend;
     this.#cancelTimer = host.clock.wake(host.clock.now() + progressMs, () => {
-      const notified = [...this.#open.values()].filter(({ request }) => request.progressNotify);
-      for (const watch of notified) watch.endInterval();
+      const notified = [...this.#open].filter(([, { request }]) => request.progressNotify);
+      for (const [id, watch] of notified) {
+        watch.endInterval();
+        this.#wake(id);
+      }
       if (notified.length > 0) this.#startTimer();
       else this.#cancelTimer = undefined;
-      this.#idle.abort(null);
     });
   }
 
@@ -129,20 +143,27 @@ class Watches {
       if (this.#idle.signal.aborted) this.#idle = new AbortController();
       const seen = api.changes.count;
       checkRunning(api.changes);
-      if (this.#progressRequests > 0)
-        meeting ??= { revision: api.revision, requests: this.#progressRequests };
+      if (this.#progressRequests > 0 && !meeting) {
+        meeting = { revision: api.revision, requests: this.#progressRequests };
+        for (const id of this.#open.keys()) this.#wake(id);
+      }
       const revision = meeting?.revision ?? api.revision;
       let isBehind = false;
-      for (const [id, watch] of this.#open) {
+      for (const [id, watch] of this.#awake) {
         for (let sent = this.#send(id, watch, revision); sent; sent = this.#send(id, watch, revision))
           await sent;
-        isBehind ||= watch.revision < revision && this.#open.get(id) === watch;
+        if (this.#open.get(id) !== watch) continue;
+        isBehind ||= watch.revision < revision;
+        if (!meeting && watch.revision >= api.revision && watch.sleep(() => this.#wake(id)))
+          this.#awake.delete(id);
       }
       if (isBehind) await sleep(host.clock, 0);
       else if (meeting) {
         await this.#answerProgress(meeting.revision, meeting.requests);
         meeting = undefined;
-      } else await api.changes.next([this.#idle.signal], undefined, seen);
+      } else if (api.idle && this.#awake.size === 0 && seen === api.changes.count)
+        await api.idle(this.#idle.signal);
+      else await api.changes.next([this.#idle.signal], undefined, seen);
     }
   }
 
@@ -189,7 +210,9 @@ class Watches {
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
+    for (const watch of this.#open.values()) watch.endSleep();
     this.#open.clear();
+    this.#awake.clear();
     this.#idle.abort(null);
   }
 }

@@ -53,7 +53,11 @@ export class ChangeFeed extends ChangeWaiter {
   }
 
   /** Resolves when a position may have a next step, when a signal is aborted, or when the feed stops. */
-  nextFor(position: Position, signals: readonly AbortSignal[], work: number = 1): Promise<void> {
+  nextFor(
+    position: Pick<Position, "sleep">,
+    signals: readonly AbortSignal[],
+    work: number = 1,
+  ): Promise<void> {
     if (!position.sleep || signals.some(({ aborted }) => aborted)) return this.next(signals);
     return new Promise((resolve) => {
       const wake = (): void => {

@@ -114,6 +114,7 @@ export class Group implements Base {
       get revision() {
         return inner.revision;
       },
+      sleep: (wake) => inner.sleep(wake),
       next: () => {
         const { compacted, atCompacted } = this.state.keyspace;
         if (inner.revision !== compacted - 1 || atCompacted === undefined) return inner.next();
