@@ -14,3 +14,6 @@ export function checkNode(
   // These releases are older than 22.15.
   if (major === 23 && minor < 11) throw new UnsupportedNodeError(node, "24");
 }
+
+// A Node.js without this function would fail while it loads the services, before any of them can check.
+if (!globalThis.process?.getBuiltinModule) checkNode();

@@ -156,9 +156,17 @@ test.serial("SQLite: a backlog is scanned in steps, and holds back no other queu
   t.deepEqual(await arrived(), [1]);
 });
 
-test.serial("SQLite: a relay reports a transaction that stays open", async (t) => {
+test.serial("SQLite: a relay reports a transaction that stays open", (t) =>
+  checkOpenTransaction(t, (own) => own),
+);
+
+test.serial("SQLite: a relay notices a transaction without isTransaction, as on Node.js 22.15", (t) =>
+  checkOpenTransaction(t, (own) => ({ exec: (sql) => own.exec(sql), prepare: (sql) => own.prepare(sql) })),
+);
+
+async function checkOpenTransaction(t, connectionOf) {
   const file = shared(t, "WAL");
-  const outbox = await file.open();
+  const outbox = await openSqliteOutbox(connectionOf(file.own));
   const errors = [];
   let now = 0;
   const wake = (at, act) => {
@@ -177,7 +185,7 @@ test.serial("SQLite: a relay reports a transaction that stays open", async (t) =
   // The relay has not read in the transaction, so the transaction can still write after another connection.
   file.other.exec("CREATE TABLE orders (id)");
   t.notThrows(() => outbox.add(file.own, "mail", 1));
-});
+}
 
 test.serial(
   "SQLite: a call that waits for a lock does not join a transaction that begins in the meantime",
