@@ -1,7 +1,7 @@
 import { errorText } from "@coterie/host";
 import { type ApiAnswer, Problem } from "@coterie/service-kit/http-api";
 import { type Link, RequestMemory } from "@coterie/service-kit/remote";
-import { requestMemoryBytes } from "../node/capacity.ts";
+import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
 import { exchange, type HttpService } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";

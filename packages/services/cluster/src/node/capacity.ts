@@ -1,11 +1,8 @@
 import { readdir, stat, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { getHeapStatistics } from "node:v8";
 import type { Member } from "@coterie/gossip";
 import type { Capacity, LimitedService, Space } from "../core/quota.ts";
-
-/** V8's limit includes up to this much for young objects, which cannot hold a state. */
-const youngBytes = 192 * 2 ** 20;
+import { heapSpace } from "../heap.ts";
 
 /** Measures this machine. A service without a folder keeps its state in the heap. Throws errors of the file system. */
 export async function measureMachine(
@@ -15,16 +12,6 @@ export async function measureMachine(
     folder === undefined ? heapSpace() : diskSpace(resolve(folder));
   const store = await spaceOf(folders.store);
   return { store, queues: folders.queues === folders.store ? store : await spaceOf(folders.queues) };
-}
-
-/** The memory that running requests may take. The rest of the heap is for their copies, the state and the program. */
-export const requestMemoryBytes = (): number => heapSpace().bytes / 4;
-
-function heapSpace(): Space {
-  const { heap_size_limit: limit } = getHeapStatistics();
-  // The limit of a container may be lower than that of the heap.
-  const ofContainer = process.constrainedMemory() || Number.POSITIVE_INFINITY;
-  return { kind: "heap", bytes: Math.min(Math.max(limit - youngBytes, limit / 4), ofContainer) };
 }
 
 /** SQLite's files never shrink, but reuse their free pages. So they count as available. */
