@@ -34,7 +34,6 @@ export {
   openGroup,
 } from "./open-group.ts";
 export { ClusterChangedError } from "./remote/errors.ts";
-export { publicMarkOf } from "./remote/public-mark.ts";
 export {
   type SessionCommands,
   type SessionDemand,

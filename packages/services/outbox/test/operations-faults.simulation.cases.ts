@@ -92,7 +92,8 @@ async function check(_, { world, rows, errors }) {
         .toSorted((a, b) => a.id - b.id)
         .map(({ body, key, priority }) => [body, key, priority]);
     deepEqual(await listed(mail), [...[2, 3, 4, 7].map((id) => [id, "ann", 0]), [1, undefined, 0]]);
-    deepEqual(await listed(resize), [[{ input: 5 }, undefined, 3]]);
+    const tasks = await listed(resize);
+    deepEqual(tasks, [[{ input: 5, idempotencyKey: tasks[0]?.[0].idempotencyKey }, undefined, 3]]);
     for (const queue of [mail, resize]) equal((await queue.options()).rememberMs, 86_400_000);
     deepEqual([rows("true"), rows("failed_at IS NOT NULL AND error LIKE '%damaged%'")], [[6], [6]]);
   };

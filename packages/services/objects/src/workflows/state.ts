@@ -1,6 +1,6 @@
 // What a run stores. The state has only what is still open; each ended step is an item, which is written once.
 import { createHash } from "node:crypto";
-import type { TraceContext } from "@coterie/service-kit";
+import { drawKey, type TraceContext } from "@coterie/service-kit";
 import type { ObjectContext } from "../definition.ts";
 import type { EndedStep, ErrorInfo, RunStatus, StartOptions, StepKind } from "./types.ts";
 
@@ -177,10 +177,12 @@ export interface Turn {
 }
 
 /** A part of the run's stream: the chunks of a step, or the start of an attempt that replaces them. A broadcast is a list of them. */
-export type Output = { readonly step: string; readonly stepNumber: number } & (
-  | { readonly chunks: readonly unknown[] }
-  | { readonly attempt: number }
-);
+export type Output = {
+  readonly step: string;
+  readonly stepNumber: number;
+  /** In the first output of a broadcast: tells it from a broadcast with the same number that a restore has lost. */
+  readonly mark?: string;
+} & ({ readonly chunks: readonly unknown[] } | { readonly attempt: number });
 
 export type HistoryItem = Turn | Outcome;
 export type StoredRun = { run: RunState | null };
@@ -201,8 +203,10 @@ export const stepKeyOf = (run: RunState, { number }: OpenStep): string =>
   keyOf(run.key, run.redone?.[number] ?? number);
 
 export function addToStream(object: RunObject, outputs: readonly Output[]): void {
+  if (outputs.length === 0) return;
+  const mark = drawKey(object.objects.host.random).slice(0, 8);
   // The declared type of a run's broadcasts has only its status.
-  if (outputs.length > 0) object.broadcast(outputs as never);
+  object.broadcast(outputs.with(0, { ...outputs[0]!, mark }) as never);
 }
 
 export const ticketOf = (run: RunState, slot: number): string => `${run.key}.${slot}`;

@@ -1,12 +1,12 @@
 // The output of steps is stored as broadcasts of their run. The last broadcast of a run that has ended is its status.
 import { OptionError, sleep } from "@coterie/host";
-import { abortableStream, publicMarkOf, type StreamEvent } from "@coterie/service-kit";
+import { abortableStream, type StreamEvent } from "@coterie/service-kit";
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";
 import { notFound } from "./methods.ts";
 import { type ReadRun, readRun } from "./run-index.ts";
-import { hasEnded, keyOf, type Output } from "./state.ts";
+import { hasEnded, type Output } from "./state.ts";
 
 interface OfStep {
   /** The name of the step. */
@@ -29,7 +29,7 @@ export interface StreamOptions {
 
 /** The reader has got the first `count` events of the broadcast `sequence`, and all before. */
 interface Position {
-  /** Differs from that of an earlier run with the same id, and changes with a restore or a recovery. */
+  /** The mark of that broadcast, or else of the run. It differs from that of an earlier run with the same id. */
   readonly run: string;
   readonly sequence: number;
   readonly count: number;
@@ -38,12 +38,7 @@ interface Position {
 const retryMs = 200;
 
 const cursorOf = ({ run, sequence, count }: Position): string => `${run}.${sequence}.${count}`;
-
-/** The values of `Position.run` that are valid in this cluster. The last one is that of earlier releases. */
-function marksOf({ host }: Objects, runKey: string): string[] {
-  const keys = (host.founderMarks?.() ?? []).map((mark) => keyOf(runKey, publicMarkOf(mark)));
-  return [...keys, runKey].map((key) => key.slice(0, 8));
-}
+const markOf = ({ run }: ReadRun): string => run.key.slice(0, 8);
 
 function positionOf(cursor: unknown): Position {
   const [, run, sequence, count] = /^([0-9a-f]{8})\.(\d{1,15})\.(\d{1,15})$/.exec(String(cursor)) ?? [];
@@ -79,14 +74,16 @@ async function* follow(
 ): AsyncGenerator<RunStreamEvent> {
   let stored = await readPatiently(objects, type, id, signal);
   if (stored === undefined) throw notFound(type, id);
-  const { key } = stored.run;
-  const marks = marksOf(objects, key);
-  const run = marks[0]!;
-  let at: Position = { run, sequence: (stored.run.streamAfter ?? stored.record.base) + 1, count: 0 };
-  if (after && marks.includes(after.run) && after.sequence <= stored.record.b[2] + 1) at = after;
+  const run = markOf(stored);
+  const start: Position = { run, sequence: (stored.run.streamAfter ?? stored.record.base) + 1, count: 0 };
+  let at = start;
+  const newest = stored.record.b[2];
+  // A broadcast's own mark is compared when the broadcast is read.
+  const isWritten = after && after.count > 0 && after.sequence >= start.sequence && after.sequence <= newest;
+  if (after && (isWritten || (after.run === run && after.sequence <= newest + 1))) at = after;
   else if (after) yield { type: "gap", cursor: cursorOf(at) };
   for (let isLost = false; ; stored = await readPatiently(objects, type, id, signal)) {
-    if (stored === undefined || stored.run.key !== key) {
+    if (stored === undefined || markOf(stored) !== run) {
       if (isLost) yield { type: "gap", cursor: cursorOf(at) };
       return;
     }
@@ -102,9 +99,15 @@ async function* follow(
         after: at.sequence - 1,
         signal,
       })) {
+        const mark = (Array.isArray(message) && (message[0] as Output).mark) || run;
+        if (at.run !== run && at.run !== mark) {
+          at = start;
+          yield { type: "gap", cursor: cursorOf(at) };
+          break;
+        }
         const events = Array.isArray(message) ? eventsOf(message) : [];
         for (let { count } = at; count < events.length; count++)
-          yield { ...events[count]!, cursor: cursorOf({ run, sequence, count: count + 1 }) };
+          yield { ...events[count]!, cursor: cursorOf({ run: mark, sequence, count: count + 1 }) };
         at = { run, sequence: sequence + 1, count: 0 };
         // The run has ended here, but it may have been retried since.
         if (!Array.isArray(message)) break;

@@ -26,6 +26,8 @@ export interface StoredAttempt {
 export type Page = readonly [blob: number, firstEvent: number, bytes: number];
 
 export interface Stream {
+  /** For each restore or recovery: the group's `jumpedTo`, and the number of events before it. */
+  readonly jumps?: readonly (readonly [jumpedTo: number, length: number])[];
   /** Oldest first. */
   readonly pages: readonly Page[];
   /** The number of events so far, including those that were dropped. */

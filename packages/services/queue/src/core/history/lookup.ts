@@ -30,8 +30,8 @@ export interface FoundEvents {
   readonly events: readonly StoredEvent[];
   /** The number of all events so far. */
   readonly length: number;
-  /** Changes with each restore or recovery, after which other events may have the same numbers. */
-  readonly jumpedTo?: number;
+  /** Only after a restore or a recovery, when lost events may have had the numbers of later ones. */
+  readonly jumps?: (typeof emptyStream)["jumps"];
   readonly hasEnded: boolean;
   readonly keptUntil: number;
 }
@@ -116,7 +116,7 @@ export function findEvents(state: State, id: number, from: number): FoundEvents 
     queue: message ? homeOf(message) : located!.block.queue,
     events: events.map((event) => ({ ...event, value: new Uint8Array(event.value) })),
     length: stream.length,
-    ...(state.jumpedTo > 0 && { jumpedTo: state.jumpedTo }),
+    ...(state.jumpedTo > 0 && { jumps: stream.jumps ?? [] }),
     hasEnded: !message || isDeadLetter(message),
     keptUntil: located?.keptUntil ?? never,
   };

@@ -20,7 +20,7 @@ import {
   type StoredAttempt,
 } from "./life.ts";
 import { terms } from "./postings.ts";
-import { addChunks, deleteStream, emptyStream, restart } from "./streams.ts";
+import { addChunks, deleteStream, emptyStream, noteJump, restart } from "./streams.ts";
 
 /** What the holder of a message tells about its work. Repeating the command has no effect. */
 export interface Report {
@@ -47,6 +47,7 @@ export interface HistoryClock {
 export interface RecordedState extends ArchiveGroup {
   readonly wall: number;
   readonly isVersion7: boolean;
+  readonly jumpedTo: number;
   readonly sessions: ReadonlyMap<number, Session>;
   readonly messages: Sorted<number, Message>;
   change(before: Message, after: Message): void;
@@ -117,7 +118,8 @@ export class Recorder {
     if (life === null) return keepMsOf(settings) > 0 ? { startedAt } : null;
     if (life.stream === undefined) return { ...life, startedAt };
     this.changed.push(message.id);
-    return { ...life, startedAt, stream: restart(this.archive.blobs, life.stream, message.attempt + 1) };
+    const stream = noteJump(life.stream, this.#state.jumpedTo);
+    return { ...life, startedAt, stream: restart(this.archive.blobs, stream, message.attempt + 1) };
   }
 
   /** Returns the held message with a record of its attempt, which has ended without an acknowledgement. */
@@ -161,8 +163,10 @@ export class Recorder {
       blobs.delete(life.progress);
       life = { ...life, progress: blobs.add(kinds.progress, progress) };
     }
-    if (chunks.length > 0)
-      life = { ...life, stream: addChunks(blobs, life.stream ?? emptyStream, from, chunks) };
+    if (chunks.length > 0) {
+      const stream = noteJump(life.stream ?? emptyStream, this.#state.jumpedTo);
+      life = { ...life, stream: addChunks(blobs, stream, from, chunks) };
+    }
     this.#state.change(message, { ...message, life });
     this.changed.push(id);
     return { values: [1] };

@@ -44,7 +44,15 @@ function append(blobs: Blobs, stream: Stream, events: readonly Added[], written:
   const sizeOf = (page: Page): number => Math.max(pageBytes, page[2]);
   let bytes = pages.reduce((sum, page) => sum + sizeOf(page), 0);
   for (; bytes > streamBytesMax; bytes -= sizeOf(pages.shift()!)) blobs.delete(pages[0]![0]);
-  return { pages, length, written };
+  return { ...stream, pages, length, written };
+}
+
+/** Must be called before events are added. Notes where the events from after a restore begin. */
+export function noteJump(stream: Stream, jumpedTo: number): Stream {
+  const { jumps = [], length } = stream;
+  return (jumps.at(-1)?.[0] ?? 0) === jumpedTo
+    ? stream
+    : { ...stream, jumps: [...jumps, [jumpedTo, length]] };
 }
 
 /** Adds chunks, of which the attempt has sent `from` before. Skips those that the stream has, and marks those that were lost. */

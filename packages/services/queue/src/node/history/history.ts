@@ -5,7 +5,7 @@ import { values } from "@coterie/state-machine";
 import { bytesOf } from "../../core/body.ts";
 import type { Query } from "../../core/commands.ts";
 import { endStates, type LifeState, lifeStates, type StoredAttempt } from "../../core/history/life.ts";
-import type { FoundLife } from "../../core/history/lookup.ts";
+import type { FoundEvents, FoundLife } from "../../core/history/lookup.ts";
 import type { HistoryAnswers, HistoryQuery } from "../../core/history/queries.ts";
 import { type Search, sizeOf } from "../../core/history/search.ts";
 import type { StoredEvent } from "../../core/history/streams.ts";
@@ -146,20 +146,21 @@ export class HistoryReader implements History {
     after: Position,
     signal: AbortSignal,
   ): AsyncGenerator<StreamEvent<Chunk>> {
-    let { from } = after;
+    let { from, prefix } = after;
     let found = await this.#patiently({ type: "events", id, from }, { signal }, never);
     if (found === null || !this.#isKept(found)) throw new NoMessageError(id);
-    const prefix = found.jumpedTo ? `${found.jumpedTo}.` : "";
-    if (from > 0 && after.prefix !== prefix) {
-      // The reader may have chunks that a restore has taken back.
-      yield { type: "restart", attempt: 1, cursor: `${prefix}0` };
-      return yield* this.#events(id, { prefix, from: 0 }, signal);
+    if (found.jumps && (from > found.length || prefix !== prefixAt(found, from))) {
+      // The reader has chunks that a restore has taken back.
+      yield { type: "restart", attempt: 1, cursor: "0" };
+      return yield* this.#events(id, { prefix: "", from: 0 }, signal);
     }
-    if (from > found.length) throw new OptionError(`after is not a cursor of the stream of message ${id}.`);
+    if (from > found.length || (prefix && !found.jumps))
+      throw new OptionError(`after is not a cursor of the stream of message ${id}.`);
     while (found !== null) {
       for (const event of found.events) {
         signal.throwIfAborted();
         from = event.next;
+        prefix = prefixAt(found, from);
         yield eventOf(event, prefix);
       }
       if (from >= found.length) {
@@ -190,10 +191,15 @@ function timeOf(name: string, date: Date | undefined): number | undefined {
   throw new OptionError(`${name} must be a valid Date, not ${String(date)}.`);
 }
 
-/** A place in a stream. After a restore or a recovery, cursors have another prefix. */
+/** A place in a stream. The cursors of events from after a restore or a recovery have a prefix. */
 interface Position {
   readonly prefix: string;
   readonly from: number;
+}
+
+function prefixAt({ jumps }: FoundEvents, from: number): string {
+  const jump = jumps?.findLast(([, length]) => length < from);
+  return jump ? `${jump[0]}.` : "";
 }
 
 function positionIn(cursor: string | undefined): Position {
