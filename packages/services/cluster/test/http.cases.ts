@@ -385,10 +385,10 @@ test("HTTP: requests wait for memory and are then refused, while another token i
 
 test("HTTP: reading jobs reserves memory for their inputs, unless the request waits", async (t) => {
   const { cluster, ask } = await start(t);
-  let reserved = 0;
-  cluster.gateway.gateway.memory.shareOf = () => ({ hasRoom: (bytes) => (reserved = bytes) > 0, add() {} });
+  const reserved = [];
+  cluster.gateway.gateway.memory.shareOf = () => ({ hasRoom: (bytes) => reserved.push(bytes) > 0, add() {} });
   for (const [path, mebibytes] of Object.entries({ a: 8, "a/1": 2, "a/1?waitMs=1": 0 })) {
     await ask(`GET /jobs/${path}`);
-    t.is(reserved >> 20, mebibytes);
+    t.is(reserved.at(-1) >> 20, mebibytes);
   }
 });
