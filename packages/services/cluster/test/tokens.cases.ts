@@ -3,6 +3,7 @@ import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { checkBackup } from "../src/index.ts";
+import { versionOfService } from "../src/node/services.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep } from "./nodes.ts";
 
@@ -207,4 +208,20 @@ test("the table of tokens is bounded, drops expired tokens, and applies a repeat
   t.is(add(noTokens, token(1, { scopes: ["x".repeat(600_000)] })), "full");
   t.is(add(full, token(1, { createdAt: 10, hash: "new" })).created.length, 1);
   t.is(changeTokens(full, { type: "revokeToken", name: "t1", createdAt: 0 }).created.length, tokensMax);
+});
+
+test("a new cluster has the latest versions, so its first token needs no member that is down", async (t) => {
+  const nodes = await began("versions");
+  const services = ["coordination", "store", "queues"];
+  for (const name of services) await nodes.ask("a", (node) => node[name]());
+  await nodes.ask("a", async (node) => (await node.queues()).open("q"));
+  await nodes.world.runFor(1_000);
+  for (const id of founders) nodes.world.crash(id);
+  for (const id of ["a", "b"]) await nodes.start(id);
+  await nodes.up("a", "b");
+  t.like(await nodes.ask("a", create({ name: "first" })), { name: "first" });
+  for (const name of ["coordination", "queues"])
+    await nodes.ask("a", async (node) =>
+      t.is((await node[name]()).log.status().requiredVersion, await versionOfService(node.host, name), name),
+    );
 });

@@ -345,6 +345,8 @@ for (const catchUp of ["none", "latest", "all"])
   test(`with catchUp "${catchUp}", a clock that is wrong for three seconds neither adds nor stops runs`, async (t) => {
     const { world, runs, declare, runsIn, warnings } = await everySecond(catchUp);
     await declare();
+    // No run is due at the start or end of a wait.
+    await world.runFor(500);
     for (const wrongMs of [3 * minute, 8 * hour, year, -3 * minute, -8 * hour, -year]) {
       await world.runFor(2_000);
       world.jump("n1", wrongMs);

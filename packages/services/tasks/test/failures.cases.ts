@@ -10,8 +10,8 @@ for (const [how, options] of Object.entries({
   "assigned workers": { assign: leastLoaded },
 }))
   for (const [attemptsMax, crashesMax] of [
-    [1, 2],
-    [Number.POSITIVE_INFINITY, 6],
+    [1, 3],
+    [Number.POSITIVE_INFINITY, 7],
   ])
     test(`${how}, attemptsMax ${attemptsMax}: a task that crashes its process fails, and its neighbours do not`, async (t) => {
       const { world, warnings, ask, begin, sleep } = await start(options, 2);
@@ -47,7 +47,7 @@ for (const [how, options] of Object.entries({
         tasks: [{ input: "bad" }, undefined],
       });
       t.true(warnings.some((text) => /of job has failed permanently.*was lost/.test(text)));
-      t.like(world.node(world.ids.at(-1)).queues.metrics(), { died: 1, lost: crashesMax + 2 });
+      t.like(world.node(world.ids.at(-1)).queues.metrics(), { died: 1, lost: crashesMax + 4 });
     });
 
 test("the error of a task keeps its name, code, stack and causes in other processes", async (t) => {

@@ -104,7 +104,7 @@ test("a task behind a hung handler is delivered repeatedly, but uses up no attem
   t.deepEqual(started.map(String), ["slow,1", "slow,2", "quick,3"]);
   t.like(await ask(({ tasks }) => tasks.counts("job")), { waiting: 0, delayed: 0, failed: 1 });
   t.like(await ask(({ tasks }) => tasks.inspect(slow)), { state: "failed", error: "held for too long" });
-  t.regex(warnings[0], /exceeded holdMsMax.*If a handler ignores its signal/);
+  t.regex(warnings[0], /exceeded holdMsMax.*Its signal has been aborted/);
 });
 
 test("a time limit overrides retryAfterMs, and stays until configure sets it to Infinity", async (t) => {

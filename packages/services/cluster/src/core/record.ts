@@ -65,6 +65,7 @@ type Writable = {
   sharding?: Sharding;
 };
 
+export const recordVersion = 3;
 const writersMax = 32;
 
 const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
@@ -91,7 +92,7 @@ export function clusterRecord(
   onChange: () => void,
 ): StateMachine<RecordCommand, RecordResult, null, ClusterRecord> {
   return stateMachine<Writable, RecordCommand, RecordResult, null, ClusterRecord>({
-    version: 3,
+    version: recordVersion,
     versionOf,
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {

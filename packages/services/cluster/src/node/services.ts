@@ -14,6 +14,7 @@ import { limitedServices } from "../core/quota.ts";
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
+import { raiseVersion } from "./latest-version.ts";
 import { type JumpParts, NumberJump } from "./number-jump.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
@@ -211,6 +212,7 @@ export class Services implements AsyncDisposable {
       addGroup(shards.names.includes(group) ? new Map() : groups, group, member);
       this.#stops.get(group)?.();
       this.#stops.set(group, hastenFirstElection(host, member));
+      if (name === "store" || name === "coordination") raiseVersion(member, name, rest.stateMachine.version);
       return member;
     };
     try {

@@ -13,7 +13,7 @@ import { type BackupSource, type Restore, restoreBackup } from "../backup/restor
 import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Capacity } from "../core/quota.ts";
-import { clusterRecord, founding } from "../core/record.ts";
+import { clusterRecord, founding, recordVersion } from "../core/record.ts";
 import { restoredCounts } from "../core/shard-nodes.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.ts";
@@ -33,6 +33,7 @@ import { DamagedLogs } from "./damaged-logs.ts";
 import { DecisionLog } from "./decision-log.ts";
 import { type FirstStartParts, type Intent, introduce, introduction, meetOthers } from "./first-start.ts";
 import { recordGroup } from "./groups.ts";
+import { raiseVersion } from "./latest-version.ts";
 import { publishNoDisk, publishZone } from "./metadata.ts";
 import { Origin } from "./origin.ts";
 import { QuotaKeeper } from "./quota-keeper.ts";
@@ -194,6 +195,7 @@ export async function startCluster(
       damagedLogs.discard(raft, recordGroup, error, undefined, { signal }).then(openRecord),
     );
     stopHastening = hastenFirstElection(host, record);
+    raiseVersion(record, "record", recordVersion);
     if (origin.restored || origin.afterReplay || (await recovered.isSet(host.disk))) {
       const to = firstRevisionAt(Math.max(host.clock.wall(), origin.restoredTime ?? 0));
       await record.propose({ type: "jump", to }, { signal, timeoutMs: 2 ** 30 });
