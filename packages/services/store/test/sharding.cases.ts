@@ -400,3 +400,21 @@ test("a node that is behind compacts up to a revision that another node has made
   behind.learn();
   await t.notThrowsAsync(until(compacted));
 });
+
+test("a watch sleeps through changes of other keys and their compaction, and follows its key to another shard", async (t) => {
+  const { store, until, clock } = await split();
+  const position = store.base.follow(oneKey("a"));
+  store.base.follow = () => position;
+  const watch = store.watch("a");
+  const change = watch.next();
+  await clock.pass(100);
+  const next = position.next.bind(position);
+  let [reads, revision] = [0, 0];
+  position.next = () => ++reads && next();
+  for (const key of ["a2", "z", "a3"]) revision = await until(store.put(key, ""));
+  await until(store.compact(revision));
+  t.deepEqual([reads, watch.revision], [0, revision]);
+  await until(store.base.migrate(0, oneKey("a"), 1));
+  await until(store.put("a", "moved"));
+  t.is((await until(change)).value.entry.value, "moved");
+});

@@ -41,6 +41,8 @@ export interface Position {
    * returned function in any case. Without this method, the caller waits for any change of the store.
    */
   sleep?(wake: () => void): Cancel;
+  /** False while the caller must wait for any change of the store, instead of calling `sleep`. */
+  readonly canSleep?: boolean;
 }
 
 /** A revision and its changes to the followed keys. The list may be empty. */

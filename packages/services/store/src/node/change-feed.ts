@@ -52,21 +52,25 @@ export class ChangeFeed extends ChangeWaiter {
     return super.size + this.#sleeping.size;
   }
 
-  /** Resolves when a position may have a next step, when a signal is aborted, or when the feed stops. */
+  /** Resolves when a position may have a next step, at the deadline, when a signal is aborted, or when the feed stops. */
   nextFor(
-    position: Pick<Position, "sleep">,
+    position: Pick<Position, "sleep" | "canSleep">,
     signals: readonly AbortSignal[],
     work: number = 1,
+    deadline?: number,
   ): Promise<void> {
-    if (!position.sleep || signals.some(({ aborted }) => aborted)) return this.next(signals);
+    if (!position.sleep || position.canSleep === false || signals.some(({ aborted }) => aborted))
+      return this.next(signals, deadline);
     return new Promise((resolve) => {
       const wake = (): void => {
         if (!this.#sleeping.delete(wake)) return;
         cancel();
+        cancelTimer?.();
         for (const signal of signals) signal.removeEventListener("abort", wake);
         resolve(this.turn(work));
       };
       const cancel = position.sleep!(wake);
+      const cancelTimer = deadline === undefined ? undefined : this.#clock.wake(deadline, wake);
       this.#sleeping.add(wake);
       for (const signal of signals) signal.addEventListener("abort", wake);
     });

@@ -1,3 +1,4 @@
+import type { Cancel } from "@coterie/host";
 import { ifAvailable } from "@coterie/service-kit/disk";
 import type { KeyRange } from "../core/key-range.ts";
 import type { Keyspace } from "../core/keyspace.ts";
@@ -46,6 +47,28 @@ export class RangeHistory {
     if (done.length === 0) this.#read = Math.max(this.#read, upTo);
     this.#next = { done: done[0], upTo: Math.max(this.#read, upTo) };
     return this.#next;
+  }
+
+  /** Whether this node has a replica, and no change of the keys in it is unread. */
+  get canSleep(): boolean {
+    const { state, revision } = this.#shard;
+    return (
+      state !== undefined && state === this.#map.checked.get(this.#shard)!.state && this.#read >= revision
+    );
+  }
+
+  /** During a sleep: the keys have no unread change up to this revision. */
+  get quietUpTo(): number {
+    return Math.max(this.#read, this.#map.checked.get(this.#shard)!.revision);
+  }
+
+  /** Calls `wake` at the next change of the keys. Call the returned function once, and no later than within `wake`. */
+  sleep(wake: () => void): Cancel {
+    const cancel = this.#shard.local!.sleeping.add(this.#keys, wake);
+    return () => {
+      this.#read = this.quietUpTo;
+      cancel();
+    };
   }
 
   #isStillValid({ revision, compacted }: Keyspace): boolean {

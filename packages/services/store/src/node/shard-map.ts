@@ -12,6 +12,8 @@ export interface Location {
   readonly since: number;
 }
 
+/** A shard that is more than this many revisions behind the others is advanced, even if the watched keys have not changed. */
+export const lagMax = 100_000;
 const retryMs = 200;
 /** The maximum number of watched ranges whose locations are cached. */
 const locationsMax = 10_000;
@@ -31,6 +33,12 @@ export class ShardMap {
   readonly #locations: Map<string, Location | undefined> = new Map();
   /** The revision to which each shard is being advanced. */
   readonly #wanted: Map<ShardReplica, number> = new Map();
+  /** Each shard at its last change. No sleeping position has a change up to this revision of the shard. */
+  readonly checked: Map<ShardReplica, Pick<ShardReplica, "state" | "revision">> = new Map();
+  /** These functions wake the sleeping positions, when something other than a write of their keys concerns them. */
+  readonly sleepers: Set<() => void> = new Set();
+  /** The revision at which all positions last woke. They then advance the shards that lag. */
+  #round = 0;
   #isClosed = false;
 
   constructor(all: readonly ShardReplica[], feed: ChangeFeed, clock: Clock) {
@@ -44,7 +52,14 @@ export class ShardMap {
 
   /** Must be called when the state of a shard has changed. */
   update(index: number): void {
-    const { owned, revision } = this.all[index]!;
+    const shard = this.all[index]!;
+    const { owned, revision, state } = shard;
+    const hasMoved = owned !== this.owned[index] || state !== this.checked.get(shard)?.state;
+    if (hasMoved || revision - this.#round > lagMax / 2) {
+      this.#round = this.revision;
+      for (const wake of [...this.sleepers]) wake();
+    }
+    this.checked.set(shard, { state, revision });
     this.recent[index]!.add(revision);
     if (owned === this.owned[index]) return;
     this.owned = this.owned.with(index, owned);

@@ -1,14 +1,12 @@
+import type { Cancel } from "@coterie/host";
 import type { KeyRange } from "../core/key-range.ts";
 import { groupsMax } from "../core/keyspace.ts";
 import { type OwnedRanges, partsOf } from "../core/owned-ranges.ts";
 import { CompactedError } from "../errors.ts";
 import type { Position, Step } from "./base.ts";
 import { RangeHistory } from "./range-history.ts";
-import type { Location, ShardMap } from "./shard-map.ts";
+import { type Location, lagMax, type ShardMap } from "./shard-map.ts";
 import type { ShardReplica } from "./shard-replica.ts";
-
-/** A shard that is more than this many revisions behind the others is advanced, even if the keys have not changed. */
-const lagMax = 100_000;
 
 interface Owners {
   readonly shards: readonly ShardReplica[];
@@ -31,7 +29,10 @@ export class ShardsPosition implements Position {
   #owned: readonly OwnedRanges[] | undefined;
   /** The earlier owners of the keys, while this position is before their migration. */
   #former: Owners | undefined;
-  revision: number;
+  #revision: number;
+  /** The current owners of the keys, if the last call of `next` has found no change in them. */
+  #quiet: readonly RangeHistory[] | undefined;
+  #isAsleep = false;
 
   /** Leaves out each shard's changes up to its revision in `starts`. */
   constructor(map: ShardMap, keys: KeyRange, after: number, starts: readonly number[] = []) {
@@ -39,10 +40,37 @@ export class ShardsPosition implements Position {
     this.#keys = keys;
     this.#begin = new Map(map.all.map((shard, i) => [shard, Math.max(after, starts[i] ?? 0)]));
     this.#start = starts.length > 0 ? Math.max(after, ...starts) : undefined;
-    this.revision = after;
+    this.#revision = after;
+  }
+
+  get revision(): number {
+    if (!this.#isAsleep) return this.#revision;
+    return Math.max(this.#revision, Math.min(...this.#quiet!.map(({ quietUpTo }) => quietUpTo)));
+  }
+
+  get canSleep(): boolean {
+    return this.#owned === this.#map.owned && this.#quiet?.every(({ canSleep }) => canSleep) === true;
+  }
+
+  sleep(wake: () => void): Cancel {
+    const end = (): void => {
+      if (!this.#map.sleepers.delete(woken)) return;
+      this.#revision = this.revision;
+      this.#isAsleep = false;
+      for (const cancel of cancels) cancel();
+    };
+    const woken = (): void => {
+      end();
+      wake();
+    };
+    const cancels = this.#quiet!.map((history) => history.sleep(woken));
+    this.#map.sleepers.add(woken);
+    this.#isAsleep = true;
+    return end;
   }
 
   next(): Step | undefined {
+    this.#quiet = undefined;
     const known = this.#known();
     if (!known) return undefined;
     const { shards, until } = known;
@@ -54,13 +82,13 @@ export class ShardsPosition implements Position {
       if (next.done && (!first || next.done.revision < first.revision)) first = next.done;
     }
     if (first && first.revision <= upTo) {
-      this.revision = first.revision;
+      this.#revision = first.revision;
       return first;
     }
     if (this.#start !== undefined ? upTo >= this.#start : upTo > this.revision) {
       const work = Math.ceil(((upTo - this.revision) * shards.length) / groupsMax);
       this.#start = undefined;
-      this.revision = upTo;
+      this.#revision = upTo;
       return { revision: upTo, changes: [], work };
     }
     if (first) {
@@ -69,6 +97,8 @@ export class ShardsPosition implements Position {
       const behind = shards.filter((shard) => shard.revision < revision);
       this.#map.advance(behind, this.#map.revision);
     } else if (this.#map.revision - upTo > lagMax) this.#map.advance(shards, this.#map.revision);
+    if (!first && shards.length > 0 && until === Number.POSITIVE_INFINITY)
+      this.#quiet = shards.map((shard) => this.#historyOf(shard));
     return undefined;
   }
 

@@ -115,7 +115,15 @@ export class ShardsBackend implements Backend {
     return {
       position,
       isMoveDue: () => this.#clock.now() >= dueAt,
-      next: (signal) => this.#feed.next([signal], position.revision > after ? dueAt : undefined),
+      next: (signal) =>
+        position.canSleep
+          ? this.#feed.nextFor(
+              position,
+              [signal],
+              1,
+              this.#clock.now() < dueAt ? dueAt : this.#clock.now() + moveEveryMs,
+            )
+          : this.#feed.next([signal], position.revision > after ? dueAt : undefined),
     };
   }
 }
