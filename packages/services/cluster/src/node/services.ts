@@ -212,7 +212,10 @@ export class Services implements AsyncDisposable {
       addGroup(shards.names.includes(group) ? new Map() : groups, group, member);
       this.#stops.get(group)?.();
       this.#stops.set(group, hastenFirstElection(host, member));
-      if (name === "store" || name === "coordination") raiseVersion(member, name, rest.stateMachine.version);
+      const { version = 0 } = rest.stateMachine;
+      // The store's odd versions mean shards. A store with `folder` has one too, but nodes without that option must read its data.
+      const needed = name === "store" && !shards.sharding ? version - (version % 2) : version;
+      if (name === "store" || name === "coordination") raiseVersion(member, name, needed);
       return member;
     };
     try {
