@@ -1,16 +1,17 @@
 // Runs many suites, which share the time.
-import { runSeeds, type Seeds, Worker } from "./pool.ts";
-import { Tally } from "./tally.ts";
+import { type Answer, runSeeds, type Seeds, Worker } from "./pool.ts";
+import { Tally, type Tolerated } from "./tally.ts";
 
 /** What the worlds of one suite have shown. */
-export interface SuiteResult {
+export interface SuiteResult extends Tolerated {
   readonly suite: string;
   readonly worlds: number;
   readonly events: number;
   /** What went wrong. Undefined if nothing did. */
   readonly failure?: string;
-  /** The seed of the world with a violation. */
+  /** The lowest seed of a world with a violation. */
   readonly seed?: number;
+  readonly failedSeeds: readonly number[];
 }
 
 /**
@@ -22,6 +23,7 @@ export async function runAll(
   seeds: Seeds,
   jobs: number,
   onSuite: (result: SuiteResult) => void,
+  onWorld: (answer: Answer) => void = () => {},
 ): Promise<readonly SuiteResult[]> {
   const { untilMs = Number.POSITIVE_INFINITY } = seeds;
   const waiting = [...suites];
@@ -31,7 +33,7 @@ export async function runAll(
       const now = performance.now();
       const shareMs = (untilMs - now) / Math.ceil(waiting.length / jobs);
       const [suite, file] = waiting.shift()!;
-      const result = await runSuite(suite, file, { ...seeds, untilMs: now + shareMs });
+      const result = await runSuite(suite, file, { ...seeds, untilMs: now + shareMs }, onWorld);
       results.push(result);
       onSuite(result);
     }
@@ -40,20 +42,27 @@ export async function runAll(
   return results;
 }
 
-async function runSuite(suite: string, file: string, seeds: Seeds): Promise<SuiteResult> {
+async function runSuite(
+  suite: string,
+  file: string,
+  seeds: Seeds,
+  onWorld: (answer: Answer) => void,
+): Promise<SuiteResult> {
   using worker = new Worker(file, undefined);
   const sum = { suite, worlds: 0, events: 0 };
   const tally = new Tally();
+  const counts = (): SuiteResult => ({ ...sum, ...tally.tolerated, failedSeeds: tally.failedSeeds });
   try {
     const failed = await runSeeds([worker], seeds, (answer) => {
       sum.worlds++;
       sum.events += answer.events;
       tally.add(answer);
+      onWorld(answer);
     });
     if (failed)
-      return { ...sum, seed: failed.seed, failure: `VIOLATION, seed ${failed.seed}: ${failed.kind}` };
-    return tally.unchecked === undefined ? sum : { ...sum, failure: tally.unchecked };
+      return { ...counts(), seed: failed.seed, failure: `VIOLATION, seed ${failed.seed}: ${failed.kind}` };
+    return tally.unchecked === undefined ? counts() : { ...counts(), failure: tally.unchecked };
   } catch (error) {
-    return { ...sum, failure: `BROKEN, ${(error as Error).message}` };
+    return { ...counts(), failure: `BROKEN, ${(error as Error).message}` };
   }
 }

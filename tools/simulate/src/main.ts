@@ -8,10 +8,10 @@ import { type PlantedBug, parsePlan } from "@coterie/simulation";
 import { SingleBar } from "cli-progress";
 import Table from "cli-table3";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { runAll } from "./all.ts";
+import { runAll, type SuiteResult } from "./all.ts";
 import { runSeeds, type Seeds, Worker } from "./pool.ts";
 import { findSuites, plantedBugs, soundSuites } from "./suites.ts";
-import { Tally } from "./tally.ts";
+import { Tally, type Tolerated, tellTolerated } from "./tally.ts";
 import { testedBugs, tryBug } from "./tested.ts";
 
 interface Options {
@@ -21,6 +21,7 @@ interface Options {
   readonly replay?: string;
   readonly shrink: boolean;
   readonly twice: boolean;
+  readonly keepGoing: boolean;
   readonly plant?: string;
   readonly planted: boolean;
   readonly jobs: number;
@@ -43,15 +44,25 @@ function positiveNumber(text: string): number {
 }
 
 /** A run with a time limit begins at a fresh seed, so that each run tries new worlds. */
-function seedsOf({ seeds, minutes, from, twice }: Options): Seeds {
+function seedsOf({ seeds, minutes, from, twice, keepGoing }: Options): Seeds {
   if (seeds === 0) throw new Error("--seeds 0 runs no world, and would check nothing");
-  if (minutes === undefined) return { from: from ?? 1, count: seeds, twice };
+  if (minutes === undefined) return { from: from ?? 1, count: seeds, twice, keepGoing };
   const untilMs = performance.now() + minutes * 60_000;
-  return { from: from ?? randomInt(1_000_000, 2 ** 31), count: Number.POSITIVE_INFINITY, untilMs, twice };
+  return {
+    from: from ?? randomInt(1_000_000, 2 ** 31),
+    count: Number.POSITIVE_INFINITY,
+    untilMs,
+    twice,
+    keepGoing,
+  };
 }
 
 function say(options: Options, text: string): void {
   if (!options.json) console.log(text);
+}
+
+function sayReasons(options: Options, { exceptions }: Tolerated): void {
+  for (const [name, { reason }] of Object.entries(exceptions)) say(options, `  ${name}: ${reason}`);
 }
 
 function fileOf(protocol: string): string {
@@ -73,10 +84,15 @@ async function main(protocol: string, options: Options): Promise<void> {
     return;
   }
   const { failure, summary, tally } = await hunt(protocol, workers, options);
-  if (options.json && failure === undefined) console.log(JSON.stringify(summary));
+  if (options.json && (failure === undefined || options.keepGoing)) console.log(JSON.stringify(summary));
   if (failure === undefined) {
     if (tally.unchecked === undefined) return;
     console.error(tally.unchecked);
+    process.exitCode = 1;
+    return;
+  }
+  if (options.keepGoing) {
+    say(options, `failed seeds: ${tally.failedSeeds.join(", ")}`);
     process.exitCode = 1;
     return;
   }
@@ -90,15 +106,23 @@ async function huntAll(options: Options): Promise<void> {
     throw new Error("--replay, --plant and --planted need the name of one suite instead of all");
   const seeds = seedsOf(options);
   say(options, `all suites, from seed ${seeds.from}`);
-  const results = await runAll(soundSuites(), seeds, Math.max(1, options.jobs), (result) => {
-    const { suite, worlds, events, failure = "ok" } = result;
-    console.log(
-      options.json ? JSON.stringify(result) : `${suite}: ${worlds} worlds, ${events} events: ${failure}`,
-    );
-  });
+  const total = new Tally();
+  const onSuite = (result: SuiteResult): void => {
+    const { suite, worlds, events, failure = "ok", failedSeeds } = result;
+    if (options.json) console.log(JSON.stringify(result));
+    say(options, `${suite}: ${worlds} worlds, ${events} events: ${failure}; ${tellTolerated(result)}`);
+    if (failedSeeds.length > 1) say(options, `  failed seeds: ${failedSeeds.join(", ")}`);
+  };
+  const results = await runAll(soundSuites(), seeds, Math.max(1, options.jobs), onSuite, (answer) =>
+    total.add(answer),
+  );
   const failed = results.filter(({ failure }) => failure !== undefined);
   const worlds = results.reduce((sum, result) => sum + result.worlds, 0);
-  say(options, `\n${results.length} suites, ${worlds} worlds, ${failed.length} failed`);
+  say(
+    options,
+    `\n${results.length} suites, ${worlds} worlds, ${failed.length} failed; ${tellTolerated(total.tolerated)}`,
+  );
+  sayReasons(options, total.tolerated);
   for (const { suite, seed, worlds } of failed) {
     const which =
       seed === undefined ? `--from ${seeds.from} --seeds ${worlds + 1}` : `--from ${seed} --seeds 1`;
@@ -128,6 +152,8 @@ async function hunt(protocol: string, workers: readonly Worker[], options: Optio
     sum.worlds++;
     sum.events += answer.events;
     tally.add(answer);
+    if (options.keepGoing && answer.kind !== undefined)
+      say(options, `seed ${answer.seed}: ${answer.kind}: ${answer.message?.split("\n")[0]}`);
     sum.virtualMs += answer.virtualMs;
     const rates = { rate: (sum.worlds / seconds()).toFixed(1), events: Math.round(sum.events / seconds()) };
     bar.update(sum.worlds, rates);
@@ -142,12 +168,16 @@ async function hunt(protocol: string, workers: readonly Worker[], options: Optio
     virtualHours: Math.round((sum.virtualMs / 3_600_000) * 1000) / 1000,
     seconds: Math.round(seconds() * 10) / 10,
     ...tally.counts,
+    ...tally.tolerated,
+    failedSeeds: tally.failedSeeds,
   };
   say(
     options,
     `${protocol}: ${summary.worlds} worlds (${summary.worldsPerSecond}/s), ${summary.events} events (${summary.eventsPerSecond}/s), ` +
-      `${summary.virtualHours} virtual hours in ${summary.seconds} s on ${workers.length} cores`,
+      `${summary.virtualHours} virtual hours in ${summary.seconds} s on ${workers.length} cores; ` +
+      `${summary.failedSeeds.length} failed; ${tellTolerated(summary)}`,
   );
+  sayReasons(options, summary);
   say(options, `${tally}`);
   return { failure, summary, tally };
 }
@@ -265,6 +295,7 @@ await new Command("simulate")
   .option("--shrink", "make a failing plan smaller (the default)", true)
   .option("--no-shrink", "leave a failing plan as it is")
   .option("--twice", "run every world twice and compare", false)
+  .option("--keep-going", "go on after a violation, and list all failing seeds without shrinking", false)
   .option("--plant <bug>", "with this planted bug")
   .option("--planted", "look for every planted bug instead", false)
   .option("--jobs <n>", "processes", wholeNumber, availableParallelism())

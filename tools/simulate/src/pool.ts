@@ -22,7 +22,10 @@ export interface Answer {
   /** The numbers of calls made and answered, by kind. */
   readonly answers: Outcome["answers"];
   readonly faults: Outcome["faults"];
+  readonly exceptions: Outcome["exceptions"];
+  readonly skippedProgress: boolean;
   readonly kind?: string | undefined;
+  readonly message?: string | undefined;
   readonly story?: string;
   readonly plan?: Plan;
   readonly diagram?: string | undefined;
@@ -83,26 +86,28 @@ export interface Seeds {
   readonly untilMs?: number;
   /** Whether to run each world twice, and compare the runs. */
   readonly twice: boolean;
+  /** Whether to go on after a violation. Default: false. */
+  readonly keepGoing?: boolean;
 }
 
-/** Runs seeds on several workers until one fails. Resolves with the failure of the lowest seed, or with undefined. */
+/** Runs seeds on several workers. Resolves with the failure of the lowest seed, or with undefined. */
 export async function runSeeds(
   workers: readonly Worker[],
   seeds: Seeds,
   onWorld: (answer: Answer) => void,
 ): Promise<Answer | undefined> {
   let next = seeds.from;
-  const failures: Answer[] = [];
+  let lowest: Answer | undefined;
   const { untilMs = Number.POSITIVE_INFINITY } = seeds;
   const hasTime = (): boolean => next === seeds.from || performance.now() < untilMs;
   const work = async (worker: Worker): Promise<void> => {
-    while (failures.length === 0 && next < seeds.from + seeds.count && hasTime()) {
+    while ((seeds.keepGoing || lowest === undefined) && next < seeds.from + seeds.count && hasTime()) {
       const seed = next++;
       const answer = await worker.run({ seed, twice: seeds.twice, shrink: false, draw: false });
       onWorld(answer);
-      if (answer.kind !== undefined) failures.push(answer);
+      if (answer.kind !== undefined && (lowest === undefined || seed < lowest.seed)) lowest = answer;
     }
   };
   await Promise.all(workers.map(work));
-  return failures.sort((a, b) => a.seed - b.seed)[0];
+  return lowest;
 }

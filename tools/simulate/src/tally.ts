@@ -1,17 +1,46 @@
 import { type Answers, tellAnswers } from "@coterie/simulation";
 import type { Answer } from "./pool.ts";
 
-/** Adds up the completed calls and the faults of many worlds. */
+/** What a number of worlds have tolerated. */
+export interface Tolerated {
+  /** How many worlds skipped the check of progress. */
+  readonly skippedProgress: number;
+  /** How many worlds used each exception. */
+  readonly exceptions: Readonly<Record<string, { readonly reason: string; readonly worlds: number }>>;
+}
+
+/** The end of a result line. */
+export function tellTolerated({ skippedProgress, exceptions }: Tolerated): string {
+  const used = Object.entries(exceptions).map(([name, { worlds }]) => `${worlds} ${name}`);
+  return `${skippedProgress} skipped the check of progress; worlds with exceptions: ${used.join(", ") || "none"}`;
+}
+
+/** Adds up the completed calls, faults, exceptions and violations of many worlds. */
 export class Tally {
   readonly #answers = new Map<string, Answers>();
   readonly #faults = new Map<string, number>();
+  readonly #exceptions = new Map<string, Tolerated["exceptions"][string]>();
+  readonly #failedSeeds: number[] = [];
+  #skippedProgress = 0;
 
-  add({ answers, faults }: Pick<Answer, "answers" | "faults">): void {
+  add({ seed, kind: violation, answers, faults, exceptions, skippedProgress }: Answer): void {
+    if (violation !== undefined) this.#failedSeeds.push(seed);
+    if (skippedProgress) this.#skippedProgress++;
+    for (const [name, { reason }] of exceptions)
+      this.#exceptions.set(name, { reason, worlds: (this.#exceptions.get(name)?.worlds ?? 0) + 1 });
     for (const [kind, { asked, answered }] of answers) {
       const sum = this.#answers.get(kind) ?? { asked: 0, answered: 0 };
       this.#answers.set(kind, { asked: sum.asked + asked, answered: sum.answered + answered });
     }
     for (const [kind, times] of faults) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + times);
+  }
+
+  get failedSeeds(): readonly number[] {
+    return this.#failedSeeds.toSorted((a, b) => a - b);
+  }
+
+  get tolerated(): Tolerated {
+    return { skippedProgress: this.#skippedProgress, exceptions: Object.fromEntries(this.#exceptions) };
   }
 
   /** Names the kinds of calls that were made at least a hundred times and never answered. Undefined if there are none. */

@@ -9,6 +9,7 @@ export { calmNetwork, type Disturbance, type NetworkModel, type Pair } from "./n
 export { simulatedAddress } from "./network/transport.ts";
 export { type Answers, tellAnswers } from "./plan/answers.ts";
 export { drawPlan } from "./plan/draw.ts";
+export type { CountedException } from "./plan/exceptions.ts";
 export {
   describeStep,
   type FaultKind,
@@ -19,6 +20,7 @@ export {
   type Step,
 } from "./plan/plan.ts";
 export type { Outcome, Violation } from "./plan/run.ts";
+export type { Script, Stage } from "./plan/script.ts";
 export type { ShrinkOptions } from "./plan/shrink.ts";
 export type { Planted, PlantedBug } from "./plant.ts";
 export { shivizLog, shivizParser } from "./report/shiviz.ts";

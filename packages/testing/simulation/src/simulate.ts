@@ -60,8 +60,8 @@ export async function simulate<Node, Call>(
   return reportOn(options, plan, { ...outcome, trace: traced.trace });
 }
 
-function hasChecks<Node, Call>({ workload, invariants, converged }: Suite<Node, Call>): boolean {
-  return [workload.judge, invariants, converged].some((check) => check !== undefined);
+function hasChecks<Node, Call>({ workload, invariants, converged, script }: Suite<Node, Call>): boolean {
+  return [workload.judge, invariants, converged, script].some((check) => check !== undefined);
 }
 
 function reportOn<Node, Call>(

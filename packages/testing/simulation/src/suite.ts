@@ -1,5 +1,6 @@
 import type { Host, NodeId, Random, Wait } from "@coterie/host";
-import type { FaultKind, Settings } from "./plan/plan.ts";
+import type { FaultKind, Plan, Settings } from "./plan/plan.ts";
+import type { Script } from "./plan/script.ts";
 
 /** One call of a client, in the form that `@coterie/checker` checks. */
 export interface Operation<Call = unknown> {
@@ -25,10 +26,15 @@ export interface Workload<Node, Call> {
   /**
    * Checks the whole history. Returns what is wrong, or undefined. `healedAt` is the time at which the faults ended for the
    * healthy nodes, or undefined if the run had no healthy phase. `settledAt` is the time at which the `final` calls began.
+   * `except` counts one of the suite's `exceptions`.
    */
   readonly judge?: (
     history: readonly Operation<Call>[],
-    run?: { readonly healedAt: number | undefined; readonly settledAt?: number | undefined },
+    run?: {
+      readonly healedAt: number | undefined;
+      readonly settledAt?: number | undefined;
+      readonly except?: (name: string) => void;
+    },
   ) => string | undefined;
   /**
    * The kind of a call, for counting answers. At least one call of each kind must be answered, at the latest once a quorum is
@@ -73,8 +79,12 @@ export interface Suite<Node, Call = unknown> {
   readonly faults?: "everything" | "nothing" | readonly FaultKind[];
   /** Whether half of the runs have hints about crashed processes (`onUnreachable`), also false and late ones. Default: false. */
   readonly hints?: boolean;
-  /** Whether a node may stop itself with this error. Default: only if its disk has failed. */
+  /** Whether a node may stop itself with this error. Default: only with the error of an injected disk fault. */
   readonly mayStop?: (error: unknown, id: NodeId) => boolean;
+  /** What the suite's checks tolerate: a reason for each name. The report counts how often each exception was used. */
+  readonly exceptions?: Readonly<Record<string, string>>;
+  /** Replaces the simulator's clients and phases, for a suite with its own machines and procedures. Called once for each run. */
+  readonly script?: (plan: Plan<Call>) => Script<Node, Call>;
   /** Whether the healthy nodes agree. Called until it returns true. */
   readonly converged?: (nodes: readonly Node[]) => boolean;
   /**
@@ -96,6 +106,11 @@ export interface Suite<Node, Call = unknown> {
    * outside that majority.
    */
   readonly heals?: "majority" | "all";
+  /**
+   * With `heals: "all"`: whether the cluster must also recover after a minority has lost data through `wipe` or `rot`. Default:
+   * false, and such a run skips the check of progress.
+   */
+  readonly healsLostDisks?: boolean;
   /** Virtual time in which the healthy nodes must make progress. Default: 30,000 ms. */
   readonly livenessMs?: number;
   /** How long a client waits for an answer. Default: 5,000 ms. */

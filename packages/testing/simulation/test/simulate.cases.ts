@@ -1,3 +1,4 @@
+import { DiskError } from "@coterie/storage";
 import { createRpc } from "@coterie/transport";
 import test from "ava";
 import { suite as naive } from "../simulation/naive.suite.ts";
@@ -295,7 +296,7 @@ test("a node that a failed sync stops after the faults have ended is restarted, 
       node(host) {
         const isBroken = lives++ < stops;
         if (isBroken)
-          host.clock.wake(host.clock.now() + 500, () => host.fail(new Error("A sync has failed.")));
+          host.clock.wake(host.clock.now() + 500, () => host.fail(new DiskError("A sync has failed.")));
         return { isBroken };
       },
       workload: {
@@ -312,7 +313,7 @@ test("a node that a failed sync stops after the faults have ended is restarted, 
   };
   const once = await run(1);
   t.true(once.ok, once.story);
-  t.is(once.failures.length, 1);
+  t.is(once.exceptions.get("late-restart").times, 1);
   const twice = await run(2);
-  t.is(twice.violation?.kind, "no progress");
+  t.is(twice.violation?.kind, "node failed");
 });

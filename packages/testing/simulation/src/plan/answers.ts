@@ -8,7 +8,7 @@ export interface Answers {
 }
 
 /** With more kinds than this, `op` or `type` contains arbitrary values instead of kinds. */
-const kindsMax = 16;
+const kindsMax = 40;
 /** How many calls are drawn to find one of a kind. */
 const drawsMax = 100;
 

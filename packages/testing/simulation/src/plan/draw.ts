@@ -207,12 +207,12 @@ function drawFault(
     case "disk-full":
     case "sync-fails":
       return [{ do: kind, atMs, forMs, node }];
-    // Affects at most a minority, because only the last nodes by name are ever chosen.
     case "rot":
     case "wipe": {
-      if (nodes.length < 3) return [];
-      const fromTheEnd = random.between(0, ((nodes.length - 1) >> 1) - 1);
-      return [{ do: kind, atMs, forMs, node: `n${nodes.length - fromTheEnd}` }];
+      const minority = (nodes.length - 1) >> 1;
+      if (minority === 0) return [];
+      const fromTheEnd = random.between(0, minority - 1);
+      return [{ do: kind, atMs, forMs, node: `n${nodes.length - fromTheEnd}`, lostDisksMax: minority }];
     }
     default:
       return [];

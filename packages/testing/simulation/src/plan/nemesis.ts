@@ -1,9 +1,11 @@
 import type { NodeId, Random } from "@coterie/host";
 import { calmDisk } from "../disk/platter.ts";
 import { calmNetwork, type Pair } from "../network/network.ts";
+import type { Suite } from "../suite.ts";
 import { pick, shuffle } from "../time/chance.ts";
 import type { CrashKind, NodeFailure, World } from "../world/world.ts";
 import { between } from "./cuts.ts";
+import { DiskFaults } from "./disk-faults.ts";
 import { describeStep, type Fault } from "./plan.ts";
 
 type Coups = Extract<Fault, { do: "coups" }>;
@@ -11,10 +13,8 @@ type Coups = Extract<Fault, { do: "coups" }>;
 /** Injects the faults of a plan, ends each fault on time, and heals a part of the cluster at the end. */
 export class Nemesis {
   readonly #world: World<unknown>;
-  /** Nodes with a damaged disk. They may stop themselves. */
-  readonly #excused = new Set<NodeId>();
-  /** Nodes on which a sync may have failed in the background. They may stop only later, when they need that file. */
-  readonly #mayStopLate = new Set<NodeId>();
+  readonly #disks: DiskFaults;
+  readonly #healthy = new Set<NodeId>();
   /** Nodes whose disk has lost durable data. Others cannot rely on them. */
   readonly #spoiled = new Set<NodeId>();
   /** Nodes with a restored disk that have not caught up yet. */
@@ -27,6 +27,7 @@ export class Nemesis {
   /** The nodes that have become leaders since the current `coups` step began. */
   readonly #chiefs = new Set<NodeId>();
   #over = false;
+  #isFrozen = false;
   /** How many faults of each kind occurred. */
   readonly faults: Map<string, number> = new Map();
 
@@ -36,6 +37,7 @@ export class Nemesis {
     hasCaughtUp: (node: unknown) => boolean = () => true,
   ) {
     this.#world = world;
+    this.#disks = new DiskFaults(world);
     this.#isChief = isChief;
     this.#hasCaughtUp = hasCaughtUp;
     this.#choices = world.random.fork("chiefs");
@@ -56,13 +58,13 @@ export class Nemesis {
     }
   }
 
-  #count(kind: string): void {
+  count(kind: string): void {
     this.faults.set(kind, (this.faults.get(kind) ?? 0) + 1);
   }
 
   #oust(id: NodeId, { how, outMs }: Coups): void {
     if (this.#over) return;
-    this.#count("coup");
+    this.count("coup");
     const forMs = outMs * (0.25 + 0.75 * this.#choices.float());
     const world = this.#world;
     const others = world.ids.filter((other) => other !== id);
@@ -82,19 +84,30 @@ export class Nemesis {
     this.#after(forMs, () => this.#world.resume(id, stopped));
   }
 
-  /** Whether a node was allowed to stop. */
-  excuses(failure: NodeFailure): boolean {
-    return failure.node !== undefined && failure.how !== "threw" && this.#excused.has(failure.node);
-  }
-
-  /** Restarts a healthy node that a failed sync of the first phase has stopped only now. It does so once for each node. */
-  onStopped({ node }: NodeFailure): void {
-    if (this.#over && node !== undefined && this.#mayStopLate.delete(node))
-      this.#after(0, () => this.#world.start(node));
+  /**
+   * Returns the exception that allows a node's stop, if any. A sync may fail in the background, and stop its node only after the
+   * faults have ended. Such a node is restarted.
+   */
+  onStopped(failure: NodeFailure): "disk-error-stop" | "late-restart" | undefined {
+    const cause = this.#disks.causeOf(failure);
+    if (cause === undefined) return undefined;
+    if (cause === "rot" || !this.#healthy.has(failure.node!)) return "disk-error-stop";
+    this.#world.at(this.#world.now, () => this.#world.start(failure.node!));
+    return "late-restart";
   }
 
   #after(ms: number, act: () => void): void {
-    this.#world.at(this.#world.now + ms, act);
+    this.#world.at(this.#world.now + ms, () => {
+      if (!this.#isFrozen) act();
+    });
+  }
+
+  /** Redirects a step that would destroy the data of too many nodes. */
+  #limited(step: Fault): Fault {
+    const { lostDisksMax = Number.POSITIVE_INFINITY } = step;
+    const [first] = this.#spoiled;
+    if (first === undefined || !("node" in step) || this.#spoiled.has(step.node)) return step;
+    return this.#spoiled.size < lostDisksMax ? step : { ...step, node: first };
   }
 
   /** Swaps the placeholder node in a step with the current leader. */
@@ -116,8 +129,8 @@ export class Nemesis {
   #begin(planned: Fault): void {
     if (this.#over) return;
     const world = this.#world;
-    const step = this.#aimed(planned);
-    if (step.do !== "crash-at" && step.do !== "coups") this.#count(step.do);
+    const step = this.#limited(this.#aimed(planned));
+    if (step.do !== "crash-at" && step.do !== "coups") this.count(step.do);
     const untilMs = "forMs" in step ? world.now + step.forMs : undefined;
     const node = "node" in step ? step.node : undefined;
     world.trace?.add({ what: "fault", node, text: describeStep(step), untilMs });
@@ -178,35 +191,22 @@ export class Nemesis {
     });
   }
 
-  #spoilDisk(step: Extract<Fault, { do: "disk-full" | "sync-fails" | "rot" }>): void {
-    const world = this.#world;
-    const platter = world.platter(step.node);
-    this.#excused.add(step.node);
-    if (step.do === "disk-full") {
-      platter.full = true;
-      this.#after(step.forMs, () => {
-        platter.full = false;
-        world.start(step.node);
-      });
-    } else if (step.do === "sync-fails") {
-      platter.failingSyncs = 1;
-      this.#mayStopLate.add(step.node);
-      this.#after(step.forMs, () => {
-        platter.failingSyncs = 0;
-        world.start(step.node);
-      });
-    } else {
-      this.#spoiled.add(step.node);
-      this.#crash(step.node, "power", step.forMs);
-      const where = platter.rot();
-      if (where)
-        world.trace?.add({ what: "note", node: step.node, text: `${where.path} at ${where.position}` });
+  #spoilDisk({ do: kind, node, forMs }: Extract<Fault, { do: "disk-full" | "sync-fails" | "rot" }>): void {
+    if (kind === "rot") {
+      this.#spoiled.add(node);
+      this.#crash(node, "power", forMs);
+      return this.#disks.rot(node);
     }
+    this.#disks.set(node, kind === "disk-full" ? { full: true } : { failingSyncs: 1 });
+    this.#after(forMs, () => {
+      this.#disks.set(node, kind === "disk-full" ? { full: false } : { failingSyncs: 0 });
+      this.#world.start(node);
+    });
   }
 
   #crashAt({ node, point, nth, afterMs = 0, kind, forMs }: Extract<Fault, { do: "crash-at" }>): void {
     const crash = (): void => {
-      this.#count("crash");
+      this.count("crash");
       this.#crash(node, kind, forMs);
     };
     this.#world.points.trap(node, point, nth, () => (afterMs > 0 ? this.#after(afterMs, crash) : crash()));
@@ -229,33 +229,40 @@ export class Nemesis {
     this.#after(step.flapMs * 2, () => this.#flap(step, untilMs));
   }
 
-  /**
-   * Ends the phase of faults: a bare majority of the nodes, or all of them, become healthy, with good links between them. The
-   * other nodes stay as they are. Returns the healthy nodes, or undefined if too many disks were damaged.
-   */
-  heal(random: Random, all: boolean): readonly NodeId[] | undefined {
+  /** Draws the nodes that become healthy: a bare majority, or all. Undefined if too many have lost their data. */
+  drawCore(
+    random: Random,
+    { heals, healsLostDisks }: Pick<Suite<unknown>, "heals" | "healsLostDisks">,
+  ): readonly NodeId[] | undefined {
+    const { ids } = this.#world;
+    const majority = (ids.length >> 1) + 1;
+    const sound = ids.filter((id) => !this.#spoiled.has(id));
+    if (sound.length < majority) return undefined;
+    if (heals !== "all") return shuffle(random, sound).slice(0, majority);
+    return healsLostDisks || sound.length === ids.length ? shuffle(random, ids) : undefined;
+  }
+
+  /** From now on only `heal` ends a fault. */
+  freeze(): void {
+    this.#isFrozen = true;
+  }
+
+  /** Ends the phase of faults, and makes these nodes healthy, with good links between them. */
+  heal(core: readonly NodeId[]): void {
     this.#over = true;
     const world = this.#world;
     world.points.disarm();
     world.mendHints();
-    const sound = world.ids.filter((id) => !this.#spoiled.has(id));
-    const size = all ? world.ids.length : (world.ids.length >> 1) + 1;
-    if (sound.length < size) return undefined;
-    const core = shuffle(random, sound).slice(0, size);
     world.network.mend(core, calmNetwork);
-    for (const id of this.#mayStopLate)
-      if (!core.includes(id) || !world.isUp(id)) this.#mayStopLate.delete(id);
     for (const id of core) {
-      const platter = world.platter(id);
-      platter.full = false;
-      platter.failingSyncs = 0;
-      platter.model = calmDisk;
+      this.#healthy.add(id);
+      this.#disks.set(id, { full: false, failingSyncs: 0 });
+      world.platter(id).model = calmDisk;
       world.drift(id, 0);
       world.resume(id);
       world.start(id);
     }
     world.trace?.add({ what: "note", text: `healthy from now on: ${core.join(", ")}` });
-    return core;
   }
 
   /** Ends the plan's latency and loss on all links. Partitions and other faults stay. */

@@ -39,6 +39,8 @@ interface Lasting extends At {
 interface Aimed {
   /** If set, this name in the step is replaced by the leader (`Suite.isChief`), if there is one when the step begins. */
   readonly chief?: NodeId;
+  /** For `wipe` and `rot`: the most nodes that may lose data. Beyond that, the step hits one of those again. Default: all. */
+  readonly lostDisksMax?: number;
 }
 
 /** A fault or a call. The step of a fault includes its end, so that any step can be removed from a plan. */

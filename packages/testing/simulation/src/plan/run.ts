@@ -4,11 +4,13 @@ import type { Trace } from "../report/trace.ts";
 import type { Invariant, Operation, Suite } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
 import type { Event } from "../world/machine.ts";
-import { type NodeFailure, World, type WorldOptions } from "../world/world.ts";
+import { type NodeFailure, namesOf, World, type WorldOptions } from "../world/world.ts";
 import { type Answers, countAnswers, findSilent } from "./answers.ts";
 import { Clients } from "./clients.ts";
+import { type CountedException, Exceptions } from "./exceptions.ts";
 import { Nemesis } from "./nemesis.ts";
 import type { Plan } from "./plan.ts";
+import type { Script, Stage } from "./script.ts";
 
 /** A violation. Two violations of the same `kind` count as equal when a plan is shrunk. */
 export interface Violation {
@@ -32,6 +34,10 @@ export interface Outcome<Call = unknown> {
   readonly answers: ReadonlyMap<string, Answers>;
   /** How many faults of each kind occurred. Faults of the network's model, such as lost messages, are not counted. */
   readonly faults: ReadonlyMap<string, number>;
+  /** What the run has tolerated, by name. */
+  readonly exceptions: ReadonlyMap<string, CountedException>;
+  /** Whether the run has skipped the check of progress. One of the `exceptions` says why. */
+  readonly skippedProgress: boolean;
   /** Nodes that stopped themselves, whether allowed to or not. */
   readonly failures: readonly NodeFailure[];
   /** The named points that were reached, and how often. */
@@ -89,10 +95,11 @@ class Run<Node, Call> {
   readonly #nemesis: Nemesis;
   readonly #clients: Clients<Node, Call>;
   readonly #eventsMax: number;
+  readonly #script: Script<Node, Call> | undefined;
+  readonly #exceptions: Exceptions;
   #violation: Violation | undefined;
   #failuresSeen = 0;
-  /** Whether too few nodes have an intact disk for the healthy phase. */
-  #isBeyondHealth = false;
+  #skippedProgress = false;
   #healedAt: number | undefined;
   #settledAt: number | undefined;
 
@@ -101,10 +108,12 @@ class Run<Node, Call> {
     this.#plan = plan;
     this.#eventsMax = options.eventsMax ?? 20_000_000;
     this.#invariants = suite.invariants?.() ?? [];
+    this.#exceptions = new Exceptions(suite.exceptions);
+    this.#script = suite.script?.(plan);
     const { describe = suite.describe } = options;
     this.#world = new World<Node>({
       seed: plan.seed,
-      nodes: plan.nodes,
+      nodes: [...namesOf(plan.nodes), ...(this.#script?.machines ?? [])],
       start: (host, nodes) => suite.node(host, nodes, plan.settings ?? {}),
       network: linkModels(plan),
       disk: plan.disk,
@@ -116,6 +125,7 @@ class Run<Node, Call> {
       ...(options.trace ? { trace: true } : {}),
       ...(describe ? { describe } : {}),
       ...(options.onEvent ? { onEvent: options.onEvent } : {}),
+      ...this.#script?.world,
     });
     this.#nemesis = new Nemesis(
       this.#world as World<unknown>,
@@ -125,25 +135,62 @@ class Run<Node, Call> {
     this.#clients = new Clients(this.#world, suite.workload, suite.callTimeoutMs ?? callTimeoutMs);
     for (const step of plan.steps) {
       const salt = hashText(JSON.stringify(step));
-      if (step.do === "call") this.#clients.plan(step, salt);
-      else this.#nemesis.plan(step, salt);
+      if (step.do !== "call") this.#nemesis.plan(step, salt);
+      else if (!this.#script) this.#clients.plan(step, salt);
     }
   }
 
   async run(): Promise<Outcome<Call>> {
-    const world = this.#world;
+    try {
+      await (this.#script ? this.#follow(this.#script) : this.#runPhases());
+      return this.#outcome();
+    } finally {
+      (this.#world as Partial<Disposable>)[Symbol.dispose]?.();
+    }
+  }
+
+  async #runPhases(): Promise<void> {
     const stop = (): boolean => this.#stop();
-    await world.run(this.#plan.durationMs, stop);
+    await this.#world.run(this.#plan.durationMs, stop);
     if (!this.#violation) await this.#live(stop);
     if (!this.#violation) this.#judge();
+  }
+
+  async #follow(script: Script<Node, Call>): Promise<void> {
+    const stage: Stage<Node> = {
+      world: this.#world,
+      stop: () => this.#stop(),
+      violate: (kind, message) => this.#violate(kind, message),
+      except: (name) => this.#exceptions.count(name),
+      skipProgress: (name) => this.#skipProgress(name),
+      count: (fault) => this.#nemesis.count(fault),
+      heal: (nodes) => {
+        this.#nemesis.freeze();
+        this.#nemesis.heal(nodes);
+      },
+    };
+    await script.run(stage);
+    this.#stop();
+  }
+
+  #skipProgress(exception: string): void {
+    this.#exceptions.count(exception);
+    this.#skippedProgress = true;
+  }
+
+  #outcome(): Outcome<Call> {
+    const world = this.#world;
+    const { history } = this.#script ?? this.#clients;
     return {
       violation: this.#violation,
       digest: world.digest,
       events: world.events,
       virtualMs: world.now,
-      history: this.#clients.history,
-      answers: countAnswers(this.#clients.history, this.#suite.workload),
+      history,
+      answers: countAnswers(history, this.#suite.workload),
       faults: this.#nemesis.faults,
+      exceptions: this.#exceptions.counts,
+      skippedProgress: this.#skippedProgress,
       failures: world.failures,
       points: world.points.counts,
       trace: world.trace,
@@ -173,9 +220,10 @@ class Run<Node, Call> {
     while (this.#failuresSeen < failures.length) {
       const failure = failures[this.#failuresSeen++]!;
       const { node, how, error: cause } = failure;
-      if (this.#nemesis.excuses(failure)) this.#nemesis.onStopped(failure);
-      else if (!this.#mayStop(failure))
-        this.#violate("node failed", `${how}: ${String(cause)}`, { node, cause });
+      const exception = this.#nemesis.onStopped(failure);
+      if (exception !== undefined) this.#exceptions.count(exception);
+      else if (this.#mayStop(failure)) this.#exceptions.count("allowed-stop");
+      else this.#violate("node failed", `${how}: ${String(cause)}`, { node, cause });
     }
     if (events > this.#eventsMax)
       this.#violate("too many events", `more than ${this.#eventsMax} events by ${this.#world.now} ms`);
@@ -190,12 +238,10 @@ class Run<Node, Call> {
   async #live(stop: () => boolean): Promise<void> {
     const world = this.#world;
     const { livenessMs } = this.#plan;
-    if (livenessMs === 0) return;
-    const core = this.#nemesis.heal(world.random.fork("core"), this.#suite.heals === "all");
-    if (core === undefined) {
-      this.#isBeyondHealth = true;
-      return;
-    }
+    if (livenessMs === 0) return this.#skipProgress("no-second-phase");
+    const core = this.#nemesis.drawCore(world.random.fork("core"), this.#suite);
+    if (core === undefined) return this.#skipProgress("lost-disks");
+    this.#nemesis.heal(core);
     this.#healedAt = world.now;
     const draws = world.random.fork("probes");
     const { workload } = this.#suite;
@@ -226,6 +272,7 @@ class Run<Node, Call> {
     await world.run(from + Math.min(livenessMs, slowLinksMsMax), isOver);
     if (isOver()) return;
     if (world.ids.some((id) => !core.includes(id) && world.isUp(id))) {
+      this.#exceptions.count("slow-links");
       this.#nemesis.calmLinks();
       from = world.now;
     }
@@ -308,11 +355,12 @@ class Run<Node, Call> {
   #judge(): void {
     const { history } = this.#clients;
     const settled = this.#settledAt === undefined ? {} : { settledAt: this.#settledAt };
-    const wrong = this.#suite.workload.judge?.(history, { healedAt: this.#healedAt, ...settled });
+    const except = (name: string): void => this.#exceptions.count(name);
+    const wrong = this.#suite.workload.judge?.(history, { healedAt: this.#healedAt, ...settled, except });
     if (wrong !== undefined) return this.#violate("history", wrong);
     const calls = this.#plan.steps.filter((step) => step.do === "call").length;
     // If nodes were allowed to stop, or too many disks have lost data, there may be no node that can answer.
-    if (this.#world.failures.length > 0 || this.#isBeyondHealth) return;
+    if (this.#world.failures.length > 0 || this.#exceptions.counts.has("lost-disks")) return;
     if (calls < callsThatTell || history.some(({ outcome }) => outcome === "ok")) return;
     this.#violate("no progress", `none of ${calls} calls was answered, so there is nothing to check`);
   }

@@ -24,6 +24,8 @@ export function tellStory(plan: Plan, outcome: Outcome, hasChecks = true): strin
   }
   lines.push(`digest ${digest}, ${events} events, ${(virtualMs / 1000).toFixed(1)} virtual seconds`);
   lines.push(judgedInWords(outcome));
+  for (const [name, { times, reason }] of outcome.exceptions)
+    lines.push(`exception ${name}, ${count(times, "time")}: ${reason}`);
   if (!hasChecks) lines.push(noChecks);
   const calls = plan.steps.filter((step) => step.do === "call");
   const faults = plan.steps.filter((step) => step.do !== "call");
