@@ -33,6 +33,18 @@ function thrower(name: string): () => never {
  */
 const cronerCaller = /^[^\n]*\n[^\n]*\n[^\n]*[\\/]croner[\\/]/;
 
+/**
+ * lodash reads the time while it loads, only to decide whether its wrappers get a `toString`. AVA loads lodash on the first
+ * assertion that compares objects, which may be inside a world. So that one file of lodash gets a constant time.
+ */
+const lodashCaller = /^[^\n]*\n[^\n]*\n[^\n]*[\\/]lodash[\\/]_shortOut\.js/;
+
+function guardedNow(): number {
+  const error = new AmbientUseError("Date.now");
+  if (!lodashCaller.test(error.stack ?? "")) throw error;
+  return 0;
+}
+
 /** `new Date(ms)` still works. Everything that returns the current date throws. */
 function guardedDate(): DateConstructor {
   return new Proxy(Date, {
@@ -44,7 +56,7 @@ function guardedDate(): DateConstructor {
     },
     apply: thrower("Date()"),
     get(target, key, receiver): unknown {
-      if (key === "now") return thrower("Date.now");
+      if (key === "now") return guardedNow;
       return Reflect.get(target, key, receiver);
     },
   });
