@@ -1,4 +1,4 @@
-import type { Clock, Disk, NodeId, Transport } from "@coterie/ports";
+import type { Clock, Disk, NodeId, StateDisk, Transport } from "@coterie/ports";
 import type { Health } from "./health.ts";
 import type { LogFields } from "./log.ts";
 import type { MetricsSource } from "./metrics.ts";
@@ -23,6 +23,8 @@ export interface Host extends AsyncDisposable {
   readonly random: Random;
   readonly transport: Transport;
   readonly disk: Disk;
+  /** Where services with the option `folder` keep their SQLite files. Default: the machine's file system. */
+  readonly stateDisk?: StateDisk;
   /**
    * Aborted when the node must stop, with the error as its reason: after a failed sync, a broken invariant or a corrupt
    * journal. Everything on the host stops, and the application should exit.
@@ -58,7 +60,7 @@ export interface Host extends AsyncDisposable {
   recall?(): Promise<void>;
   /** Shows a warning to the operator. Only a logger gets `fields`. Simulated hosts do not have this method. */
   warn?(text: string, fields?: LogFields): void;
-  /** The problems of a node that still runs, and the background checks of its stored data. Simulated hosts do not have it. */
+  /** The problems of a node that still runs, and the background checks of its stored data. Simulated hosts have it on request. */
   readonly health?: Health;
   /** Marks a point at which a crash may be critical, such as `raft:after-persist`. A simulated host can crash exactly there. */
   reach(point: string): void;

@@ -52,14 +52,16 @@ function traceFiles(t, folder) {
   Object.assign(fs.promises, {
     rm: traced("rm", existsSync),
     rename: traced("rename"),
-    writeFile: traced("writeFile"),
-    open: (path, ...rest) => before.open(path, ...rest).then((file) => paths.set(file.fd, path) && file),
+    open(path, flags) {
+      if (flags === "w") steps.push(`create ${nameOf(path)}`);
+      return before.open(path, flags).then((file) => paths.set(file.fd, path) && file);
+    },
   });
   fs.fsync = (fd, done) => setImmediate(() => steps.push(`sync ${nameOf(paths.get(fd))}`) && done());
   syncBuiltinESMExports();
   t.teardown(() => {
-    const { rm, rename, writeFile, open } = before;
-    Object.assign(fs.promises, { rm, rename, writeFile, open });
+    const { rm, rename, open } = before;
+    Object.assign(fs.promises, { rm, rename, open });
     fs.fsync = fsync;
     syncBuiltinESMExports();
   });
@@ -81,7 +83,7 @@ test.serial(
     machine.snapshot();
     t.regex(
       await stepsOf(machine.restore(memory.snapshot(), new Map())),
-      /^sync state\.new, rm state-wal, (rm state-shm, )?sync folder, rename state\.new, sync folder$/,
+      /^sync state\.new, rename state\.new, sync folder, rm state-wal, (rm state-shm, )?sync folder, rename state\.ready, sync folder$/,
     );
     t.is(machine.state.keyspace.get("a").value, "new");
     t.is(await stepsOf(machine.clear()), "rename state, sync folder, sync folder");
@@ -89,7 +91,7 @@ test.serial(
     const destroyLog = () => machine.close().then(() => steps.push("destroy log"));
     t.is(
       await stepsOf(machine.destroy(destroyLog)),
-      "writeFile state.leaving, sync folder, destroy log, rm state, rm state.old, sync folder, rm state.leaving",
+      "create state.leaving, sync folder, destroy log, rm state, rm state.old, sync folder, rm state.leaving",
     );
     // After a crash, a log that finds itself behind its state has lost its files.
     for (const isRepairing of [false, true]) {

@@ -51,3 +51,9 @@ export function collectionSizes(): never {
 export async function interruptCall(): Promise<never> {
   throw new NodeOnlyError("interruptCall", advice);
 }
+
+export class ScratchDatabase {
+  constructor() {
+    throw new NodeOnlyError("machines.stateFiles", advice);
+  }
+}

@@ -1,7 +1,8 @@
 import { Worker } from "node:worker_threads";
-import { locationsOf, type Row, type SqliteFile } from "./sqlite-file.ts";
 
-const sql = "PRAGMA wal_checkpoint(PASSIVE)";
+type Row = Readonly<Record<string, unknown>>;
+type Locations = readonly [uri: string, path: string];
+
 /** The thread takes about 10 MB, so it ends when it has had no work for this long. Writes wait while it starts again. */
 const idleMs = 60_000;
 
@@ -14,7 +15,7 @@ const program = `
     try {
       try { database = new DatabaseSync(uri); } catch { database = new DatabaseSync(path); }
       database.exec("PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON");
-      row = database.prepare("${sql}").get();
+      row = database.prepare("PRAGMA wal_checkpoint(PASSIVE)").get();
     } catch {}
     database?.close();
     parentPort.postMessage(row);
@@ -30,7 +31,7 @@ class CheckpointThread {
   constructor() {
     // An empty environment keeps modules in NODE_OPTIONS out of the thread.
     this.#worker = new Worker(program, { eval: true, execArgv: ["--no-warnings"], env: {} });
-    // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
+    // biome-ignore lint/plugin: Only the real state disk has this thread.
     this.#idle = setTimeout(() => this.#endIfIdle(), idleMs).unref();
     this.#worker.on("message", (row: Row | undefined) => {
       this.#waiting.shift()!(row);
@@ -52,36 +53,22 @@ class CheckpointThread {
   }
 
   /** Resolves with undefined if the checkpoint or the thread has failed. */
-  run(path: string): Promise<Row | undefined> {
+  run(locations: Locations): Promise<Row | undefined> {
     this.#worker.ref();
-    this.#worker.postMessage(locationsOf(path));
+    this.#worker.postMessage(locations);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 }
 
 let thread: CheckpointThread | undefined;
 
-async function inThread(path: string): Promise<Row | undefined> {
+/** Resolves with undefined if there is no thread, or if the checkpoint has failed. */
+export async function checkpointInThread(locations: Locations): Promise<Row | undefined> {
   try {
     if (thread?.hasEnded !== false) thread = new CheckpointThread();
   } catch {
     // The permission model of Node.js may forbid threads.
     return undefined;
   }
-  return thread.run(path);
-}
-
-/**
- * Moves the write-ahead log into the file, in another thread if possible. Resolves with false if a reader holds back a part of the
- * log. Until then, the caller must neither change nor close the file.
- */
-export async function checkpoint(file: SqliteFile): Promise<boolean> {
-  file.demandInPlace();
-  const answer = await inThread(file.path);
-  // SQLite reuses the write-ahead log only in a transaction that has begun after the checkpoint.
-  file.exec("COMMIT");
-  // If the file or the disk has made the thread fail, this statement throws the error.
-  const { busy, log, checkpointed } = answer ?? file.get(sql)!;
-  file.exec("BEGIN");
-  return busy === 0 && log === checkpointed;
+  return thread.run(locations);
 }

@@ -1,6 +1,4 @@
-import { closeSync, fsync, openSync, read } from "node:fs";
-import { open } from "node:fs/promises";
-import { promisify } from "node:util";
+import type { StateDisk, StateReader } from "@coterie/host";
 import type { SqliteFile } from "./sqlite-file.ts";
 
 const chunkBytes = 262_144;
@@ -17,7 +15,7 @@ const locked = { at: 2 ** 30, bytes: 512 };
 export class FileCopies {
   readonly #file: SqliteFile;
   /** Stays open as long as the connection, because closing any descriptor of a file releases the process's POSIX locks on it. */
-  #descriptor: number | undefined;
+  #descriptor: StateReader | undefined;
   #running = 0;
 
   constructor(file: SqliteFile) {
@@ -39,24 +37,18 @@ export class FileCopies {
     if (busy !== 0 || log !== checkpointed) return undefined;
     const bytes = pages * pragma("page_size");
     file.demandInPlace();
-    this.#descriptor ??= openSync(file.path, "r");
+    this.#descriptor ??= file.disk.openReader(file.path);
     const reader = file.reader();
     this.#running++;
     return this.#read(this.#descriptor, reader, bytes);
   }
 
-  async *#read(descriptor: number, reader: SqliteFile, bytes: number): AsyncIterable<Uint8Array> {
+  async *#read(descriptor: StateReader, reader: SqliteFile, bytes: number): AsyncIterable<Uint8Array> {
     try {
       for (let at = 0; at < bytes; ) {
         const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - at));
         for (let filled = at === locked.at ? locked.bytes : 0; filled < chunk.length; ) {
-          const { bytesRead } = await promisify(read)(
-            descriptor,
-            chunk,
-            filled,
-            chunk.length - filled,
-            at + filled,
-          );
+          const bytesRead = await descriptor.read(at + filled, chunk.subarray(filled));
           if (bytesRead === 0) throw reader.damaged("it is cut off");
           filled += bytesRead;
         }
@@ -73,21 +65,25 @@ export class FileCopies {
   /** Called after the connection was closed. Copies that are being read continue. */
   release(): void {
     if (this.#descriptor === undefined || this.#running > 0 || this.#file.isOpen) return;
-    closeSync(this.#descriptor);
+    this.#descriptor.close();
     this.#descriptor = undefined;
   }
 }
 
 /** Writes a copy to a new file. The caller syncs the file. */
-export async function writeCopy(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  const file = await open(path, "wx");
+export async function writeCopy(
+  disk: StateDisk,
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const file = await disk.create(path);
   try {
     let unsynced = 0;
     for await (const chunk of chunks) {
-      for (let at = 0; at < chunk.length; ) at += (await file.write(chunk, at)).bytesWritten;
+      await file.append(chunk);
       unsynced += chunk.length;
       if (unsynced < unsyncedBytesMax) continue;
-      await promisify(fsync)(file.fd);
+      await file.sync();
       unsynced = 0;
     }
   } finally {

@@ -1,7 +1,4 @@
-import { statSync } from "node:fs";
-import { setImmediate } from "node:timers/promises";
 import { mergeChanges, type ReplicaChanges } from "@coterie/state-machine";
-import { checkpoint } from "./checkpoint-thread.ts";
 import type { SqliteFile } from "./sqlite-file.ts";
 
 /** A service's state in an open file. */
@@ -37,15 +34,18 @@ export class LazyCommits {
   #batches = 0;
   /** Whether the open transaction has changes that no `store` covers. It cannot be committed then. */
   isApplying = false;
-  #logInode: bigint | undefined;
+  #logIdentity: unknown;
   /** Whether a commit has made the write-ahead log longer since its size was read. */
   #isLogUnchecked = false;
-  #checkpointAt = logBytesMax;
+  readonly #logBytesMax: number;
+  #checkpointAt: number;
 
   constructor(state: OpenState) {
     this.#state = state;
+    this.#logBytesMax = state.file.disk.checkpointBytes ?? logBytesMax;
+    this.#checkpointAt = this.#logBytesMax;
     // SQLite cuts the log to this limit when it reuses the log. So the file is larger only if its content is.
-    state.file.exec(`PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = ${logBytesMax}`);
+    state.file.exec(`PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = ${this.#logBytesMax}`);
   }
 
   /** Ends a batch of commands. If this returns a promise, the state must not be changed or closed until it has settled. */
@@ -63,8 +63,7 @@ export class LazyCommits {
     for (let [hasMore, logBytes] = [isSweeping, firstLogBytes]; ; logBytes = this.#commitIfDue()) {
       if (logBytes > this.#checkpointAt) await this.#checkpoint(logBytes);
       if (!hasMore) return;
-      // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
-      await setImmediate();
+      await this.#state.file.disk.pause();
       this.#batches++;
       hasMore = this.#sweep();
     }
@@ -74,30 +73,31 @@ export class LazyCommits {
     this.commit();
     this.#isLogUnchecked = false;
     // While a reader holds back the log, the next attempt waits until the log has grown again.
-    this.#checkpointAt = logBytesMax + ((await checkpoint(this.#state.file)) ? 0 : logBytes);
+    this.#checkpointAt = this.#logBytesMax + ((await checkpoint(this.#state.file)) ? 0 : logBytes);
   }
 
   /** Returns true if the time was too short. */
   #sweep(): boolean {
     for (let i = 0; i < sweepsMin; i++) if (!this.#state.sweep?.()) return false;
-    // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
-    const now = (): number => performance.now();
-    for (const end = now() + sweepMs; this.#state.sweep?.(); ) if (now() >= end) return true;
+    const { disk } = this.#state.file;
+    for (const end = disk.workTime() + sweepMs; this.#state.sweep?.(); )
+      if (disk.workTime() >= end) return true;
     return false;
   }
 
   /** Returns the size of the write-ahead log after a commit, and otherwise 0. */
   #commitIfDue(): number {
     const { file, changedBytes = 0 } = this.#state;
-    if (changedBytes + this.#batches * batchBytes >= uncommittedBytesMax) this.commit();
+    if (changedBytes + this.#batches * batchBytes >= (file.disk.commitBytes ?? uncommittedBytesMax))
+      this.commit();
     if (!this.#isLogUnchecked) return 0;
     this.#isLogUnchecked = false;
-    const log = statSync(`${file.path}-wal`, { bigint: true, throwIfNoEntry: false });
-    this.#logInode ??= log?.ino;
+    const log = file.disk.stat(`${file.path}-wal`);
+    this.#logIdentity ??= log?.identity;
     // A checkpoint opens the log by its name.
-    if (!log || log.ino !== this.#logInode)
+    if (!log || log.identity !== this.#logIdentity)
       throw file.damaged("its write-ahead log was deleted or replaced while the node was running");
-    return Number(log.size);
+    return log.size;
   }
 
   /** Commits all stored batches. Throws if there are some, and a further batch has begun. */
@@ -110,4 +110,19 @@ export class LazyCommits {
     this.#batches = 0;
     this.#isLogUnchecked = true;
   }
+}
+
+/**
+ * Moves the write-ahead log into the file, in another thread if possible. Resolves with false if a reader holds back a part of the
+ * log. Until then, the caller must neither change nor close the file.
+ */
+async function checkpoint(file: SqliteFile): Promise<boolean> {
+  file.demandInPlace();
+  const answer = await file.disk.checkpoint(file.path);
+  // SQLite reuses the write-ahead log only in a transaction that has begun after the checkpoint.
+  file.exec("COMMIT");
+  // If the file or the disk has made the thread fail, this statement throws the error.
+  const { busy, log, checkpointed } = answer ?? file.get("PRAGMA wal_checkpoint(PASSIVE)")!;
+  file.exec("BEGIN");
+  return busy === 0 && log === checkpointed;
 }

@@ -1,5 +1,5 @@
 // Tells what an error of node:sqlite says about a file. The codes are listed at https://sqlite.org/rescode.html.
-import { closeSync, openSync, readSync } from "node:fs";
+import type { StateDisk, StateReader } from "@coterie/host";
 import { DiskError, DiskFullError } from "@coterie/storage/errors";
 
 export interface SqliteError extends Error {
@@ -22,26 +22,30 @@ const changedSchema =
   /^(unsupported file format|no such (table|column)|table \S+ has (no column|\d+ columns)|ON CONFLICT clause does not match)/;
 
 /** Whether the error shows that the file's content is wrong. An unknown error does not. */
-export function provesDamage({ code, errcode = 0, message }: SqliteError, path: string): boolean {
+export function provesDamage(
+  { code, errcode = 0, message }: SqliteError,
+  disk: StateDisk,
+  path: string,
+): boolean {
   if (errcode === genericCode) return changedSchema.test(message);
-  if (errcode === readOnlyCode) return headerForbidsWrites(path);
+  if (errcode === readOnlyCode) return headerForbidsWrites(disk, path);
   // The services store only safe integers.
   if (code === "ERR_OUT_OF_RANGE") return /too large to be represented/.test(message);
   return damageCodes.includes(errcode & 0xff) || unreadableCodes.includes(errcode);
 }
 
 /** Byte 18 is the write version, which is 1 or 2. Reading it releases SQLite's lock, so the connection must stop afterwards. */
-function headerForbidsWrites(path: string): boolean {
+function headerForbidsWrites(disk: StateDisk, path: string): boolean {
   const version = new Uint8Array(1);
-  let fd: number | undefined;
+  let reader: StateReader | undefined;
   try {
-    fd = openSync(path, "r");
-    readSync(fd, version, 0, 1, 18);
+    reader = disk.openReader(path);
+    reader.readNow(18, version);
     return version[0]! > 2;
   } catch {
     return false;
   } finally {
-    if (fd !== undefined) closeSync(fd);
+    reader?.close();
   }
 }
 

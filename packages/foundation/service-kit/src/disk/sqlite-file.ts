@@ -1,9 +1,5 @@
-import { fsync, statSync } from "node:fs";
-import { open, rm } from "node:fs/promises";
-import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { pathToFileURL } from "node:url";
-import { promisify } from "node:util";
-import { StoppedError } from "@coterie/host";
+import { type StateDatabase, type StateDisk, type StateStatement, StoppedError } from "@coterie/host";
+import { realStateDisk } from "./real-state-disk.ts";
 import { diskErrorOf, keepsTransaction, provesDamage, type SqliteError } from "./sqlite-errors.ts";
 
 /** A string in which each character stands for one byte. */
@@ -50,32 +46,32 @@ export function ifAvailable<Answer>(read: () => Answer): Answer | undefined {
 /** A connection to one of a service's files. Once it has found damage, it refuses all further statements. */
 export class SqliteFile {
   readonly path: string;
-  readonly #Database: typeof DatabaseSync;
+  readonly disk: StateDisk;
   readonly #errors: FileErrors;
-  readonly #database: DatabaseSync;
-  readonly #statements: Map<string, StatementSync> = new Map();
-  readonly #inode: bigint;
+  readonly #database: StateDatabase;
+  readonly #statements: Map<string, StateStatement> = new Map();
+  readonly #identity: unknown;
   #failure: Error | undefined;
   #isClosed = false;
   /** Called once, at the first damage. */
   onDamage: (error: Error) => void = () => {};
 
-  static async open(path: string, errors: FileErrors): Promise<SqliteFile> {
-    return new SqliteFile(await databaseClass(errors), path, errors);
+  static async open(path: string, errors: FileErrors, disk: StateDisk = realStateDisk): Promise<SqliteFile> {
+    return new SqliteFile(disk, path, errors);
   }
 
-  private constructor(Database: typeof DatabaseSync, path: string, errors: FileErrors) {
+  private constructor(disk: StateDisk, path: string, errors: FileErrors) {
     this.path = path;
     this.#errors = errors;
-    this.#Database = Database;
-    this.#database = connect(Database, path);
-    this.#inode = statSync(path, { bigint: true }).ino;
+    this.disk = disk;
+    this.#database = connect(disk, path, errors);
+    this.#identity = disk.stat(path)?.identity;
   }
 
   /** Opens a second connection, which sees the committed data without later changes. */
   reader(): SqliteFile {
     this.demandInPlace();
-    const reader = new SqliteFile(this.#Database, this.path, this.#errors);
+    const reader = new SqliteFile(this.disk, this.path, this.#errors);
     reader.onDamage = (error) => this.#report(error);
     try {
       // The query starts the read transaction.
@@ -127,11 +123,11 @@ export class SqliteFile {
   /** Throws if the file was deleted or replaced. Writes would still succeed, but the next process would not find them. */
   demandInPlace(): void {
     if (this.#failure) throw this.#failure;
-    if (statSync(this.path, { bigint: true, throwIfNoEntry: false })?.ino !== this.#inode)
+    if (this.disk.stat(this.path)?.identity !== this.#identity)
       throw this.damaged("it was deleted or replaced while the node was running");
   }
 
-  #statement(sql: string): StatementSync {
+  #statement(sql: string): StateStatement {
     if (this.#failure) throw this.#failure;
     let statement = this.#statements.get(sql);
     if (statement === undefined) {
@@ -145,7 +141,8 @@ export class SqliteFile {
     const error = thrown as SqliteError;
     if (this.#failure) return this.#failure;
     if (this.#isClosed) return new FileClosedError(`${this.path} has been closed.`, { cause: error });
-    if (provesDamage(error, this.path)) return this.damaged(`SQLite reports "${error.message}"`, error);
+    if (provesDamage(error, this.disk, this.path))
+      return this.damaged(`SQLite reports "${error.message}"`, error);
     const failure = diskErrorOf(error, this.path);
     // Further statements would see and store a wrong state.
     if (!keepsTransaction(error)) this.#failure = failure;
@@ -195,63 +192,17 @@ export class SqliteFile {
   }
 }
 
-/**
- * By default, SQLite maps the index of its write-ahead log into memory from a `-shm` file. If that file is truncated, the operating
- * system kills the process. With `unix-excl`, the index is on the heap, and other processes cannot open the database.
- */
-function connect(Database: typeof DatabaseSync, path: string): DatabaseSync {
+function connect(disk: StateDisk, path: string, errors: FileErrors): StateDatabase {
   try {
-    return new Database(locationsOf(path)[0]);
-  } catch {
-    // Windows has no such VFS.
-  }
-  try {
-    return new Database(path);
+    const database = disk.connect(path);
+    if (database) return database;
   } catch (error) {
     throw diskErrorOf(error as SqliteError, path);
   }
-}
-
-/** The names under which a file is opened, the preferred one first. All connections of a process must use the same name. */
-export function locationsOf(path: string): readonly [uri: string, path: string] {
-  return [`${pathToFileURL(path).href}?vfs=unix-excl`, path];
-}
-
-async function databaseClass(errors: FileErrors): Promise<typeof DatabaseSync> {
-  try {
-    return (await import("node:sqlite")).DatabaseSync;
-  } catch (cause) {
-    const error = new errors.Option("folder needs node:sqlite, which this runtime lacks or has turned off.");
-    error.cause = cause;
-    throw error;
-  }
+  throw new errors.Option("folder needs node:sqlite, which this runtime lacks or has turned off.");
 }
 
 /** A blob column as a buffer; undefined if damage has changed the column's type. */
 export function bufferOf(value: unknown): Buffer | undefined {
   return value instanceof Uint8Array ? Buffer.from(value.buffer, value.byteOffset, value.length) : undefined;
-}
-
-/** The endings of the files that belong to one database. */
-export const fileEndings = ["", "-wal", "-shm"] as const;
-
-export async function removeFiles(path: string, endings: readonly string[] = fileEndings): Promise<void> {
-  for (const ending of endings) await rm(`${path}${ending}`, { force: true });
-}
-
-/** Windows syncs folders only on some file systems, so a failure is ignored there. */
-export async function syncFolder(path: string): Promise<void> {
-  if (process.platform === "win32") await syncFile(path).catch(() => {});
-  else await syncFile(path, "r");
-}
-
-/** Windows syncs only files that are open for writing. */
-export async function syncFile(path: string, flags: string = "r+"): Promise<void> {
-  const file = await open(path, flags);
-  try {
-    // Under Yarn's Plug'n'Play, file handles have no working `sync`.
-    await promisify(fsync)(file.fd);
-  } finally {
-    await file.close();
-  }
 }

@@ -1,20 +1,14 @@
-import { existsSync } from "node:fs";
-import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { setImmediate } from "node:timers/promises";
+import type { StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import type { FileTransfer, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { FileCopies, writeCopy } from "./file-copies.ts";
 import { LazyCommits, type OpenState } from "./lazy-commits.ts";
-import {
-  type FileErrors,
-  fileEndings,
-  removeFiles,
-  SqliteFile,
-  syncFile,
-  syncFolder,
-} from "./sqlite-file.ts";
+import { realStateDisk } from "./real-state-disk.ts";
+import { type FileErrors, SqliteFile } from "./sqlite-file.ts";
 
+/** The endings of the files that belong to one database. */
+const fileEndings = ["", "-wal", "-shm"] as const;
 /** 16 MiB. The pages of a transaction fit into this cache, so that SQLite writes each of them once. */
 const cacheSize = "PRAGMA cache_size = -16384";
 
@@ -45,8 +39,11 @@ export interface TransferSteps<Opened extends OpenState> {
  */
 export class StateFiles<Opened extends OpenState> {
   readonly path: string;
+  readonly disk: StateDisk;
   readonly #format: StateFormat<Opened>;
   readonly #newPath: string;
+  /** A new state that is complete. If it exists after a crash, it replaces the state. */
+  readonly #readyPath: string;
   /** The state that `clear` has replaced last. It is kept for the operator, and never read. */
   readonly #oldPath: string;
   /** A marker file that exists while the state is being deleted. */
@@ -57,10 +54,12 @@ export class StateFiles<Opened extends OpenState> {
   #commits: LazyCommits | undefined;
   #damaged: (error: Error) => void = () => {};
 
-  constructor(path: string, format: StateFormat<Opened>) {
+  constructor(path: string, format: StateFormat<Opened>, disk: StateDisk = realStateDisk) {
+    this.disk = disk;
     this.path = path;
     this.#format = format;
     this.#newPath = `${path}.new`;
+    this.#readyPath = `${path}.ready`;
     this.#oldPath = `${path}.old`;
     this.#leavingPath = `${path}.leaving`;
   }
@@ -72,17 +71,18 @@ export class StateFiles<Opened extends OpenState> {
 
   async open(damaged: (error: Error) => void = () => {}): Promise<Opened> {
     this.#damaged = damaged;
-    await mkdir(dirname(this.path), { recursive: true });
+    await this.disk.createFolder(dirname(this.path));
+    if (this.disk.stat(this.#readyPath)) await this.#useReady();
     // An interrupted restore or migration may have left this file behind. It had no effect.
-    await removeFiles(this.#newPath);
+    await this.#removeFiles(this.#newPath);
     const opened = await this.#openFile();
-    await syncFolder(dirname(this.path));
+    await this.#syncFolder();
     return opened;
   }
 
   async #openFile(): Promise<Opened> {
     const { errors, migrate } = this.#format;
-    const file = await SqliteFile.open(this.path, errors);
+    const file = await SqliteFile.open(this.path, errors, this.disk);
     try {
       const tables = file.all("SELECT name FROM sqlite_schema WHERE type = 'table'").map(({ name }) => name);
       if (migrate && tables.length > 0 && !tables.includes("parts"))
@@ -111,8 +111,7 @@ export class StateFiles<Opened extends OpenState> {
       const steps = copy(into);
       for (let step = steps.next(); ; step = steps.next()) {
         if (step.done) return step.value;
-        // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
-        await setImmediate();
+        await this.disk.pause();
       }
     });
     // Closing moves the write-ahead log into the file, so a crash before the rename leaves the complete old state.
@@ -122,8 +121,8 @@ export class StateFiles<Opened extends OpenState> {
 
   /** Writes a new file next to the current file. `fill` returns the records. */
   async #writeNew(fill: (into: Opened) => Promise<ReplicaRecords>): Promise<void> {
-    await removeFiles(this.#newPath);
-    const file = await SqliteFile.open(this.#newPath, this.#format.errors);
+    await this.#removeFiles(this.#newPath);
+    const file = await SqliteFile.open(this.#newPath, this.#format.errors, this.disk);
     try {
       // After a crash or an error, the file is deleted. So it needs no journal, and its pages are written only once.
       file.exec(`PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; ${cacheSize}; BEGIN`);
@@ -132,22 +131,29 @@ export class StateFiles<Opened extends OpenState> {
       file.exec("COMMIT; PRAGMA journal_mode = WAL");
     } catch (error) {
       file.close();
-      await removeFiles(this.#newPath);
+      await this.#removeFiles(this.#newPath);
       throw error;
     }
     file.close();
-    await syncFile(this.#newPath);
+    await this.disk.syncFile(this.#newPath);
   }
 
   async #useNew(): Promise<Opened> {
     this.#opened?.file.close();
     this.#copies?.release();
-    // The write-ahead log remains if the file is damaged or a snapshot is being read. SQLite would apply it to the new file.
-    await removeFiles(this.path, fileEndings.slice(1));
-    await syncFolder(dirname(this.path));
-    await rename(this.#newPath, this.path);
-    await syncFolder(dirname(this.path));
+    await this.disk.rename(this.#newPath, this.#readyPath);
+    await this.#useReady();
     return this.#openFile();
+  }
+
+  async #useReady(): Promise<void> {
+    // The old state is incomplete without its write-ahead log, so the next start must find the new state.
+    await this.#syncFolder();
+    // That log remains if the file is damaged or a snapshot is being read. SQLite would apply it to the new file.
+    await this.#removeFiles(this.path, fileEndings.slice(1));
+    await this.#syncFolder();
+    await this.disk.rename(this.#readyPath, this.path);
+    await this.#syncFolder();
   }
 
   /** Call this before a command changes the state, if you use `store`. Returns the state. */
@@ -183,7 +189,7 @@ export class StateFiles<Opened extends OpenState> {
       this.commit();
     }
     try {
-      await syncFile(`${this.path}-wal`);
+      await this.disk.syncFile(`${this.path}-wal`);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
       // A restore may have replaced the file in the meantime. The new file is already durable.
@@ -208,26 +214,25 @@ export class StateFiles<Opened extends OpenState> {
         return this.#copies!.begin();
       },
       install: async (chunks, signal) => {
-        await removeFiles(this.#newPath);
+        await this.#removeFiles(this.#newPath);
         try {
-          await writeCopy(this.#newPath, chunks);
+          await writeCopy(this.disk, this.#newPath, chunks);
           await this.#verifyNew(steps, signal);
         } catch (error) {
-          await removeFiles(this.#newPath);
+          await this.#removeFiles(this.#newPath);
           throw error;
         }
-        await syncFile(this.#newPath);
+        await this.disk.syncFile(this.#newPath);
         return steps.installed(await this.#useNew());
       },
     };
   }
 
   async #verifyNew(steps: TransferSteps<Opened>, signal: AbortSignal | undefined): Promise<void> {
-    const file = await SqliteFile.open(this.#newPath, this.#format.errors);
+    const file = await SqliteFile.open(this.#newPath, this.#format.errors, this.disk);
     try {
       for (const _ of steps.verify(this.#begin(file, false))) {
-        // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
-        await setImmediate();
+        await this.disk.pause();
         signal?.throwIfAborted();
       }
     } finally {
@@ -238,12 +243,13 @@ export class StateFiles<Opened extends OpenState> {
   /** Replaces the state with an empty one. */
   async clear(): Promise<Opened> {
     this.close();
-    await removeFiles(this.#oldPath);
+    await this.#removeFiles(this.#oldPath);
     for (const ending of fileEndings)
-      if (existsSync(this.path + ending)) await rename(this.path + ending, this.#oldPath + ending);
-    await syncFolder(dirname(this.path));
+      if (this.disk.stat(this.path + ending))
+        await this.disk.rename(this.path + ending, this.#oldPath + ending);
+    await this.#syncFolder();
     const opened = await this.#openFile();
-    await syncFolder(dirname(this.path));
+    await this.#syncFolder();
     return opened;
   }
 
@@ -261,35 +267,43 @@ export class StateFiles<Opened extends OpenState> {
 
   /** Deletes the log, then the state. The marker file tells `openWith` that a crash may have left the state without its log. */
   async destroy(destroyLog: () => Promise<void>): Promise<void> {
-    await writeFile(this.#leavingPath, "");
-    await syncFolder(dirname(this.path));
+    await (await this.disk.create(this.#leavingPath)).close();
+    await this.#syncFolder();
     await destroyLog();
     await this.#remove();
     await this.#removeMarker();
   }
 
   async #remove(): Promise<void> {
-    await removeFiles(this.path);
-    await removeFiles(this.#oldPath);
-    await syncFolder(dirname(this.path));
+    await this.#removeFiles(this.path);
+    await this.#removeFiles(this.#oldPath);
+    await this.#syncFolder();
+  }
+
+  async #removeFiles(path: string, endings: readonly string[] = fileEndings): Promise<void> {
+    for (const ending of endings) await this.disk.remove(path + ending);
+  }
+
+  #syncFolder(): Promise<void> {
+    return this.disk.syncFolder(dirname(this.path));
   }
 
   #removeMarker(): Promise<void> {
-    return rm(this.#leavingPath, { force: true });
+    return this.disk.remove(this.#leavingPath);
   }
 
   /** Opens the log with this state. If an interrupted `destroy` deleted only the log, deletes the state and opens a new log. */
   async openWith<Log extends AsyncDisposable & { status(): LogStatus }>(
     openLog: () => Promise<Log>,
   ): Promise<Log> {
-    if (!existsSync(this.#leavingPath)) return openLog();
+    if (!this.disk.stat(this.#leavingPath)) return openLog();
     let log: Log | undefined = await openLog().catch(() => undefined);
     if (log === undefined || log.status().isRepairing) {
       await log?.[Symbol.asyncDispose]();
       await this.#remove();
       log = await openLog();
     }
-    await removeFiles(this.#oldPath);
+    await this.#removeFiles(this.#oldPath);
     await this.#removeMarker();
     return log;
   }

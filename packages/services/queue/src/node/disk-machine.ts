@@ -1,4 +1,4 @@
-import { setImmediate } from "node:timers/promises";
+import type { StateDisk } from "@coterie/host";
 import { StateFiles } from "@coterie/service-kit/disk";
 import type {
   FileTransfer,
@@ -24,14 +24,18 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   /** The command that `prepareApply` has begun. */
   #begun: { readonly steps: Steps<Result>; result?: Result } | undefined;
 
-  constructor(path: string, sizes: CacheSizes = cacheSizes) {
+  constructor(path: string, sizes: CacheSizes = cacheSizes, disk?: StateDisk) {
     super();
     this.path = path;
     this.#sizes = sizes;
-    this.#files = new StateFiles(path, {
-      errors: fileErrors,
-      open: (file, isNew) => new StateFile(file, isNew, sizes),
-    });
+    this.#files = new StateFiles(
+      path,
+      {
+        errors: fileErrors,
+        open: (file, isNew) => new StateFile(file, isNew, sizes),
+      },
+      disk,
+    );
     this.fileTransfer = this.#files.transfer({
       format: `queues ${format}`,
       verify: (opened) => opened.verify(),
@@ -64,12 +68,11 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   #advance(command: Command, at: LogPosition, ms: number): boolean {
     this.#begun ??= { steps: this.#stepsWithRoom(this.#files.applying(), command, at) };
     const begun = this.#begun;
-    // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
-    const now = (): number => performance.now();
-    for (const end = now() + ms; ; ) {
+    const { disk } = this.#files;
+    for (const end = disk.workTime() + ms; ; ) {
       const step = begun.steps.next();
       if (step.done) begun.result = step.value;
-      if (step.done || now() >= end) return step.done === true;
+      if (step.done || disk.workTime() >= end) return step.done === true;
     }
   }
 
@@ -120,7 +123,6 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   }
 }
 
-async function tidy({ collections }: StateFile): Promise<void> {
-  // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
-  for (const _ of collections.tidy()) await setImmediate();
+async function tidy({ collections, file }: StateFile): Promise<void> {
+  for (const _ of collections.tidy()) await file.disk.pause();
 }

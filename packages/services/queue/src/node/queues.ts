@@ -62,7 +62,10 @@ export async function openQueues(
   const chosen = chooseOptions("createQueues", options, queuesTable);
   const { log: openLog, voters, votes, folder, group, timeoutMs } = chosen;
   const machine =
-    given ?? (votes && folder ? new DiskMachine(join(folder, `${group}.sqlite`)) : new Machine());
+    given ??
+    (votes && folder
+      ? new DiskMachine(join(folder, `${group}.sqlite`), undefined, host.stateDisk)
+      : new Machine());
   // With two journal writes at a time, messages wait less while the disk is still writing earlier entries.
   const settings = { votes, group, voters, stateMachine: machine, timeoutMs, journalWritesMax: 2 };
   const { log, followers } = await openGroup(host, openLog, settings);

@@ -1,3 +1,4 @@
+import type { StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import { StateFiles } from "@coterie/service-kit/disk";
 import type {
@@ -30,14 +31,18 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   #hasApplied = false;
   #commitsEachBatch = false;
 
-  constructor(path: string, limits: StateLimits, group?: number) {
+  constructor(path: string, limits: StateLimits, group?: number, disk?: StateDisk) {
     super(group);
     this.path = path;
-    this.#files = new StateFiles(path, {
-      errors: fileErrors,
-      open: (file, isNew) => new StateFile(file, isNew, limits, group),
-      migrate: (file, into) => readFirstFormat(file, into.state),
-    });
+    this.#files = new StateFiles(
+      path,
+      {
+        errors: fileErrors,
+        open: (file, isNew) => new StateFile(file, isNew, limits, group),
+        migrate: (file, into) => readFirstFormat(file, into.state),
+      },
+      disk,
+    );
     this.fileTransfer = this.#files.transfer({
       format: `store ${format}`,
       verify: (opened) => opened.verify(),

@@ -129,7 +129,7 @@ export async function openStore(
           host,
           openLog,
           options,
-          new DiskMachine(join(folder, `${options.group}.sqlite`), limits),
+          new DiskMachine(join(folder, `${options.group}.sqlite`), limits, undefined, host.stateDisk),
         )
       : openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine));
     return new StoreNode(host, new Group(host, parts, () => feed.onChange()), feed);
@@ -157,7 +157,7 @@ export async function openStore(
             host,
             openLog,
             { ...own, voters },
-            new DiskMachine(join(folder, `${name}.sqlite`), limits, i),
+            new DiskMachine(join(folder, `${name}.sqlite`), limits, i, host.stateDisk),
           );
     const open = async (): Promise<GroupParts> => {
       if (!first.includes(host.id)) return openWith([]);

@@ -1,7 +1,7 @@
 import { compareBytes } from "@coterie/host";
 
 /** The size of a page: larger than most records, and smaller than most writes. */
-const pageBytes = 4096;
+export const pageBytes = 4096;
 const zeros: Uint8Array = new Uint8Array(32 * pageBytes);
 
 export function areZeros(bytes: Uint8Array): boolean {
@@ -30,6 +30,14 @@ export class SparseBytes {
       if (bytes) result.set(bytes.subarray(offset, offset + to - from), from);
     });
     return result;
+  }
+
+  /** Whether the page at `position` begins with these bytes. */
+  pageBeginsWith(position: number, bytes: Uint8Array): boolean {
+    const page = this.#pages.get(position / pageBytes) ?? zeros;
+    return (
+      position + bytes.length <= this.length && compareBytes(page.subarray(0, bytes.length), bytes) === 0
+    );
   }
 
   write(position: number, bytes: Uint8Array): void {

@@ -218,7 +218,7 @@ function slowed(delay: Delay, fate: Fate): Delay {
   return fate === "fails" || fate === 0 ? delay : { ...delay, minMs: delay.minMs + fate };
 }
 
-function ioError(operation: string, path: string): DiskError {
+export function ioError(operation: string, path: string): DiskError {
   return new DiskError(`${operation} of ${path} failed: i/o error of the simulated disk`);
 }
 

@@ -11,7 +11,7 @@
  *    point, or any part kept. One write may be torn: each of its 512-byte sectors may be old or new.
  *  - A sync may fail (`DiskError`). No later sync makes its writes durable, although reads still see them. So a program that
  *    retries a failed sync loses data, as on Linux ("fsyncgate", 2018).
- *  - A disk may be full. Writes that would extend a file then fail (`DiskFullError`) after writing a part.
+ *  - A disk has a size, and may be full. Writes that would extend a file then fail (`DiskFullError`) after writing a part.
  *  - A stored bit may flip, both for reads and in the durable content.
  *  - While the machine is down, its disk may be replaced with an empty one, or restored to an earlier state.
  * Not simulated: writes to the wrong place, reads that fail only temporarily, and the loss of synced data.
@@ -62,6 +62,12 @@ export interface Inode {
   /** The content after a power failure that loses everything unsynced. */
   readonly durable: SparseBytes;
   changes: Change[];
+  /** Called after a bit has flipped. */
+  onRot?: (position: number) => void;
+}
+
+export function emptyInode(): Inode {
+  return { live: new SparseBytes(), durable: new SparseBytes(), changes: [] };
 }
 
 /** A folder change that is not durable yet. Without `inode` it removes the name. */
@@ -80,6 +86,8 @@ export class Platter {
   model: DiskModel;
   /** While true, no file can grow. */
   full = false;
+  /** The most bytes that all files can have together. */
+  sizeBytes: number = 2 ** 40;
   /** How many of the next syncs fail. */
   failingSyncs = 0;
   #names = new Map<string, Inode>();
@@ -92,6 +100,21 @@ export class Platter {
   constructor(random: Random, model: DiskModel) {
     this.random = random;
     this.model = model;
+  }
+
+  /** The sum of the lengths of all files. */
+  get usedBytes(): number {
+    let bytes = 0;
+    for (const { live } of this.#names.values()) bytes += live.length;
+    return bytes;
+  }
+
+  get freeBytes(): number {
+    return this.full ? 0 : Math.max(0, this.sizeBytes - this.usedBytes);
+  }
+
+  #fits({ live }: Inode, length: number): boolean {
+    return length <= live.length || length - live.length <= this.freeBytes;
   }
 
   find(path: string): Inode | undefined {
@@ -117,7 +140,7 @@ export class Platter {
   }
 
   create(path: string): Inode {
-    const inode: Inode = { live: new SparseBytes(), durable: new SparseBytes(), changes: [] };
+    const inode = emptyInode();
     this.#rename({ folder: folderOf(path), names: [[path, inode]] });
     return inode;
   }
@@ -149,7 +172,7 @@ export class Platter {
   write(inode: Inode, position: number, chunks: readonly Uint8Array[], path: string): void {
     let length = 0;
     for (const chunk of chunks) length += chunk.length;
-    const room = this.full ? Math.max(0, Math.min(length, inode.live.length - position)) : length;
+    const room = this.#fits(inode, position + length) ? length : Math.max(0, inode.live.length - position);
     const zeros = room >= zerosBytesMin && chunks.every(areZeros);
     this.#change(inode, position, zeros ? room : concatBytes(chunks).subarray(0, room));
     if (room < length)
@@ -157,7 +180,7 @@ export class Platter {
   }
 
   truncate(inode: Inode, length: number, path: string): void {
-    if (this.full && length > inode.live.length)
+    if (!this.#fits(inode, length))
       throw new DiskFullError(`growing ${path} failed: no space left on the simulated disk`);
     this.#change(inode, length, undefined);
   }
@@ -243,18 +266,24 @@ export class Platter {
   }
 
   /** Flips a bit of a file that is not empty. Returns the bit's file and position, or undefined if the disk is empty. */
-  rot(): { readonly path: string; readonly position: number } | undefined {
-    const paths = [...this.#names.keys()].filter((path) => this.#names.get(path)!.live.used().length > 0);
+  rot(
+    among: (path: string) => boolean = () => true,
+  ): { readonly path: string; readonly position: number } | undefined {
+    const paths = [...this.#names.keys()].filter(
+      (path) => among(path) && this.#names.get(path)!.live.used().length > 0,
+    );
     if (paths.length === 0) return undefined;
     const path = pick(this.random, paths.sort());
     const inode = this.#names.get(path)!;
     const page = pick(this.random, inode.live.used());
     const present = inode.live.read(page, 4096);
-    const filled = [...present.keys()].filter((i) => present[i] !== 0);
+    // SQLite's write-ahead log has salts that do not follow from the seed, so the choice must not depend on its bytes.
+    const filled = [...present.keys()].filter((i) => present[i] !== 0 || path.endsWith("-wal"));
     const position = page + (filled.length > 0 ? pick(this.random, filled) : 0);
     const bit = this.random.between(0, 7);
     inode.live.flip(position, bit);
     if (position < inode.durable.length) inode.durable.flip(position, bit);
+    inode.onRot?.(position);
     return { path, position };
   }
 

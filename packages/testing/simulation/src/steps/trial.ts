@@ -112,8 +112,12 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
     }
   }
 
-  /** Calls until the operation succeeds, and checks it. */
-  async run(): Promise<void> {
+  /** Calls until the operation succeeds, checks it, and disposes of the world. */
+  run(): Promise<void> {
+    return this.#run().finally(() => this.#world[Symbol.dispose]());
+  }
+
+  async #run(): Promise<void> {
     const world = this.#world;
     const earlier = world.failures.length;
     world.onStep((step) => this.#decide(step));

@@ -4,18 +4,22 @@ import {
   type Host,
   MetricsBoard,
   type MetricsSource,
+  NodeHealth,
   type NodeId,
   type Random,
 } from "@coterie/host";
 import { SimulatedDisk } from "../disk/disk.ts";
+import { SimulatedStateDisk } from "../disk/state-disk.ts";
 import { SimulatedTransport, type TransportParts } from "../network/transport.ts";
 import type { Trace } from "../report/trace.ts";
 import type { Timeline } from "../time/timeline.ts";
 import type { Fate, Machine } from "./machine.ts";
+import type { MachineModel } from "./machine-model.ts";
 
 /** What the host needs from its world. */
 export interface HostParts extends TransportParts {
   readonly random: Random;
+  readonly model: MachineModel;
   readonly trace: Trace | undefined;
   /** The process has stopped itself. */
   failed(machine: Machine, error: Error): void;
@@ -32,6 +36,8 @@ export class SimulatedHost implements Host {
   readonly random: Random;
   readonly transport: SimulatedTransport;
   readonly disk: SimulatedDisk;
+  declare readonly stateDisk?: SimulatedStateDisk;
+  declare readonly health?: NodeHealth;
   readonly #parts: HostParts;
   readonly #machine: Machine;
   readonly #incarnation: number;
@@ -50,6 +56,13 @@ export class SimulatedHost implements Host {
     this.transport = new SimulatedTransport(parts, machine);
     this.disk = new SimulatedDisk(parts.timeline, machine, parts.trace);
     this.#board.add("transport", () => this.transport.metrics());
+    const { stateFiles, health } = parts.model;
+    if (stateFiles)
+      this.stateDisk = new SimulatedStateDisk(this.disk, this.clock, this.random.fork("state"), stateFiles);
+    if (!health) return;
+    const warn = (text: string): void => void parts.trace?.add({ what: "note", node: this.id, text });
+    this.health = new NodeHealth({ clock: this.clock, warn });
+    this.#board.add("health", () => this.health!.metrics());
   }
 
   get failed(): AbortSignal {
@@ -80,6 +93,7 @@ export class SimulatedHost implements Host {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.health?.[Symbol.dispose]();
     await this.transport[Symbol.asyncDispose]();
   }
 }

@@ -1,15 +1,18 @@
 import { type Host, type NodeId, type Random, seededRandom } from "@coterie/host";
 import { calmDisk, type DiskCopy, type DiskModel, Platter } from "../disk/platter.ts";
+import type { SimulatedStateDisk } from "../disk/state-disk.ts";
 import { UnknownNodeError, WorldOptionsError } from "../errors.ts";
 import { type HintModel, Hints } from "../network/hints.ts";
 import { calmNetwork, type Disturbance, Network, type NetworkModel, type Pair } from "../network/network.ts";
 import { describeMessage, Trace } from "../report/trace.ts";
 import type { Globals } from "../time/ambient.ts";
+import { worldBeganAt } from "../time/clock.ts";
 import { hashText } from "../time/digest.ts";
 import { orderGapMs, Timeline } from "../time/timeline.ts";
 import { type HostParts, SimulatedHost } from "./host.ts";
 import { Loop } from "./loop.ts";
 import { type Event, type Fate, type Kind, Machine, type NodeStep } from "./machine.ts";
+import { checkMachineModel, type MachineModel } from "./machine-model.ts";
 import { CrashPoints } from "./points.ts";
 
 /** Options of a world. */
@@ -23,6 +26,8 @@ export interface WorldOptions<Node> {
   /** One model for all links, or one for each direction between two nodes. */
   readonly network?: Partial<NetworkModel> | ((from: NodeId, to: NodeId) => Partial<NetworkModel>);
   readonly disk?: Partial<DiskModel>;
+  /** State files, health checks, the size of the disks, and the date. */
+  readonly machines?: MachineModel | undefined;
   /** If set, transports have `onUnreachable`, and report processes that have crashed. `{}`: all hints are true and prompt. */
   readonly hints?: HintModel | undefined;
   /** Whether simultaneous events run in random order. Default: true. */
@@ -66,13 +71,16 @@ export class World<Node> {
   readonly #parts: HostParts;
   readonly #loop: Loop;
   readonly #hints: Hints | undefined;
+  /** The state disk of the process that each machine has started last. */
+  readonly #stateDisks = new Map<Machine, SimulatedStateDisk>();
 
   constructor(options: WorldOptions<Node>) {
     this.#options = options;
     this.random = seededRandom(options.seed);
     this.#timeline = new Timeline(options.shuffle === false ? undefined : this.random.fork("order"));
     this.trace = options.trace ? new Trace(() => this.#timeline.now) : undefined;
-    const { network = {} } = options;
+    const { network = {}, machines: model = {} } = options;
+    checkMachineModel(model);
     const modelOf = typeof network === "function" ? network : () => network;
     const models = (from: NodeId, to: NodeId): NetworkModel => ({ ...calmNetwork, ...modelOf(from, to) });
     this.network = new Network(this.#timeline, this.random.fork("network"), models, this.trace);
@@ -81,12 +89,17 @@ export class World<Node> {
     this.#machines = this.ids.map(
       (id, i) => new Machine(id, i, new Platter(this.random.fork(`disk/${id}`), disk)),
     );
-    for (const machine of this.#machines) this.#byId.set(machine.id, machine);
+    for (const machine of this.#machines) {
+      this.#byId.set(machine.id, machine);
+      machine.clock.offsetMs = (model.beginsAt ?? worldBeganAt) - worldBeganAt;
+      if (model.diskBytes !== undefined) machine.platter.sizeBytes = model.diskBytes;
+    }
     this.network.join(this.#machines);
     this.#hints =
       options.hints &&
       new Hints(this.#timeline, this.network, this.random.fork("hints"), this.#machines, options.hints);
     this.#parts = {
+      model,
       hasHints: this.#hints !== undefined,
       timeline: this.#timeline,
       network: this.network,
@@ -157,6 +170,11 @@ export class World<Node> {
     const machine = this.#byId.get(id);
     if (machine === undefined) throw new UnknownNodeError(id, this.ids);
     return machine;
+  }
+
+  /** Frees the connections and temporary files of `machines.stateFiles`. Nodes cannot use their state afterwards. */
+  [Symbol.dispose](): void {
+    for (const disk of this.#stateDisks.values()) disk.release();
   }
 
   // --- Running -----------------------------------------------------------------------------------------------------
@@ -241,6 +259,9 @@ export class World<Node> {
     machine.host = host;
     this.#timeline.schedule(this.now, "start", machine, machine.incarnation, machine.incarnation, () => {
       this.trace?.add({ what: "started", node: id });
+      // A crash is too early for this, because the process still runs to the end of its event.
+      this.#stateDisks.get(machine)?.release();
+      if (host.stateDisk) this.#stateDisks.set(machine, host.stateDisk);
       void this.#boot(machine, host);
     });
   }

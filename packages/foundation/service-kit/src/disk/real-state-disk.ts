@@ -1,0 +1,104 @@
+import { closeSync, fsync, openSync, read, readSync, statSync } from "node:fs";
+import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import type { StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/host";
+import { checkpointInThread } from "./checkpoint-thread.ts";
+
+/** The machine's file system and `node:sqlite`. Services use it on each host that has no `stateDisk`. */
+export const realStateDisk: StateDisk = {
+  connect,
+  checkpoint: (path) => checkpointInThread(locationsOf(path)),
+  stat(path) {
+    const found = statSync(path, { bigint: true, throwIfNoEntry: false });
+    return found && { identity: found.ino, size: Number(found.size) };
+  },
+  openReader,
+  create,
+  createFolder: async (path) => void (await mkdir(path, { recursive: true })),
+  rename: (from, to) => rename(from, to),
+  remove: (path) => rm(path, { force: true }),
+  // Windows syncs only files that are open for writing.
+  syncFile: (path) => sync(path, "r+"),
+  // Windows syncs folders only on some file systems, so a failure is ignored there.
+  syncFolder: (path) => (process.platform === "win32" ? sync(path, "r+").catch(() => {}) : sync(path, "r")),
+  availableBytes,
+  // biome-ignore lint/plugin: This is the real implementation of the port.
+  workTime: () => performance.now(),
+  // biome-ignore lint/plugin: This is the real implementation of the port.
+  pause: () => setImmediate(),
+};
+
+/**
+ * By default, SQLite maps the index of its write-ahead log into memory from a `-shm` file. If that file is truncated, the operating
+ * system kills the process. With `unix-excl`, the index is on the heap, and other processes cannot open the database.
+ */
+function connect(path: string): StateDatabase | undefined {
+  const Database = process.getBuiltinModule("node:sqlite")?.DatabaseSync;
+  if (!Database) return undefined;
+  try {
+    return new Database(locationsOf(path)[0]);
+  } catch {
+    // Windows has no such VFS.
+    return new Database(path);
+  }
+}
+
+/** The names under which a file is opened, the preferred one first. All connections of a process must use the same name. */
+function locationsOf(path: string): readonly [uri: string, path: string] {
+  return [`${pathToFileURL(path).href}?vfs=unix-excl`, path];
+}
+
+function openReader(path: string): StateReader {
+  const fd = openSync(path, "r");
+  return {
+    read: async (position, into) => (await promisify(read)(fd, into, 0, into.length, position)).bytesRead,
+    readNow: (position, into) => readSync(fd, into, 0, into.length, position),
+    close: () => closeSync(fd),
+  };
+}
+
+async function create(path: string): Promise<StateWriter> {
+  const file = await open(path, "w");
+  return {
+    async append(bytes) {
+      for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
+    },
+    sync: () => promisify(fsync)(file.fd),
+    close: () => file.close(),
+  };
+}
+
+async function sync(path: string, flags: string): Promise<void> {
+  const file = await open(path, flags);
+  try {
+    // Under Yarn's Plug'n'Play, file handles have no working `sync`.
+    await promisify(fsync)(file.fd);
+  } finally {
+    await file.close();
+  }
+}
+
+async function availableBytes(folder: string): Promise<number> {
+  const files = (await readdir(folder).catch(ifMissing([]))).filter((name) => name.includes(".sqlite"));
+  const stats = await Promise.all(
+    files.map((name) => stat(join(folder, name)).catch(ifMissing({ size: 0 }))),
+  );
+  return stats.reduce((sum, { size }) => sum + size, await freeBytes(resolve(folder)));
+}
+
+/** A service creates its folder only when it is first used. */
+async function freeBytes(folder: string): Promise<number> {
+  const found = await statfs(folder).catch(ifMissing(undefined));
+  if (found) return found.bavail * found.bsize;
+  return dirname(folder) === folder ? 0 : freeBytes(dirname(folder));
+}
+
+function ifMissing<Value>(value: Value): (error: NodeJS.ErrnoException) => Value {
+  return (error) => {
+    if (error.code === "ENOENT") return value;
+    throw error;
+  };
+}

@@ -1,0 +1,26 @@
+import type { StateFilesModel } from "../disk/state-disk.ts";
+import { WorldOptionsError } from "../errors.ts";
+
+/** What all machines of a world have. */
+export interface MachineModel {
+  /**
+   * If set, hosts have `stateDisk`, so a service's `folder` is on the simulated disk. `{}`: the thresholds of a real node.
+   * Dispose of such a world. Needs Node.js. Default: `folder` is a real folder.
+   */
+  readonly stateFiles?: StateFilesModel | undefined;
+  /** The size of each disk. Default: 1 TiB. */
+  readonly diskBytes?: number | undefined;
+  /** Whether hosts have `health`, with which nodes verify and repair their stored data. Default: false. */
+  readonly health?: boolean | undefined;
+  /** What the wall clocks show when the world begins, in milliseconds since 1970. Default: the start of 2020. */
+  readonly beginsAt?: number | undefined;
+}
+
+/** Throws `WorldOptionsError`. */
+export function checkMachineModel({ stateFiles, diskBytes, beginsAt }: MachineModel): void {
+  for (const [name, value] of Object.entries({ ...stateFiles, diskBytes, beginsAt }))
+    if (value !== undefined && !(Number.isSafeInteger(value) && value >= 0))
+      throw new WorldOptionsError(
+        `${name} of machines must be an integer of at least 0, not ${String(value)}.`,
+      );
+}
