@@ -21,10 +21,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 24
-      - run: .ci/run
+      - uses: ./.github/actions/prepare-checks
+      - run: .ci/run --listed-skips
 
   # .ci/run tries the tarballs on Node 22.15.0, 24.0.0 and the newest, and on Bun and Deno. This job adds the latest releases of
   # 22 and 24, and the other operating systems.

@@ -1,4 +1,5 @@
 # The trials that are too long for `npm test`. They use fresh seeds, so a failure may be older than the last commit.
+# No job repeats a failure.
 name: Nightly
 
 on:
@@ -12,6 +13,51 @@ permissions:
 concurrency: nightly
 
 jobs:
+  checks:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare-checks
+      - run: .ci/run --no-repeats --listed-skips
+
+  upgrade:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      # Each release creates tags such as @coterie/raft@0.3.0. The commit is the last version before the first tag.
+      - name: Check out the last release
+        run: |
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo 9fe687ac236c4d27369614eb01c5a333a0117531)
+          git worktree add --detach "$RUNNER_TEMP/release" "$release"
+      - run: npm run nx -- run-many -t generate
+        working-directory: ${{ runner.temp }}/release
+      - run: npm run nx -- run-many -t generate
+      - run: npm run nx -- upgrade @coterie/demo --from "$RUNNER_TEMP/release"
+      - run: npm run nx -- upgrade @coterie/demo --from "$RUNNER_TEMP/release" --secure --kill
+
+  # This suite runs what users deploy, so it gets more than its share of `simulate all`.
+  deployed:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm run simulate -- deployed --minutes 60
+
   simulate:
     runs-on: ubuntu-latest
     timeout-minutes: 150

@@ -4,6 +4,8 @@
 // Compiles a program against the types of `@coterie/cluster` and `@coterie/client`.
 //
 //   node tools/release/check.ts [NAME...]      all packages, or only the named ones (`raft` or `@coterie/raft`)
+//
+// With --no-build, it uses the packages as they were last built.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -115,7 +117,8 @@ async function check(
   return failures;
 }
 
-async function main(wanted: readonly string[]): Promise<number> {
+async function main(args: readonly string[]): Promise<number> {
+  const wanted = args.filter((arg) => arg !== "--no-build");
   const packages = await publishedPackages(workspace);
   const chosen = packages.filter(
     (p) => wanted.length === 0 || wanted.includes(p.manifest.name) || wanted.includes(basename(p.folder)),
@@ -129,7 +132,7 @@ async function main(wanted: readonly string[]): Promise<number> {
   const needed = packages.filter((p) => installed.has(p.manifest.name));
   const scratch = await mkdtemp(join(tmpdir(), "coterie-pack-"));
   try {
-    await build(needed);
+    if (!args.includes("--no-build")) await build(needed);
     const tarballs = new Map<string, string>();
     await inParallel(needed, async (p) => {
       tarballs.set(p.manifest.name, await pack(p, scratch, { repository }));

@@ -1,5 +1,5 @@
 import test from "ava";
-import { Tally } from "../tally.ts";
+import { Tally } from "../runner/tally.ts";
 
 function tallyOf(...lines) {
   const tally = new Tally();

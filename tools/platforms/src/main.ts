@@ -17,7 +17,7 @@ const usage = `npm run platforms -- [RUNTIME...] [--only TEXT] [--folder FOLDER]
 RUNTIME     node22, an exact version such as node22.15.0, newest, bun or deno, all installed from npm; current, the Node
             that runs npm; wine, Node 22 for Windows under the installed Wine; or the path of a program that takes Node's
             arguments. Default: ${promised.join(" ")}, and a check that Node 18 and 20 are refused
---only      runs only the checks whose names contain TEXT
+--only      runs only the checks whose names contain TEXT; may be given several times
 --folder    installs into FOLDER and keeps it, with the output of every process
 --no-build  uses the packages as they were last built`;
 
@@ -28,14 +28,14 @@ const concurrency = 3;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    only: { type: "string", default: "" },
+    only: { type: "string", multiple: true, default: [""] },
     folder: { type: "string" },
     "no-build": { type: "boolean" },
     help: { type: "boolean" },
   },
 });
 const checks = Object.entries(features).filter(([name]) =>
-  name.toLowerCase().includes(values.only.toLowerCase()),
+  values.only.some((text) => name.toLowerCase().includes(text.toLowerCase())),
 );
 if (values.help || checks.length === 0) {
   console.log(usage);

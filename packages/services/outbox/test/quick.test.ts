@@ -1,6 +1,4 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./operations-faults.simulation.cases.ts";
-import "./postgres.cases.ts";
 import "./relay.cases.ts";
 import "./sqlite.cases.ts";
-import "./adapters.cases.ts";

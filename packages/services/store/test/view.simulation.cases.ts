@@ -5,9 +5,6 @@ import { storeView } from "../src/index.ts";
 import { run } from "./support/run.ts";
 import { bothWays, members } from "./support/stores.ts";
 
-// The first comparison loads code that reads the real clock, which a simulated world forbids.
-test.before((t) => t.deepEqual({}, {}));
-
 const schema = z.object({ name: z.string(), since: z.coerce.date().optional() });
 const failureOf = (call) =>
   call.then(

@@ -1,10 +1,10 @@
 import { stripVTControlCharacters } from "node:util";
 
 const linesMax = 200;
-const total =
-  /(?:^|\s)(\d+) (?:tests? (passed|failed|remained pending after a timeout)|(?:uncaught exception|unhandled rejection)s?)$/;
+const failures =
+  /(?:^|\s)(\d+) (?:tests? (?:failed|remained pending after a timeout)|(?:uncaught exception|unhandled rejection)s?)$/;
 
-/** Counts the results in the output of AVA. */
+/** Counts the results in the output of AVA. Other programs report a skip as `Skipped: REASON`. */
 export class Tally {
   passed = 0;
   failed = 0;
@@ -15,11 +15,12 @@ export class Tally {
 
   read(text: string): void {
     const line = stripVTControlCharacters(text).trimEnd();
-    if (line.includes(" ✔ ")) return;
+    // AVA prints the number of passed tests only if none has failed.
+    if (line.includes(" ✔ ")) return void this.passed++;
     if (this.lines.push(line) > linesMax) this.lines.shift();
-    const skip = /^(\S*)\s+- \[skip\] (.*)$/.exec(line);
+    const skip = /^(\S*)\s+(?:- \[skip\]|Skipped:) (.*)$/.exec(line);
     if (skip) return void this.skipped.push(`${skip[1]} ${skip[2]}`.trim());
-    const found = total.exec(line);
-    if (found) this[found[2] === "passed" ? "passed" : "failed"] += Number(found[1]);
+    const found = failures.exec(line);
+    if (found) this.failed += Number(found[1]);
   }
 }

@@ -1,0 +1,18 @@
+import { readFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { projectFolders, root } from "../../launch/projects.mjs";
+import type { Place } from "./command.ts";
+
+export const scriptOf = (project: string, script: string): string | undefined =>
+  JSON.parse(readFileSync(join(root, project, "package.json"), "utf8")).scripts?.[script];
+
+/** The folders of the projects that have a script. */
+export const projectsWith = (script: string): string[] =>
+  projectFolders().filter((project) => scriptOf(project, script));
+
+/** Runs a command as the project's script would, but saves the start of nx and pnpm. */
+export const placeOf = (project: string): Place => ({
+  cwd: project,
+  prefix: `${project}: `,
+  env: { PATH: `${join(root, project, "node_modules/.bin")}${delimiter}${process.env.PATH}` },
+});

@@ -1,0 +1,112 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test from "ava";
+import { Results } from "../runner/results.ts";
+import { isListedSkip } from "../runner/skips.ts";
+import { failedPackages, failedPlatformChecks } from "../runner/slow-steps.ts";
+
+const url = (specifier) => JSON.stringify(import.meta.resolve(specifier));
+const preamble = `
+  import { spawn, spawnSync } from "node:child_process";
+  import { once } from "node:events";
+  import { appendFileSync, readFileSync } from "node:fs";
+  import { connect, createServer } from "node:net";
+  import { setTimeout as sleep } from "node:timers/promises";
+  import test from ${url("ava")};
+  function isRepeat(name) {
+    appendFileSync("runs", name + "\\n");
+    return readFileSync("runs", "utf8").split("\\n").filter((line) => line === name).length > 1;
+  }
+  const failsOnce = (title, body) => test(title, async (t) => { await body(t); t.true(isRepeat(title)); });
+`;
+const lenient = { mayRepeat: true, maySkip: () => true };
+const quiet = { prefix: "tiny: ", print() {} };
+
+/** Runs a project with these test files. `twice` names what has run twice. */
+async function runProject(t, files, rules = lenient) {
+  const cwd = mkdtempSync(join(tmpdir(), "coterie-runner-"));
+  t.teardown(() => rmSync(cwd, { recursive: true }));
+  mkdirSync(join(cwd, "test"));
+  writeFileSync(join(cwd, "package.json"), '{ "type": "module" }');
+  writeFileSync(join(cwd, "ava.config.js"), `export { default } from ${url("../../../ava.config.js")};`);
+  for (const [name, code] of Object.entries(files))
+    writeFileSync(join(cwd, `test/${name}.test.ts`), preamble + code);
+  const results = new Results(rules);
+  await results.tests("tiny", [], { ...quiet, cwd });
+  await results.repeatFailures();
+  const runs = readFileSync(join(cwd, "runs"), "utf8").trim().split("\n");
+  return { ...results.summary(), twice: runs.filter((name, i) => runs.indexOf(name) < i).sort() };
+}
+
+test("of the tests that run at once in a file, only the failed real ones are repeated", async (t) => {
+  const { text, hasPassed, twice } = await runProject(t, {
+    mixed: `
+      spawnSync(process.execPath, ["-v"]);
+      let shared;
+      test.serial("connects", async (t) => {
+        const server = createServer((socket) => socket.unref()).listen(0, "127.0.0.1").unref();
+        await once(server, "listening");
+        shared = connect(server.address().port, "127.0.0.1").unref();
+        t.pass();
+      });
+      failsOnce("! timer *", () => sleep(1));
+      failsOnce("process", () => once(spawn(process.execPath, ["-v"]), "close"));
+      failsOnce("blocking process", () => spawnSync(process.execPath, ["-v"]));
+      failsOnce("shared socket", () => shared?.write("a"));
+      failsOnce("pure", async (t) => { t.timeout(200_000); console.log("a"); await new Promise(setImmediate); });
+      test("! timer that passes", async (t) => { await sleep(1); t.false(isRepeat(t.title)); });`,
+    shared: `await sleep(1); failsOnce("with setup", () => {});`,
+  });
+  t.deepEqual(twice, ["! timer *", "blocking process", "process", "shared socket", "with setup"]);
+  t.regex(text, /\n5 repeated:\n( {2}tiny: .*\(the repeat passed\)\n){5}7 passed, 1 failed$/);
+  t.false(hasPassed);
+});
+
+test("a failure outside the tests repeats the file only if it has a real test", async (t) => {
+  const { text, twice } = await runProject(t, {
+    hook: `test.after((t) => t.true(isRepeat("hook"))); test("a", async (t) => t.falsy(await sleep(1)));`,
+    pure: `test("a", (t) => { if (!isRepeat("pure")) Promise.reject(new Error("stray")); t.pass(); });`,
+  });
+  t.deepEqual(twice, ["hook"]);
+  t.regex(text, /\n1 repeated:\n.*\n2 passed, 1 failed$/);
+});
+
+test("strict rules repeat nothing, and fail on a skip that is not listed", async (t) => {
+  const { text, twice } = await runProject(
+    t,
+    { a: `failsOnce("timer", () => sleep(1)); test.skip("listed", () => {}); test.skip("other", () => {});` },
+    { mayRepeat: false, maySkip: (title) => title === "tiny: listed" },
+  );
+  t.deepEqual(twice, []);
+  t.regex(text, /does not list this skip: tiny: other\n0 repeated\n0 passed, 2 failed$/);
+  const title = "quick › a light client checks a payment against real headers";
+  t.true(isListedSkip(`packages/teaching/blockchain: ${title}`));
+  t.false(isListedSkip(`apps/notes: ${title}`));
+});
+
+test("a step with real processes gets one counted repeat, and a plain check none", async (t) => {
+  const results = new Results(lenient);
+  const command = [process.execPath, "-p", "process.exitCode = process.argv[1] ? 0 : 1; 'part'"];
+  await results.realCheck("flaky", command, quiet, (output) => output.match(/part/));
+  await results.repeatFailures();
+  t.true(results.summary().hasPassed);
+  t.regex(results.summary().text, /flaky failed at first:\ntiny: part/);
+  await results.realCheck("broken", command, quiet);
+  await results.check(command, quiet);
+  await results.repeatFailures();
+  t.deepEqual(results.summary().text.split("\n").slice(-4), [
+    "2 repeated:",
+    "  flaky part (the repeat passed)",
+    "  broken (the repeat failed)",
+    "1 passed, 2 failed",
+  ]);
+});
+
+test("the repeat of a slow step selects what has failed, if the step came to its end", (t) => {
+  const packs = "pack: a ok\npack: b FAILED\n";
+  t.deepEqual(failedPackages(packs), []);
+  t.deepEqual(failedPackages(`${packs}pack: 1 of 2 packages pack, install and run`), ["b"]);
+  const table = "| one  | no  | yes |\n| no 2 | yes | yes |\n| a b  | yes | no  |";
+  t.deepEqual(failedPlatformChecks(table), ["--only=one", "--only=a b"]);
+});
