@@ -1,6 +1,7 @@
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { realSyncs, syncsFolders } from "../../../packages/foundation/storage/test/support/real-syncs.ts";
 import { StoreClient } from "../src/client/client.ts";
 import { backup } from "../src/commands/backup.ts";
 import { restore } from "../src/commands/restore.ts";
@@ -148,3 +149,13 @@ test("a restored backup survives a restart, on nodes with other names and anothe
   t.is((await client.get("large/5"))?.value.length, 100_000);
   await client.put("after", "1");
 });
+
+test.serial.runIf(syncsFolders)(
+  "a backup file is synced before it gets its name, and then the name",
+  async (t) => {
+    const [{ client }, folder] = [await cluster(t, "shop"), await temporaryFolder(t)];
+    const syncs = await realSyncs(folder, () => backup(client, join(folder, "file"), silent));
+    const { size } = await stat(join(folder, "file"));
+    t.deepEqual(syncs, [`file.${process.pid}.part: ${size} bytes`, ".: file"]);
+  },
+);

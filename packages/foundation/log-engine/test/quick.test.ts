@@ -36,3 +36,4 @@ import "./snapshot-receiving.cases.ts";
 import "./snapshot-sender.cases.ts";
 import "./snapshot-transfer.cases.ts";
 import "./test-log.cases.ts";
+import "./syncs.cases.ts";

@@ -23,9 +23,9 @@ export interface StateReader {
   close(): void;
 }
 
-/** Fills a new file. */
+/** Writes a file from its beginning. */
 export interface StateWriter {
-  append(bytes: Uint8Array): Promise<void>;
+  write(bytes: Uint8Array): Promise<void>;
   sync(): Promise<void>;
   close(): Promise<void>;
 }
@@ -43,9 +43,9 @@ export interface StateDisk {
   /** Undefined if there is no such file. A file that replaces another has a different `identity`, compared with `===`. */
   stat(path: string): { readonly identity: unknown; readonly size: number } | undefined;
   openReader(path: string): StateReader;
-  /** Creates a file, or empties it. */
-  create(path: string): Promise<StateWriter>;
-  /** Also creates the folders above it. */
+  /** Creates the file if necessary. An existing file keeps the bytes that are not overwritten. */
+  openWriter(path: string): Promise<StateWriter>;
+  /** Durably creates a folder and the folders above it. */
   createFolder(path: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   /** Does nothing if there is no such file. */

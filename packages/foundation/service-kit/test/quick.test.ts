@@ -11,3 +11,4 @@ import "./remote-log.cases.ts";
 import "./row-cache.cases.ts";
 import "./sessions.cases.ts";
 import "./streams.cases.ts";
+import "./syncs.cases.ts";

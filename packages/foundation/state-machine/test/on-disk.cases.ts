@@ -342,3 +342,8 @@ test("changed records are refused", async (t) => {
     { instanceOf: RecordFormatError },
   );
 });
+
+test("a replica syncs its state, and reports if the disk has no space for that", async (t) => {
+  const machine = new StoredSum({ total: 0, records: new Map(), changed: 0 });
+  t.false(await new Replica(Object.assign(machine, { sync: async () => false })).trySync());
+});

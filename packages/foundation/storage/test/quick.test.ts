@@ -18,3 +18,4 @@ import "./journal.verify.cases.ts";
 import "./mirrored-file.cases.ts";
 import "./records.cases.ts";
 import "./snapshot.cases.ts";
+import "./syncs.cases.ts";

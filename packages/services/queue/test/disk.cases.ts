@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
 import test from "ava";
 import { byText } from "../src/core/collections.ts";
 import { limits } from "../src/core/limits.ts";
@@ -250,4 +251,20 @@ test("members in memory and on disk form a group, which repairs a damaged file",
 test("folder must be a path", async (t) => {
   const opening = createQueues({}, { log: createRaft, voters: [], folder: "" });
   await t.throwsAsync(opening, { name: "OptionError", message: /folder must be the path/ });
+});
+
+test("a synced state survives a power failure", async (t) => {
+  const start = async ({ stateDisk }) => {
+    const machine = new DiskMachine("queues.sqlite", cacheSizes, stateDisk);
+    return { machine, records: await machine.open() };
+  };
+  using world = new World({ seed: 1, nodes: 1, machines: { stateFiles: {} }, start });
+  await world.call("n1", async ({ machine }) => {
+    await machine.store(new Map([["kept", Uint8Array.of(1)]]));
+    await machine.sync();
+  });
+  world.platter("n1").doomUnsynced();
+  world.crash("n1");
+  world.start("n1");
+  t.true(await world.call("n1", ({ records }) => records.has("kept")));
 });

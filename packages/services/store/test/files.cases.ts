@@ -53,7 +53,7 @@ function traceFiles(t, folder) {
     rm: traced("rm", existsSync),
     rename: traced("rename"),
     open(path, flags) {
-      if (flags === "w") steps.push(`create ${nameOf(path)}`);
+      if (flags & fs.constants.O_CREAT) steps.push(`create ${nameOf(path)}`);
       return before.open(path, flags).then((file) => paths.set(file.fd, path) && file);
     },
   });

@@ -5,6 +5,7 @@ import test from "ava";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
+import { hasLeftShard, noteLeftShard } from "../src/node/left-shards.ts";
 import { change } from "./support/varied.ts";
 
 const countOf = (machine) => Number(machine.state.keyspace.get("count")?.value ?? 0);
@@ -41,23 +42,28 @@ async function work({ stateDisk, random }, promised) {
   }
 }
 
-/** Ends the process again and again, each time with one of these faults at a drawn step. */
-async function run(seed, faults, rounds, hit = new Set()) {
+const aims = [
+  ...["", "-wal", ".new"].flatMap((ending) => [`write state/store${ending}`, `sync state/store${ending}`]),
+  ...["rename state/store", "remove state/store-wal", "fsync state"],
+];
+
+/** Ends the process again and again, each time with one of these faults at the next of the aims. */
+async function run(seed, faults, rounds) {
   const promised = { count: 0 };
   const machines = { stateFiles: { commitBytes: 4_096, checkpointBytes: 100_000 } };
   using world = new World({ seed, nodes: 1, machines, start: (host) => work(host, promised) });
   for (let round = 0; round < rounds; round++) {
     const fault = faults[world.random.between(0, faults.length - 1)];
-    let left = world.random.between(0, 20);
+    const aim = aims[round % aims.length];
+    let left = world.random.between(0, 2);
     world.onStep(({ text }) => {
-      if (left-- > 0) return 0;
-      hit.add(text);
+      if (text !== aim || left-- > 0) return 0;
       if (fault === "error") return "fails";
       world.crash("n1", fault);
       return 0;
     });
     world.start("n1");
-    assert.ok(await world.until(() => !world.isUp("n1"), 60_000));
+    assert.ok(await world.until(() => !world.isUp("n1"), 1_000));
     for (const { error } of world.failures.splice(0))
       if (fault !== "error" || error.code !== "DISK_FAILED") throw error;
   }
@@ -65,16 +71,46 @@ async function run(seed, faults, rounds, hit = new Set()) {
 }
 
 test.serial("a synced state survives power failures and kills at any step", async (t) => {
-  const hit = new Set();
-  await run(1, ["power", "power", "process"], 120, hit);
-  for (const file of ["store", "store-wal", "store.new"])
-    for (const step of ["write", "sync"]) t.true(hit.has(`${step} state/${file}`), `${step} ${file}`);
+  await t.notThrowsAsync(run(1, ["power", "power", "process"], 36));
 });
 
-test.serial("a synced state survives a power failure that follows a failed sync and a restart", async (t) => {
-  await t.notThrowsAsync(run(1, ["power", "error"], 80));
+test.serial("a synced state survives steps that fail", async (t) => {
+  await t.notThrowsAsync(run(1, ["power", "error", "error"], 9));
+});
+
+function restart(world, kind) {
+  if (kind === "power") world.platter("n1").doomUnsynced();
+  world.crash("n1", kind);
+  world.start("n1");
+}
+
+test("a sync also covers the commits whose sync failed in an earlier process", async (t) => {
+  const start = ({ stateDisk }) => {
+    const machine = new DiskMachine("state/store", stateLimits, 0, stateDisk);
+    return machine.open().then(() => machine);
+  };
+  using world = new World({ seed: 1, nodes: 1, machines: { stateFiles: {} }, start });
+  const countUp = async (machine) => {
+    put(machine, countOf(machine) + 1);
+    await machine.store(new Map());
+    await machine.sync();
+  };
+  await world.call("n1", countUp);
+  world.platter("n1").failingSyncs = 1;
+  await t.throwsAsync(world.call("n1", countUp), { code: "DISK_FAILED" });
+  restart(world, "process");
+  await world.call("n1", countUp);
+  restart(world, "power");
+  t.is(await world.call("n1", countOf), 3);
+});
+
+test("a node remembers after a power failure that it has left a shard", async (t) => {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => host });
+  await world.call("n1", (host) => noteLeftShard(host, "shard"));
+  restart(world, "power");
+  t.true(await world.call("n1", (host) => hasLeftShard(host, "shard")));
 });
 
 test.serial("a run with state files repeats exactly", async (t) => {
-  t.is(await run(2, ["power"], 10), await run(2, ["power"], 10));
+  t.is(await run(2, ["power"], 4), await run(2, ["power"], 4));
 });

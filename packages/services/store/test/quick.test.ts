@@ -14,6 +14,7 @@ import "./model.cases.ts";
 import "./owned-ranges.cases.ts";
 import "./placement.cases.ts";
 import "./planted.cases.ts";
+import "./power.cases.ts";
 import "./rebalancing.cases.ts";
 import "./sharding.cases.ts";
 import "./sleeping.cases.ts";

@@ -3,6 +3,7 @@ import "./contract.cases.ts";
 import "./every-step.cases.ts";
 import "./interrupt.cases.ts";
 import "./judged.cases.ts";
+import "./machines.cases.ts";
 import "./network.cases.ts";
 import "./nodes.cases.ts";
 import "./parts.model.cases.ts";

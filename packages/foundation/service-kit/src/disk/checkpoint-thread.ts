@@ -3,6 +3,8 @@ import { Worker } from "node:worker_threads";
 type Row = Readonly<Record<string, unknown>>;
 type Locations = readonly [uri: string, path: string];
 
+/** On macOS, only a full sync empties the drive's cache before SQLite reuses its write-ahead log. */
+export const syncedCheckpoints: string = "PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON";
 /** The thread takes about 10 MB, so it ends when it has had no work for this long. Writes wait while it starts again. */
 const idleMs = 60_000;
 
@@ -14,7 +16,7 @@ const program = `
     let database, row;
     try {
       try { database = new DatabaseSync(uri); } catch { database = new DatabaseSync(path); }
-      database.exec("PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON");
+      database.exec("${syncedCheckpoints}");
       row = database.prepare("PRAGMA wal_checkpoint(PASSIVE)").get();
     } catch {}
     database?.close();

@@ -70,17 +70,17 @@ export class FileCopies {
   }
 }
 
-/** Writes a copy to a new file. The caller syncs the file. */
+/** Writes a copy to a file. The caller syncs the file. */
 export async function writeCopy(
   disk: StateDisk,
   path: string,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const file = await disk.create(path);
+  const file = await disk.openWriter(path);
   try {
     let unsynced = 0;
     for await (const chunk of chunks) {
-      await file.append(chunk);
+      await file.write(chunk);
       unsynced += chunk.length;
       if (unsynced < unsyncedBytesMax) continue;
       await file.sync();
@@ -89,4 +89,19 @@ export async function writeCopy(
   } finally {
     await file.close();
   }
+}
+
+/** Writes a file's bytes again. The system considers pages clean after their sync has failed, so a later sync would skip them. */
+export async function rewrite(disk: StateDisk, path: string): Promise<void> {
+  const reader = disk.openReader(path);
+  async function* chunks(): AsyncIterable<Uint8Array> {
+    const chunk = new Uint8Array(chunkBytes);
+    for (let at = 0; ; ) {
+      const count = await reader.read(at, chunk);
+      if (count === 0) return;
+      at += count;
+      yield chunk.subarray(0, count);
+    }
+  }
+  await writeCopy(disk, path, chunks()).finally(() => reader.close());
 }

@@ -1,10 +1,11 @@
-import { closeSync, fsync, openSync, read, readSync, statSync } from "node:fs";
+import { closeSync, constants, fsync, openSync, read, readSync, statSync } from "node:fs";
 import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import type { StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/host";
+import { fileDisk } from "@coterie/storage";
 import { checkpointInThread } from "./checkpoint-thread.ts";
 
 /** The machine's file system and `node:sqlite`. Services use it on each host that has no `stateDisk`. */
@@ -16,8 +17,8 @@ export const realStateDisk: StateDisk = {
     return found && { identity: found.ino, size: Number(found.size) };
   },
   openReader,
-  create,
-  createFolder: async (path) => void (await mkdir(path, { recursive: true })),
+  openWriter,
+  createFolder,
   rename: (from, to) => rename(from, to),
   remove: (path) => rm(path, { force: true }),
   // Windows syncs only files that are open for writing.
@@ -60,10 +61,16 @@ function openReader(path: string): StateReader {
   };
 }
 
-async function create(path: string): Promise<StateWriter> {
-  const file = await open(path, "w");
+async function createFolder(path: string): Promise<void> {
+  await mkdir(path, { recursive: true });
+  // This syncs the path to the folder. If the folder has files, an earlier call has done so.
+  if ((await readdir(path)).length === 0) await fileDisk(path).createFolder("");
+}
+
+async function openWriter(path: string): Promise<StateWriter> {
+  const file = await open(path, constants.O_WRONLY | constants.O_CREAT);
   return {
-    async append(bytes) {
+    async write(bytes) {
       for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
     },
     sync: () => promisify(fsync)(file.fd),

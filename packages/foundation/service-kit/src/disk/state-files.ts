@@ -2,7 +2,8 @@ import { dirname } from "node:path";
 import type { StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import type { FileTransfer, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
-import { FileCopies, writeCopy } from "./file-copies.ts";
+import { syncedCheckpoints } from "./checkpoint-thread.ts";
+import { FileCopies, rewrite, writeCopy } from "./file-copies.ts";
 import { LazyCommits, type OpenState } from "./lazy-commits.ts";
 import { realStateDisk } from "./real-state-disk.ts";
 import { type FileErrors, SqliteFile } from "./sqlite-file.ts";
@@ -75,7 +76,11 @@ export class StateFiles<Opened extends OpenState> {
     if (this.disk.stat(this.#readyPath)) await this.#useReady();
     // An interrupted restore or migration may have left this file behind. It had no effect.
     await this.#removeFiles(this.#newPath);
+    const log = `${this.path}-wal`;
+    const hasCrashed = this.disk.stat(log) !== undefined;
     const opened = await this.#openFile();
+    // The last process may have stopped at a failed sync. SQLite ignores all commits behind a gap in its log.
+    if (hasCrashed && this.disk.stat(log)) await rewrite(this.disk, log);
     await this.#syncFolder();
     return opened;
   }
@@ -99,10 +104,7 @@ export class StateFiles<Opened extends OpenState> {
   }
 
   #begin(file: SqliteFile, isNew: boolean): Opened {
-    // On macOS, only a full sync empties the drive's cache before SQLite reuses its write-ahead log.
-    file.exec(
-      `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON; ${cacheSize}; BEGIN`,
-    );
+    file.exec(`PRAGMA journal_mode = WAL; ${syncedCheckpoints}; ${cacheSize}; BEGIN`);
     return this.#format.open(file, isNew);
   }
 
@@ -267,7 +269,7 @@ export class StateFiles<Opened extends OpenState> {
 
   /** Deletes the log, then the state. The marker file tells `openWith` that a crash may have left the state without its log. */
   async destroy(destroyLog: () => Promise<void>): Promise<void> {
-    await (await this.disk.create(this.#leavingPath)).close();
+    await (await this.disk.openWriter(this.#leavingPath)).close();
     await this.#syncFolder();
     await destroyLog();
     await this.#remove();

@@ -85,12 +85,11 @@ export class SimulatedStateDisk implements StateDisk {
     };
   }
 
-  async create(path: string): Promise<StateWriter> {
+  async openWriter(path: string): Promise<StateWriter> {
     const file = await this.#disk.open(onPlatter(path), { create: true });
-    if (this.stat(path)?.size) await file.truncate(0);
     let length = 0;
     return {
-      append(bytes) {
+      write(bytes) {
         length += bytes.length;
         return file.write(length - bytes.length, [bytes]);
       },
