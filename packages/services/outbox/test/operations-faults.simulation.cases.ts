@@ -8,8 +8,6 @@ import { OutsideLog, settles, sleep, started } from "../../../testing/simulation
 import { createTasks } from "../../tasks/src/index.ts";
 import { openOutbox } from "../src/outbox.ts";
 import { Layout } from "../src/table.ts";
-// AVA needs all tests of a process to be declared at once, and the other tests wait for this module.
-import "./contract.ts";
 
 const layout = new Layout("outbox", {
   now: "now()",

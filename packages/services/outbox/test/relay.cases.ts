@@ -5,8 +5,6 @@ import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { openSqliteOutbox } from "../src/index.ts";
 import { openOutbox } from "../src/outbox.ts";
 import { Layout, Table } from "../src/table.ts";
-// AVA needs all tests of a process to be declared at once, and the other tests wait for this module.
-import "./contract.ts";
 
 const layout = new Layout("outbox", {
   now: "now()",
