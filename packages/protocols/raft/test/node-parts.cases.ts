@@ -211,6 +211,22 @@ test("a wait for answers or for a learner ends at once with the leadership or th
     }
 });
 
+test("a learner of a busy group is promoted if it is less than an election timeout behind", async (t) => {
+  for (const [behindMs, count] of [
+    [80, 1],
+    [120, 0],
+  ]) {
+    const { clock, inspection, state, changes, membership } = leader();
+    state.lag = 10 * behindMs;
+    outcomeOf(membership.promote("l", {}));
+    for (let i = 0; i < 50; i++) {
+      inspection.commitIndex += 100;
+      await clock.pass(10);
+    }
+    t.is(changes.length, count);
+  }
+});
+
 test("a change is not complete when an earlier configuration is applied", async (t) => {
   const { clock, inspection, membership, commit } = leader();
   const data = Configuration.encode(inspection.members.configuration).finish();

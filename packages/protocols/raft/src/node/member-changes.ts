@@ -246,16 +246,23 @@ export class Membership {
     return new this.#parts.errors.MembersChangeError(...parts);
   }
 
+  /**
+   * In a busy group, more than `lagMax` entries may always be on their way to the learner. So it is also enough that the learner
+   * gets, within one election timeout, all that was committed before (thesis §4.2.1).
+   */
   async #caughtUp(id: NodeId, signal: AbortSignal | undefined, deadline: number): Promise<void> {
-    const { clock, core, heartbeatIntervalMs } = this.#parts;
+    const { clock, core, heartbeatIntervalMs, electionTimeoutMs } = this.#parts;
+    let round: { readonly index: number; readonly endsAt: number } | undefined;
     for (;;) {
       signal?.throwIfAborted();
       if (this.#stopped) throw this.#stopped();
-      const { role, leader } = core.inspection;
+      const { role, leader, commitIndex } = core.inspection;
       if (role !== "leader") throw new this.#parts.errors.NotLeaderError("change members", leader);
       const lag = core.lag(id);
       if (lag === undefined) throw this.#refusal("no-learner", id);
-      if (lag <= lagMax) return;
+      if (round === undefined || clock.now() > round.endsAt)
+        round = { index: commitIndex, endsAt: clock.now() + electionTimeoutMs };
+      if (lag <= lagMax || commitIndex - lag >= round.index) return;
       if (clock.now() >= deadline) throw this.#refusal("behind", id);
       await sleepUntil(clock, Math.min(deadline, clock.now() + heartbeatIntervalMs), signal);
     }
