@@ -34,6 +34,8 @@ export class AskedMembers implements Disposable {
   readonly #question: Errand<unknown>;
   readonly #closed = new AbortController();
   #asked: number;
+  /** The member at `#asked`. This node stays with it if the caller modifies the given list. */
+  #current: NodeId | undefined;
   /** Aborted when this node switches to another member, and on disposal. */
   #left = new AbortController();
   /** The current member, once it has responded. Until then, the group may not be open there yet. */
@@ -59,7 +61,16 @@ export class AskedMembers implements Disposable {
   }
 
   get current(): NodeId {
-    return this.#members[this.#asked % this.#members.length]!;
+    const members = this.#members;
+    if (members[this.#asked % members.length] !== this.#current && members.includes(this.#current!))
+      this.#asked = members.indexOf(this.#current!);
+    this.#current = members[this.#asked % members.length]!;
+    return this.#current;
+  }
+
+  #turnTo(index: number): void {
+    this.#asked = index;
+    this.#current = undefined;
   }
 
   get leader(): NodeId | null {
@@ -100,6 +111,14 @@ export class AskedMembers implements Disposable {
     else if (now - this.#ledAt > leaderlessMs) throw new Error(`${this.current} knows no leader`);
   }
 
+  /** Called with the number of members that have failed in a row. Once all have, their last report no longer counts. */
+  missed(count: number): void {
+    if (count < this.#members.length) return;
+    this.#leader = null;
+    // The caller may have added nodes since that report.
+    if (this.#members !== this.#given) this.#members = [...new Set([...this.#members, ...this.#given])];
+  }
+
   /** Puts the current members before given nodes that have left the group, and switches away from a node that has left. */
   #reorder(): void {
     const members = this.#known?.current ?? [];
@@ -110,13 +129,13 @@ export class AskedMembers implements Disposable {
     if (at < 0) this.moveOn(current, false);
     const gone = this.#given.filter((id) => !members.includes(id));
     this.#members = [...members.slice(first), ...members.slice(0, first), ...gone];
-    this.#asked = 0;
+    this.#turnTo(0);
   }
 
   /** Switches to the next member. `isSilent`: also aborts pending requests. Otherwise the member may still complete them. */
   moveOn(from: NodeId, isSilent: boolean = true): void {
     if (from !== this.current) return;
-    this.#asked++;
+    this.#turnTo(this.#asked + 1);
     this.#proved = undefined;
     this.#ledAt = this.#host.clock.now();
     this.#moves++;
@@ -132,7 +151,7 @@ export class AskedMembers implements Disposable {
   /** Switches to a member that has just responded. The previous member may still complete pending requests. */
   moveTo(member: NodeId): void {
     if (member === this.current || !this.has(member)) return;
-    this.#asked = this.#members.indexOf(member);
+    this.#turnTo(this.#members.indexOf(member));
     this.#proved = member;
     this.#moves++;
   }

@@ -69,7 +69,7 @@ export class LogClient implements Disposable {
    */
   async listen(next: () => Uint8Array, heard: (answer: Uint8Array) => void): Promise<void> {
     const members = this.#members;
-    while (!members.closed.aborted) {
+    for (let failures = 0; !members.closed.aborted; ) {
       const member = members.current;
       try {
         const {
@@ -85,9 +85,11 @@ export class LogClient implements Disposable {
         this.#seen = Math.max(this.#seen, index);
         heard(result);
         members.heardOf(leader, current);
+        failures = 0;
       } catch {
         if (members.closed.aborted) return;
         members.moveOn(member);
+        members.missed(++failures);
         await members.pause();
       }
     }

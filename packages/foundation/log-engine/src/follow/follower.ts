@@ -131,9 +131,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
         if (error instanceof StateError) return this.#host.fail(error.cause as Error);
         const refusal = refusalIn(error, member);
         if (refusal) this.#behind.refuseAll(() => refusal);
-        const isSilent = !(error instanceof RemoteError || error instanceof StreamFailedError);
+        const isSilent = ![RemoteError, StreamFailedError, BehindError].some((kind) => error instanceof kind);
         this.#members.moveOn(member, isSilent);
-        await this.#members.pause(++refusals);
+        this.#members.missed(++refusals);
+        await this.#members.pause(refusals);
       }
     }
   }
@@ -158,7 +159,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     }
     const index = Number(new DataView(head.buffer, head.byteOffset).getBigUint64(0, true));
     // This member may lag behind the previous one. Its snapshot must not undo changes that callers have already read here.
-    if (index < this.#reached) throw new Error(`${member} is behind`);
+    if (index < this.#reached) throw new BehindError(`${member} is behind`);
     const chunks = async function* (): AsyncIterable<Uint8Array> {
       yield head.subarray(indexBytes);
       yield* pieces;
@@ -309,6 +310,9 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     await this.#members.stored();
   }
 }
+
+/** The member's state is older than this node's. The member still completes the requests that it has. */
+class BehindError extends Error {}
 
 /** The state machine threw an error. It will also throw on every member. */
 class StateError extends Error {}

@@ -1,6 +1,7 @@
 import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import { withHead } from "@coterie/state-machine";
 import type { IncomingCall } from "@coterie/transport";
+import type { ConsensusStatus } from "../consensus.ts";
 import type { Members } from "../core/members.ts";
 import { WitnessError } from "../errors.ts";
 import type {
@@ -38,11 +39,17 @@ export interface Within {
   readonly timeoutMs: number;
 }
 
+/** The service for nodes without a vote. */
+export interface Followers extends Disposable {
+  /** Set this before the member is removed. It then refuses new requests, so that they go to another member. */
+  isDraining?: boolean;
+}
+
 /** A member of a group, and the service for nodes without a vote. */
 export interface FollowedMember<Log> {
   readonly log: Log;
   /** Serves the followers until it is disposed of. Dispose of it before the log. */
-  readonly followers: Disposable;
+  readonly followers: Followers;
 }
 
 /**
@@ -90,7 +97,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   log: ReplicatedLog<Command, Result, Query, Answer>,
   clientHandler: ClientHandler | undefined,
   channels: FollowChannels | undefined,
-): Disposable {
+): Followers {
   const { clock } = host;
   const own = channels ? undefined : openFollowChannels(host, group, copyPatienceMs);
   const { calls, copies } = channels ?? own!;
@@ -130,6 +137,9 @@ function serveFollowers<Command, Result, Query, Answer>(
     work: (wait: Within) => Promise<Uint8Array>,
   ): Promise<ForwardResponse> => {
     try {
+      // A removed member would never learn the result.
+      if (followers.isDraining || (log.status() as Partial<ConsensusStatus>).isRemoved)
+        throw new BusyError("This node has left the group, or is about to.");
       const timeoutMs = Math.max(0, call.deadline - clock.now());
       // The signal and its timer are only created on first use.
       const wait: Within = {
@@ -215,12 +225,13 @@ function serveFollowers<Command, Result, Query, Answer>(
     });
     served.push(order, ask);
   }
-  return {
+  const followers: Followers = {
     [Symbol.dispose]: () => {
       for (const one of served) one[Symbol.dispose]();
       own?.[Symbol.dispose]();
     },
   };
+  return followers;
 }
 
 const nothing = new Uint8Array();

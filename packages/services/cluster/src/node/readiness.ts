@@ -125,7 +125,9 @@ export class Readiness {
       this.#probedAt = host.clock.now();
       void Promise.allSettled(all.map(async (group) => group.barrier({ timeoutMs: probeMs }))).then(
         (reads) => {
-          this.#hasProbeFailed = reads.some(({ status }) => status === "rejected");
+          // A shard may have moved away meanwhile.
+          const held = new Set(groups.values());
+          this.#hasProbeFailed = reads.some(({ status }, i) => status === "rejected" && held.has(all[i]!));
         },
       );
     }

@@ -1,5 +1,5 @@
 import type { Host, Wait } from "@coterie/host";
-import type { FollowedLog, LogStatus, ReadOptions } from "@coterie/log-engine";
+import type { FollowedLog, FollowedMember, LogStatus, ReadOptions } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-kit";
 import { isUnavailable } from "@coterie/service-kit/disk";
 import type { LogPosition } from "@coterie/state-machine";
@@ -20,14 +20,15 @@ export interface GroupParts {
   readonly machine: StoreMachine;
   readonly log: StoreLog;
   /** Serves nodes without a vote. */
-  readonly followers?: Disposable;
+  readonly followers?: FollowedMember<unknown>["followers"];
 }
 
 /** A replicated group, with this node's copy of its state. */
 export class Group implements Base {
   readonly #machine: StoreMachine;
   readonly log: StoreLog;
-  readonly #followers: Disposable | undefined;
+  readonly #followers: GroupParts["followers"];
+  #isDraining = false;
   readonly #logClock: LogClock<Command>;
   readonly sleeping: SleepingWatches = new SleepingWatches(() => this.state.keyspace);
   readonly recent: RecentRevisions;
@@ -58,6 +59,16 @@ export class Group implements Base {
   /** The log, if it supports membership changes. */
   get changeable(): Changeable | undefined {
     return isChangeable(this.log) ? this.log : undefined;
+  }
+
+  /** Whether this member sends the calls of other nodes elsewhere, because it is about to be removed. */
+  get isDraining(): boolean {
+    return this.#isDraining;
+  }
+
+  set isDraining(isDraining: boolean) {
+    this.#isDraining = isDraining;
+    if (this.#followers) this.#followers.isDraining = isDraining;
   }
 
   get revision(): number {

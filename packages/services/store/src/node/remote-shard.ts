@@ -161,6 +161,10 @@ export async function serveRemoteShards(
 ): Promise<Service> {
   const { log } = member;
   const isMember = (): boolean => isVoter(log, host.id);
+  const demandStaying = (): void => {
+    if (!isMember() || member.isDraining)
+      throw new BusyError("This node has left the group, or is about to.");
+  };
   let known: OwnedRanges | undefined;
   const read = (before?: OwnedRanges): News => ({
     ...newsOf(member.state, membersOf(log), before),
@@ -177,9 +181,12 @@ export async function serveRemoteShards(
     // A node that has not joined yet, or has left, does not know the current state.
     status: () => (isMember() ? log.status() : { ...log.status(), appliedIndex: undefined }),
     inspect: () => (isChangeable(log) && log.inspect?.()) || {},
-    barrier: (wait: Wait) => log.barrier(wait),
+    barrier: async (wait: Wait): Promise<void> => {
+      demandStaying();
+      await log.barrier(wait);
+    },
     propose: async (message: Message, wait: Wait): Promise<Reply> => {
-      if (!isMember()) throw new BusyError("This node is not a member of the group.");
+      demandStaying();
       if (message.type === "news") return null;
       return answer(member, message, wait);
     },
@@ -255,6 +262,11 @@ function shortHistory(history: History): History {
   return last < 0 ? history : { done: history.done.slice(0, last + 1), upTo: history.done[last]!.revision };
 }
 
+/** Whether a call has run out of time, and the last node that was asked has no replica. */
+function foundNoMember(error: unknown): boolean {
+  return error instanceof MemberRefusedError && error.reason === "ERR_UNKNOWN_METHOD";
+}
+
 export interface RemoteShardParts {
   readonly timeoutMs: number;
   readonly links: FollowChannels;
@@ -289,8 +301,13 @@ export class RemoteShard implements AsyncDisposable {
     this.#log = followLog<Message, Reply, never, never>(host, options, links);
   }
 
-  propose(command: Command, wait: Wait = {}): Promise<Result> {
-    return this.#log.propose(command, wait) as Promise<Result>;
+  async propose(command: Command, wait: Wait = {}): Promise<Result> {
+    try {
+      return (await this.#log.propose(command, wait)) as Result;
+    } catch (error) {
+      if (!foundNoMember(error)) throw error;
+      throw new LogTimeoutError("A proposal", wait.timeoutMs ?? this.#timeoutMs, this.status().leader, false);
+    }
   }
 
   read(query: Query, { signal, timeoutMs, ...options }: ReadOptions = {}): Promise<Result> {
@@ -331,11 +348,9 @@ export class RemoteShard implements AsyncDisposable {
       try {
         return await this.#log.propose(question, { signal, timeoutMs: Math.min(left, patienceMs) });
       } catch (error) {
-        // While a shard moves, the last node that was asked may have given up its replica.
-        const hasLeft = error instanceof MemberRefusedError && error.reason === "ERR_UNKNOWN_METHOD";
-        if (!(error instanceof TimeoutError) && !hasLeft) throw error;
+        if (!(error instanceof TimeoutError) && !foundNoMember(error)) throw error;
         if (deadline - clock.now() <= 0)
-          throw hasLeft ? error : new LogTimeoutError("A read", timeoutMs, this.status().leader, false);
+          throw new LogTimeoutError("A read", timeoutMs, this.status().leader, false);
       }
     }
   }

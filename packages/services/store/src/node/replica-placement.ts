@@ -30,7 +30,11 @@ export class ReplicaPlacement {
   readonly #notices: WeakMap<Changeable, { readonly what: string; readonly at: number }> = new WeakMap();
   /** For each shard, the log index of the latest membership change that the removed nodes have learned of. */
   readonly #notified: Map<ShardReplica, number> = new Map();
+  /** For each shard that this node must hand over, the index of the entry that shows which members respond. */
+  readonly #probes: WeakMap<Changeable, number> = new WeakMap();
   #isMoving = false;
+  /** The latest step, and the nodes that were planned for its shard when it began. */
+  #running: { readonly shard: number; readonly wanted: string; readonly stop: AbortController } | undefined;
   #isClosed = false;
   #cancel: Cancel = () => {};
 
@@ -57,9 +61,12 @@ export class ReplicaPlacement {
     if (this.#plan) this.#replan(this.#plan);
     const candidates = this.#nodes.map(({ id }) => id);
     for (const [i, replica] of this.#replicas.entries()) replica.update(this.#placement?.[i], candidates);
+    // The step may be waiting for a node that is lost, and no longer planned.
+    const running = this.#running;
+    if (running && running.wanted !== String(this.#placement![running.shard])) running.stop.abort();
     if (this.#placement && !this.#isMoving) {
       this.#isMoving = true;
-      void this.#move(this.#placement).finally(() => (this.#isMoving = false));
+      void this.#move().finally(() => (this.#isMoving = false));
     }
     if (!this.#isClosed) this.#cancel = clock.wake(clock.now() + updateEveryMs, () => this.#update());
   }
@@ -75,12 +82,14 @@ export class ReplicaPlacement {
       this.#placement = placeReplicas(this.#names, nodes, replicas);
   }
 
-  async #move(places: readonly (readonly string[])[]): Promise<void> {
+  async #move(): Promise<void> {
     for (const [i, replica] of this.#replicas.entries()) {
       const { log } = replica;
       if (this.#isClosed || log?.status().leader !== this.#host.id) continue;
+      const [wanted, stop] = [this.#placement![i]!, new AbortController()];
+      this.#running = { shard: i, wanted: String(wanted), stop };
       // This fails if this node is no longer the leader, or if others do not respond. The next update tries again.
-      await this.#step(log, places[i]!)
+      await this.#step(replica, log, wanted, stop.signal)
         .then(() => this.#notify(replica, log))
         .catch(() => {});
     }
@@ -88,21 +97,43 @@ export class ReplicaPlacement {
 
   /** A removed member learns of its removal with the next command. The tick ensures that there is a next command. */
   async #notify(replica: ShardReplica, log: Changeable): Promise<void> {
-    const { membersIndex, voters } = log.status();
-    // A leader that has removed itself knows that, and would get no result.
-    if (this.#notified.get(replica) === membersIndex || !voters.includes(this.#host.id)) return;
+    const { membersIndex } = log.status();
+    if (this.#notified.get(replica) === membersIndex) return;
     await replica.propose({ type: "tick" });
     this.#notified.set(replica, membersIndex);
   }
 
   /** Makes the next membership change, if one is needed. A leader that must leave first hands over to a voter that stays. */
-  async #step(log: Changeable, wanted: readonly string[]): Promise<void> {
+  async #step(
+    replica: ShardReplica,
+    log: Changeable,
+    wanted: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
     const staying = log.status().voters.filter((id) => wanted.includes(id));
-    if (!wanted.includes(this.#host.id) && staying.length > 0)
-      return log.transferLeadership(furthestOf(log, staying), { timeoutMs: changeMs });
+    if (!wanted.includes(this.#host.id) && staying.length > 0) {
+      const successor = await this.#successor(replica, log, staying);
+      if (successor !== undefined) return log.transferLeadership(successor, { timeoutMs: changeMs, signal });
+    }
     const change = this.#next(log, wanted);
     const addressOf = (id: string): string | undefined => this.#nodes.find((node) => node.id === id)?.address;
-    if (change) await changeMembers(log, change, { timeoutMs: changeMs, addressOf });
+    if (change) await changeMembers(log, change, { timeoutMs: changeMs, signal, addressOf });
+  }
+
+  /** Writes wait during a transfer, so only a member that has acknowledged a new entry may take over. */
+  async #successor(
+    replica: ShardReplica,
+    log: Changeable,
+    staying: readonly string[],
+  ): Promise<string | undefined> {
+    if (!this.#probes.has(log)) {
+      await replica.propose({ type: "tick" });
+      this.#probes.set(log, log.status().commitIndex);
+    }
+    const furthest = furthestOf(log, staying);
+    if (log.inspect && log.inspect().matchIndex(furthest) < this.#probes.get(log)!) return undefined;
+    this.#probes.delete(log);
+    return furthest;
   }
 
   #next(log: Changeable, wanted: readonly string[]): MemberChange | undefined {
@@ -115,7 +146,9 @@ export class ReplicaPlacement {
     const joining = wanted.find((id) => !voters.includes(id));
     if (joining !== undefined && !learners.includes(joining)) return { type: "add", node: joining };
     const leaving = nextToLeave(log, wanted);
-    if (leaving === undefined) return joining === undefined ? undefined : { type: "promote", node: joining };
+    // A leader that removed itself would not learn the results of its last writes. It hands over to the new voter instead.
+    if (leaving === undefined || leaving === this.#host.id)
+      return joining === undefined ? undefined : { type: "promote", node: joining };
     if (!this.#hasNotice(log, leaving)) return undefined;
     return joining === undefined ? { type: "remove", node: leaving } : { type: "replace", leaving, joining };
   }

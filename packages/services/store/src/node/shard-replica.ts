@@ -1,5 +1,10 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
-import type { FollowChannels, LogStatus, ReadOptions } from "@coterie/log-engine";
+import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
+import {
+  type FollowChannels,
+  type LogStatus,
+  TimeoutError as LogTimeoutError,
+  type ReadOptions,
+} from "@coterie/log-engine";
 import { type Extent, extentOf } from "../core/balance.ts";
 import type { Command, Query, Result, Transaction } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
@@ -11,7 +16,15 @@ import { type Cost, costOf } from "../remote/costs.ts";
 import { Group, type GroupParts } from "./group.ts";
 import { noteLeftShard } from "./left-shards.ts";
 import { openLinks, RemoteShard, type Service, serveRemoteShards } from "./remote-shard.ts";
+import { RunningCalls } from "./running-calls.ts";
 import { type Changeable, hasLeft, isVoter, nextToLeave, settledAt, votersOf } from "./voters.ts";
+
+/** A replica without a leader for this long asks other nodes whether it is still a member. */
+const leaderlessMs = 1_000;
+/** How much time a removed replica has to apply the writes that it has already received. */
+const graceMs = 1_000;
+
+type Target = Group | RemoteShard;
 
 export interface ShardReplicaParts {
   readonly host: Host;
@@ -35,11 +48,16 @@ export class ShardReplica implements AsyncDisposable {
   readonly #members: NodeId[] = [];
   #local: Group | undefined;
   #remote: RemoteShard | undefined;
-  /** Whether requests use the local replica. */
+  /** Whether this node's view of the shard comes from the local replica. */
   #isLocal: boolean;
   #isWanted = true;
-  /** The number of running calls on the local replica and on remote members. */
-  readonly #calls: Map<Group | RemoteShard, number> = new Map();
+  /** Whether the store has a plan that moves replicas. */
+  #mayMove = false;
+  /** When the local replica last knew a leader. */
+  #ledAt: number;
+  /** When this node learned that its removal is committed. */
+  #leftAt: number | undefined;
+  readonly #calls: RunningCalls<Target> = new RunningCalls();
   #links: FollowChannels | undefined;
   #service: Service | undefined;
   #reconciling: Promise<void> | undefined;
@@ -50,6 +68,7 @@ export class ShardReplica implements AsyncDisposable {
   constructor(parts: ShardReplicaParts, opened: GroupParts | undefined, onChange: () => void) {
     this.#parts = parts;
     this.#onChange = onChange;
+    this.#ledAt = parts.host.clock.now();
     this.#local = opened && this.#groupOf(opened);
     this.#isLocal = this.#isMember;
     this.update();
@@ -58,15 +77,37 @@ export class ShardReplica implements AsyncDisposable {
   #groupOf(opened: GroupParts): Group {
     return new Group(this.#parts.host, opened, (at) => {
       this.#service?.onChange(at);
-      this.#chooseSource();
-      this.#onChange();
+      this.#onNews();
     });
+  }
+
+  #onNews(): void {
+    this.#chooseSource();
+    this.#onChange();
   }
 
   // --- Local or remote ----------------------------------------------------------------------------------------------
 
   get #isMember(): boolean {
-    return this.#local !== undefined && isVoter(this.#local, this.#parts.host.id);
+    if (!this.#local || !isVoter(this.#local, this.#parts.host.id)) return false;
+    // No leader tells a replica of its removal if all the members that it knows have left too.
+    return this.#remote?.summary.settled === undefined || !this.#hasLeft;
+  }
+
+  /** Whether the remote members report that they have removed this node. */
+  get #hasLeft(): boolean {
+    const reported = this.#remote?.summary;
+    return reported !== undefined && hasLeft(this.#parts.host.id, this.log?.status().membersIndex, reported);
+  }
+
+  /** Whether the local replica takes new calls. It stops before its removal, because it would not learn their results afterwards. */
+  get #takesCalls(): boolean {
+    return this.#isWanted && this.#isMember;
+  }
+
+  /** Whether the others may have removed this node while it was away. */
+  get #isInDoubt(): boolean {
+    return this.#mayMove && this.#parts.host.clock.now() - this.#ledAt >= leaderlessMs;
   }
 
   /**
@@ -75,18 +116,25 @@ export class ShardReplica implements AsyncDisposable {
    */
   update(planned?: readonly NodeId[], candidates: readonly NodeId[] = []): void {
     if (this.#isClosed) return;
-    const { id } = this.#parts.host;
+    const { id, clock } = this.#parts.host;
     const { log } = this;
     this.planned = planned;
-    // A member that is no longer planned keeps using its replica until it is the next member to be removed.
+    this.#mayMove = log !== undefined && candidates.length > 0;
+    const leader = log?.status().leader ?? null;
+    if (leader !== null) this.#ledAt = clock.now();
+    // A member that is no longer planned keeps using its replica until it is the next follower to be removed.
     // Without a leader it also asks the others, because they may have removed it while it was away.
-    const isLed = log !== undefined && log.status().leader !== null;
-    const isStaying = isLed && this.#isMember && nextToLeave(log, planned ?? []) !== id;
+    const isStaying =
+      leader !== null && this.#isMember && (leader === id || nextToLeave(log!, planned ?? []) !== id);
     this.#isWanted = !planned || planned.includes(id) || isStaying;
+    if (this.#local) this.#local.isDraining = !this.#isWanted || (this.#mayMove && !this.#isMember);
     this.#updateMembers(planned ?? [], candidates);
     // A call that went to a replica without a vote might never be answered.
     if (!this.#isMember) this.#openRemote();
+    const wasLocal = this.#isLocal;
     this.#chooseSource();
+    if (this.#isLocal !== wasLocal) this.#onChange();
+    this.#abandonCalls();
     this.#reconciling ??= this.#reconcile()
       .catch((error: Error) => {
         if (!this.#isClosed) this.#parts.host.fail(error);
@@ -98,16 +146,29 @@ export class ShardReplica implements AsyncDisposable {
 
   #updateMembers(planned: readonly NodeId[], candidates: readonly NodeId[]): void {
     const { host, voters: first } = this.#parts;
-    const voters = (this.#isLocal ? votersOf(this.#local!) : this.#remote?.summary.voters) ?? [];
-    // Prefers members that stay, because members that are about to be removed will soon stop responding.
+    const isLed = this.#isMember && this.#local!.status().leader !== null;
+    const voters = (isLed ? votersOf(this.#local!) : this.#remote?.summary.voters) ?? [];
+    const leader = (this.#remote ?? this.#local)?.status().leader ?? null;
+    // Prefers members that stay, because members that are about to be removed refuse calls. The leader never does.
     const staying = voters.filter((voter) => planned.length === 0 || planned.includes(voter));
-    const isKnown = voters.length > 0 && this.#remote?.status().leader !== null;
-    const known = staying.length > 0 ? staying : voters;
-    const all = isKnown ? known : [...new Set([...voters, ...planned, ...first])];
-    // The only first voter may have left the shard. After a restart, it knows no member until it has a plan.
-    const isLost = !this.#isMember && all.every((member) => member === host.id);
-    const others = (isLost ? candidates : all).filter((member) => member !== host.id);
-    if (others.length > 0) this.#members.splice(0, this.#members.length, ...others);
+    // A member that leaves begins with its leader, because it knows that the leader is up.
+    const preferred = !this.#remote ? [] : staying.length > 0 ? staying : voters;
+    // If no member reports a leader, the shard may have moved to any node.
+    const all =
+      leader === null || voters.length === 0
+        ? [...voters, ...this.voters, ...planned, ...first, ...candidates]
+        : [...preferred, leader];
+    // Calls that began before this node joined may find no other member.
+    const asked = [...new Set(all)].filter((member) => member !== host.id || (isLed && this.#isWanted));
+    if (asked.length > 0) this.#members.splice(0, this.#members.length, ...asked);
+  }
+
+  /** Ends the calls that the local replica may never answer. */
+  #abandonCalls(): void {
+    const now = this.#parts.host.clock.now();
+    this.#leftAt = this.#hasLeft ? (this.#leftAt ?? now) : undefined;
+    if (!this.#local || this.#target === this.#local) return;
+    this.#calls.abandon(this.#local, now - (this.#leftAt ?? now) >= graceMs ? "all" : "reads");
   }
 
   /** Switches between the local replica and remote members, but never to an older state. */
@@ -115,7 +176,7 @@ export class ShardReplica implements AsyncDisposable {
     // This runs after every command, and there is usually nothing to switch to.
     if (this.#isLocal && !this.#remote) return;
     const [local, remote] = [this.#local, this.#remote?.summary];
-    const shouldBeLocal = this.#isMember && this.#isWanted;
+    const shouldBeLocal = this.#takesCalls;
     if (shouldBeLocal === this.#isLocal || !local) return;
     if (shouldBeLocal) this.#isLocal = local.revision >= (remote?.revision ?? 0);
     else if (remote && remote.voters.length > 0) this.#isLocal = remote.revision < local.revision;
@@ -130,19 +191,18 @@ export class ShardReplica implements AsyncDisposable {
     if (local && this.#isMember)
       this.#service ??= await serveRemoteShards(host, this.#parts.name, local, this.#openLinks());
     else this.#stopServing();
-    if (this.#isMember && this.#isWanted) {
-      if (!this.#isLocal || this.#isBusy(this.#remote)) return;
-      await this.#remote?.[Symbol.asyncDispose]();
+    if (this.#takesCalls && !this.#isInDoubt) {
+      const remote = this.#remote;
+      if (!remote || !this.#isLocal || this.#calls.has(remote)) return;
       this.#remote = undefined;
-      return;
+      return remote[Symbol.asyncDispose]();
     }
     this.#openRemote();
-    if (this.#isLocal || this.#isWanted || !local || this.#isBusy(local) || !this.#remote) return;
-    if (!hasLeft(host.id, local.changeable?.status().membersIndex, this.#remote.summary)) return;
+    if (this.#isLocal || this.#isWanted || !local || this.#calls.has(local) || !this.#hasLeft) return;
     this.#stopServing();
     this.#local = undefined;
     // A member may delete its stored votes only after it has learned that the others have removed it.
-    if (this.#remote.summary.settled === undefined) return local[Symbol.asyncDispose]();
+    if (this.#remote!.summary.settled === undefined) return local[Symbol.asyncDispose]();
     await noteLeftShard(host, this.#parts.name);
     await local.destroy();
   }
@@ -156,7 +216,12 @@ export class ShardReplica implements AsyncDisposable {
     const { host, name, timeoutMs, open } = this.#parts;
     if (this.#remote || this.#members.length === 0) return;
     // A node that can hold replicas knows the members from the placement.
-    const parts = { timeoutMs, links: this.#openLinks(), onChange: this.#onChange, learnsMembers: !open };
+    const parts = {
+      timeoutMs,
+      links: this.#openLinks(),
+      onChange: () => this.#onNews(),
+      learnsMembers: !open,
+    };
     this.#remote = new RemoteShard(host, name, this.#members, parts);
   }
 
@@ -169,7 +234,12 @@ export class ShardReplica implements AsyncDisposable {
     return this.#isLocal || !this.#remote ? this.#local : undefined;
   }
 
-  get #group(): Group | RemoteShard {
+  /** Where new calls go. A busy replica is always ahead of the remote members' reports, so calls leave it before the view does. */
+  get #target(): Target {
+    return this.#remote && !this.#takesCalls ? this.#remote : this.#group;
+  }
+
+  get #group(): Target {
     return this.#localGroup ?? this.#remote!;
   }
 
@@ -224,32 +294,60 @@ export class ShardReplica implements AsyncDisposable {
     return this.summary.owned;
   }
 
-  /** Counts the running calls of a group, because the group must not be closed before its calls have ended. */
-  async #call<Answer>(call: (group: Group | RemoteShard) => Promise<Answer>): Promise<Answer> {
-    const group = this.#group;
-    this.#calls.set(group, (this.#calls.get(group) ?? 0) + 1);
+  /** Returns a function that gives the remaining time of a call that begins now. */
+  #restOf({ signal, timeoutMs = this.#parts.timeoutMs }: Wait): () => Wait {
+    const { clock } = this.#parts.host;
+    const deadline = clock.now() + timeoutMs;
+    return () => ({ signal, timeoutMs: Math.max(0, deadline - clock.now()) });
+  }
+
+  /** Makes a call that changes nothing. If the local replica leaves meanwhile, the remote members get the call. */
+  async #ask<Answer>(
+    ask: (target: Target, wait: Wait) => Promise<Answer>,
+    wait: Wait,
+    target: Target = this.#target,
+  ): Promise<Answer> {
+    const rest = this.#restOf(wait);
+    const instead = (): Promise<Answer> => this.#ask(ask, rest());
+    return this.#calls.add({ target, isWrite: false, instead }, ask(target, wait));
+  }
+
+  #write(command: Command, wait: Wait): Promise<Result> {
+    const { clock } = this.#parts.host;
+    const [target, begun] = [this.#target, clock.now()];
+    const instead = async (): Promise<never> => {
+      const what = `A proposal to a replica that has left ${this.name}`;
+      throw new LogTimeoutError(what, clock.now() - begun, this.status().leader, true);
+    };
+    return this.#calls.add({ target, isWrite: true, instead }, target.propose(command, wait));
+  }
+
+  /** A replica without a leader may have been removed. It gets no write, because a write cannot be repeated elsewhere. */
+  async #writeOnceLed(command: Command, wait: Wait): Promise<Result> {
+    const rest = this.#restOf(wait);
     try {
-      return await call(group);
-    } finally {
-      const left = this.#calls.get(group)! - 1;
-      if (left > 0) this.#calls.set(group, left);
-      else this.#calls.delete(group);
+      await this.#ask(async (target, left) => target instanceof Group && target.log.barrier(left), wait);
+    } catch (error) {
+      const { timeoutMs = this.#parts.timeoutMs } = wait;
+      if (error instanceof TimeoutError && !wait.signal?.aborted)
+        error.message = new LogTimeoutError("A proposal", timeoutMs, this.status().leader, false).message;
+      throw error;
     }
+    return this.#write(command, rest());
   }
 
-  #isBusy(group: Group | RemoteShard | undefined): boolean {
-    return group !== undefined && this.#calls.has(group);
-  }
-
-  propose(command: Command, wait?: Wait): Promise<Result> {
+  propose(command: Command, wait: Wait = {}): Promise<Result> {
     // Keys may leave the first shard only once all members have shards. A member without shards has a version above 1 too.
     const isFirstMigration = command.type === "give" && this.summary.reach === 0;
     const stated = isFirstMigration ? { ...command, version: versions.sharded } : command;
-    return this.#call((group) => group.propose(stated, wait));
+    const mayBeRemoved = this.#mayMove && this.#local?.status().leader === null;
+    return mayBeRemoved ? this.#writeOnceLed(stated, wait) : this.#write(stated, wait);
   }
 
-  read(query: Query, options?: ReadOptions): Promise<Result> {
-    return this.#call((group) => group.read(query, options));
+  read(query: Query, options: ReadOptions = {}): Promise<Result> {
+    // A remote member may be behind the state that this node has seen.
+    const first = options.consistency === "stale" ? this.#group : this.#target;
+    return this.#ask((target, wait) => target.read(query, { ...options, ...wait }), options, first);
   }
 
   /** Requests changes to these keys from members, if this node has no replica of the shard. */
@@ -257,19 +355,21 @@ export class ShardReplica implements AsyncDisposable {
     return this.#remote ? this.#remote.history(keys, after) : { done: [], upTo: after };
   }
 
-  async extent(keys: KeyRange, held: KeyRange, pieceBytes: number): Promise<Extent> {
-    const local = this.#localGroup;
-    if (!local) return this.#remote!.extent(keys, held, pieceBytes);
-    return local.inspect((state) => extentOf(state, keys, held, pieceBytes));
+  extent(keys: KeyRange, held: KeyRange, pieceBytes: number): Promise<Extent> {
+    const ask = (target: Target): Promise<Extent> =>
+      target instanceof Group
+        ? target.inspect((state) => extentOf(state, keys, held, pieceBytes))
+        : target.extent(keys, held, pieceBytes);
+    return this.#ask(ask, {});
   }
 
   /** What a client's transaction costs in this shard. Throws `StoreLimitError`. */
   cost(transaction: Transaction, wait: Wait): Promise<Cost> {
-    return this.#call((group) =>
-      group instanceof Group
-        ? group.inspect(({ keyspace }) => costOf(keyspace, transaction), wait)
-        : group.cost(transaction, wait),
-    );
+    const ask = (target: Target, left: Wait): Promise<Cost> =>
+      target instanceof Group
+        ? target.inspect(({ keyspace }) => costOf(keyspace, transaction), left)
+        : target.cost(transaction, left);
+    return this.#ask(ask, wait);
   }
 
   status(): LogStatus {
