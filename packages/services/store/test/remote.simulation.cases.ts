@@ -188,7 +188,7 @@ test("remote: a read waits for its whole time limit while the asked node has no 
     const began = host.clock.now();
     const shard = new RemoteShard(host, "store", ["n1"], parts);
     const error = await shard.read({ revision: 0, if: [], do: [], else: [] }).catch((thrown) => thrown);
-    return [error.reason, Math.round((host.clock.now() - began) / 1_000)];
+    return [error.code, Math.round((host.clock.now() - began) / 1_000)];
   };
-  t.deepEqual(await world.call("n2", read, 20_000), ["ERR_UNKNOWN_METHOD", 9]);
+  t.deepEqual(await world.call("n2", read, 20_000), ["LOG_TIMEOUT", 9]);
 });
