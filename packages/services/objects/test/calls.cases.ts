@@ -1,3 +1,4 @@
+// These tests run one at a time. A call has 30 s of real time, which the other tests of the process would use up on a busy machine.
 import { BusyError } from "@coterie/host";
 import { apiOf } from "@coterie/store/face";
 import test from "ava";
@@ -64,7 +65,7 @@ const box = defineObject({
 const keysOf = async ({ store, prefix }: Awaited<ReturnType<typeof testObjects>>) =>
   (await store.range({ prefix })).entries.filter(({ key }) => /data\/|due\//.test(key));
 
-test("calls run one at a time, share commits, and survive a restart", async (t) => {
+test.serial("calls run one at a time, share commits, and survive a restart", async (t) => {
   await using objects = await testObjects({ box });
   const counts = await Promise.all(Array.from({ length: 50 }, () => objects.get("box", "a").add()));
   t.deepEqual(
@@ -78,7 +79,7 @@ test("calls run one at a time, share commits, and survive a restart", async (t) 
   t.deepEqual(await objects.list("box"), ["a"]);
 });
 
-test("a call that throws changes nothing, even between calls of the same commit", async (t) => {
+test.serial("a call that throws changes nothing, even between calls of the same commit", async (t) => {
   await using objects = await testObjects({ box });
   const a = objects.get("box", "a");
   const [, error] = await Promise.all([a.add(), a.fail().catch((error) => error), a.add()]);
@@ -88,7 +89,7 @@ test("a call that throws changes nothing, even between calls of the same commit"
   t.is((await keysOf(objects as never)).length, 1);
 });
 
-test("unusual names are separate objects, or get a typed error", async (t) => {
+test.serial("unusual names are separate objects, or get a typed error", async (t) => {
   await using objects = await testObjects({ box });
   const names = ["", "__proto__", "a", "a/b", "a/b/i", "é".repeat(256), "😀"];
   for (const name of names) await objects.get("box", name).say(name);
@@ -107,7 +108,7 @@ test("unusual names are separate objects, or get a typed error", async (t) => {
   });
 });
 
-test("a value that cannot be stored is rejected", async (t) => {
+test.serial("a value that cannot be stored is rejected", async (t) => {
   await using objects = await testObjects({ box });
   const a = objects.get("box", "a");
   for (const value of [{ f() {} }, new Error("no")])
@@ -123,7 +124,7 @@ test("a value that cannot be stored is rejected", async (t) => {
   t.deepEqual([JSON.stringify(value), count], ['{"__proto__":{"a":"\\ud800\\n"}}', 0]);
 });
 
-test("pages contain stored items and the items of the call", async (t) => {
+test.serial("pages contain stored items and the items of the call", async (t) => {
   await using objects = await testObjects({ box });
   const a = objects.get("box", "a");
   await a.say("a", "b", "c");
@@ -135,7 +136,7 @@ test("pages contain stored items and the items of the call", async (t) => {
   await t.throwsAsync(a.page({ limit: 1_001 }), { code: "OBJECTS_OPTION" });
 });
 
-test("a deleted object leaves nothing in the store after an hour", async (t) => {
+test.serial("a deleted object leaves nothing in the store after an hour", async (t) => {
   await using objects = await testObjects({ box });
   const a = objects.get("box", "a");
   for (let i = 0; i < 11; i++) await a.fill();
@@ -149,7 +150,7 @@ test("a deleted object leaves nothing in the store after an hour", async (t) => 
   t.is(await a.add(), 1);
 });
 
-test("a repeated id returns the first result, or an error once only the id is known", async (t) => {
+test.serial("a repeated id returns the first result, or an error once only the id is known", async (t) => {
   await using objects = await testObjects({ box }, { idsKept: 2 });
   const add = (id: string, ageMs?: number) => objects.call("box", "a", "add", [], { id, ageMs });
   const tooOld = { code: "OBJECTS_OUTCOME_UNKNOWN", message: /id of this call is too old/ };
@@ -168,7 +169,7 @@ test("a repeated id returns the first result, or an error once only the id is kn
   t.is(await add("later", 10), 2_005);
 });
 
-test("advance runs each alarm at its own time, and background work may call its object", async (t) => {
+test.serial("advance runs each alarm at its own time, and background work may call its object", async (t) => {
   await using objects = await testObjects({ box }, { now: 0 });
   const a = objects.get("box", "a");
   await a.ringIn(500);
@@ -180,7 +181,7 @@ test("advance runs each alarm at its own time, and background work may call its 
   t.like(await a.read(), { rang: [500, 1_500, 2_500], alarm: null });
 });
 
-test("a subscription resumes without gaps, or reports that broadcasts are lost", async (t) => {
+test.serial("a subscription resumes without gaps, or reports that broadcasts are lost", async (t) => {
   await using objects = await testObjects({ box }, { broadcastsKept: 600 });
   const a = objects.get("box", "a");
   await a.say(1);
@@ -198,7 +199,7 @@ test("a subscription resumes without gaps, or reports that broadcasts are lost",
     await t.throwsAsync(objects.subscribe("box", "a", { after }).next(), { code: "OBJECTS_BROADCASTS_LOST" });
 });
 
-test("a call cycle fails at once", async (t) => {
+test.serial("a call cycle fails at once", async (t) => {
   await using objects = await testObjects({ box });
   t.is(await objects.get("box", "a").relay("b", "c"), "c");
   await t.throwsAsync(objects.get("box", "a").relay("b", "a"), {
@@ -207,29 +208,32 @@ test("a call cycle fails at once", async (t) => {
   });
 });
 
-test("a flooded object is busy, a method that hangs changes nothing, and other objects go on", async (t) => {
-  await using objects = await testObjects({ box }, { queueMax: 3, methodTimeoutMs: 100 });
-  const a = objects.get("box", "a");
-  const order: string[] = [];
-  const calls = [
-    a.add().then(() => order.push("before")),
-    a.hang().catch((error) => order.push(`${error.name} ${error.mayCommit}`)),
-    a.add(),
-  ];
-  await t.throwsAsync(a.add(), { instanceOf: BusyError });
-  t.is(await objects.get("box", "b").add(), 1);
-  t.is((await Promise.all(calls))[2], 2);
-  t.deepEqual(order, ["before", "TimeoutError false"]);
-});
+test.serial(
+  "a flooded object is busy, a method that hangs changes nothing, and other objects go on",
+  async (t) => {
+    await using objects = await testObjects({ box }, { queueMax: 3, methodTimeoutMs: 100 });
+    const a = objects.get("box", "a");
+    const order: string[] = [];
+    const calls = [
+      a.add().then(() => order.push("before")),
+      a.hang().catch((error) => order.push(`${error.name} ${error.mayCommit}`)),
+      a.add(),
+    ];
+    await t.throwsAsync(a.add(), { instanceOf: BusyError });
+    t.is(await objects.get("box", "b").add(), 1);
+    t.is((await Promise.all(calls))[2], 2);
+    t.deepEqual(order, ["before", "TimeoutError false"]);
+  },
+);
 
-test("objects go on after the application has deleted all keys of the store", async (t) => {
+test.serial("objects go on after the application has deleted all keys of the store", async (t) => {
   await using objects = await testObjects({ box });
   await objects.get("box", "a").add();
   await objects.store.delete({});
   t.is(await objects.get("box", "a").add(), 1);
 });
 
-test("in a full store, a node can start, and objects can be read and deleted", async (t) => {
+test.serial("in a full store, a node can start, and objects can be read and deleted", async (t) => {
   await using objects = await testObjects({ box });
   const [a, b] = [objects.get("box", "a"), objects.get("box", "b")];
   await Promise.all([a.fill(), b.fill()]);
@@ -247,7 +251,7 @@ test("in a full store, a node can start, and objects can be read and deleted", a
   t.is(await a.page({ after: 1_000 }), "1001x,1002y");
 });
 
-test("migrate needs a version, and a version without migrate keeps the state", async (t) => {
+test.serial("migrate needs a version, and a version without migrate keeps the state", async (t) => {
   await t.throwsAsync(testObjects({ box: { ...box, migrate: (state) => state } }), {
     code: "OBJECTS_OPTION",
     message: /must have a version, because migrate/,
@@ -258,7 +262,7 @@ test("migrate needs a version, and a version without migrate keeps the state", a
   t.is(await objects.get("box", "a").add(), 2);
 });
 
-test("an alarm that a full store refuses does not count as lost", async (t) => {
+test.serial("an alarm that a full store refuses does not count as lost", async (t) => {
   const grows = {
     ...box,
     onAlarm(object: { state: unknown }) {
