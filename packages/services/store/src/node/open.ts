@@ -137,7 +137,8 @@ export async function openStore(
   const { group, voters, timeoutMs = 10_000, commandBytesMax = 2 ** 20 } = options;
   const names = shardNames(group, groups);
   const opening = names.map(async (name, i): Promise<OpenedShard> => {
-    const first = firstVoters(voters, i, replicas);
+    // A node without a vote asks all first voters, because the shard may have moved among them.
+    const first = votes ? firstVoters(voters, i, replicas) : voters;
     const replica = { host, name, voters: first, timeoutMs };
     const own = { ...options, group: name, voters: first };
     if (!votes)
