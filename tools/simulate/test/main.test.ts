@@ -5,6 +5,7 @@ import { join } from "node:path";
 import test from "ava";
 import { runAll } from "../src/all.ts";
 import { findSuites, soundSuites } from "../src/suites.ts";
+import { Tally, tellTolerated } from "../src/tally.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "simulate-"));
 test.after.always(() => rmSync(folder, { recursive: true }));
@@ -41,6 +42,7 @@ test("successful worlds exit with 0 and print a summary", async (t) => {
     /^number: 6 worlds \([\d.]+\/s\), \d+ events \(\d+\/s\), [\d.]+ virtual hours in [\d.]+ s on 2 cores/m,
   );
   t.regex(output, /^answered: [1-9]\d* of \d+ (get|put), [1-9]\d* of \d+ (get|put); faults: \d+ /m);
+  t.regex(output, /cores; 0 failed; 0 skipped the check of progress; worlds with exceptions: /);
   const json = await simulate("number", "--seeds", "2", "--json");
   const summary = JSON.parse(json.output);
   t.is(summary.worlds, 2);
@@ -91,6 +93,20 @@ test("all suites share the time, and one that fails does not stop the others", a
     [...suites.keys()].filter((name) => !soundSuites().has(name)),
     ["naive"],
   );
+});
+
+test("--keep-going lists all failing seeds", async (t) => {
+  const { code, output } = await simulate("naive", "--seeds", "2", "--keep-going");
+  t.is(code, 1);
+  t.regex(output, /^seed 2: history: .*; 2 failed; .*^failed seeds: 1, 2$/ms);
+});
+
+test("the result line counts the worlds with each exception", (t) => {
+  const tally = new Tally();
+  const world = { seed: 1, events: 0, virtualMs: 0, digest: "", answers: new Map(), faults: new Map() };
+  const exceptions = new Map([["odd", { reason: "It is odd.", times: 5 }]]);
+  for (const skippedProgress of [true, false]) tally.add({ ...world, exceptions, skippedProgress });
+  t.is(tellTolerated(tally.tolerated), "1 skipped the check of progress; worlds with exceptions: 2 odd");
 });
 
 test("invalid arguments exit with 2 and a one-line error", async (t) => {

@@ -55,8 +55,11 @@ export interface Workload<Node, Call> {
 /** A condition that must hold after every event, whatever the faults. */
 export interface Invariant<Node> {
   readonly name: string;
-  /** Called after each event of a node. Returns what is wrong, or undefined. It must be fast, so check only what has changed. */
-  readonly check: (node: Node, id: NodeId) => string | undefined;
+  /**
+   * Called after each event of a node. Returns what is wrong, or undefined. It must be fast, so check only what has changed.
+   * `except` counts one of the suite's `exceptions`.
+   */
+  readonly check: (node: Node, id: NodeId, except?: (name: string) => void) => string | undefined;
 }
 
 /** Describes a protocol to the simulator: how a node starts, which calls clients make, and what must hold. */
@@ -108,9 +111,9 @@ export interface Suite<Node, Call = unknown> {
   readonly heals?: "majority" | "all";
   /**
    * With `heals: "all"`: whether the cluster must also recover after a minority has lost data through `wipe` or `rot`. Default:
-   * false, and such a run skips the check of progress.
+   * never, and such a run skips the check of progress.
    */
-  readonly healsLostDisks?: boolean;
+  readonly healsLostDisks?: (settings: Settings) => boolean;
   /** Virtual time in which the healthy nodes must make progress. Default: 30,000 ms. */
   readonly livenessMs?: number;
   /** How long a client waits for an answer. Default: 5,000 ms. */

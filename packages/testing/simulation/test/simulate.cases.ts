@@ -253,7 +253,7 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
     node(host) {
       const rpc = createRpc(host);
       rpc.serve(ping, () => null);
-      return { rpc };
+      return { rpc, id: host.id };
     },
     converged: () => true,
     workload: {
@@ -275,10 +275,16 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
     t.true(slow.ok, slow.story);
     if (slow.virtualMs < 1_000) continue;
     timesOutside++;
+    t.is(slow.exceptions.get("slow-links").times, 1);
+    const ledBy = (leader) => simulate({ ...suite, isChief: ({ id }) => id === leader, plan: slow.plan });
+    t.true((await ledBy("n1")).ok);
+    t.is((await ledBy("n2")).violation?.kind, "no progress", "a slow node that does not lead is no excuse");
     const cutOff = await run(seed, [
       { do: "cut", atMs: 1, forMs: 60_000, shape: "one node", pairs, flapMs: 0 },
     ]);
     t.is(cutOff.violation?.kind, "no progress");
+    const calm = await simulate({ ...suite, plan: { ...cutOff.plan, network: plan.network } });
+    t.is(calm.exceptions.size, 0, "good links earn no further time");
     // The links become good after two minutes, even if the suite would wait longer.
     const patient = await run(seed, [], 600_000);
     t.true(patient.ok, patient.story);

@@ -1,7 +1,6 @@
 import type { NodeId, Random } from "@coterie/host";
 import { calmDisk } from "../disk/platter.ts";
 import { calmNetwork, type Pair } from "../network/network.ts";
-import type { Suite } from "../suite.ts";
 import { pick, shuffle } from "../time/chance.ts";
 import type { CrashKind, NodeFailure, World } from "../world/world.ts";
 import { between } from "./cuts.ts";
@@ -230,15 +229,12 @@ export class Nemesis {
   }
 
   /** Draws the nodes that become healthy: a bare majority, or all. Undefined if too many have lost their data. */
-  drawCore(
-    random: Random,
-    { heals, healsLostDisks }: Pick<Suite<unknown>, "heals" | "healsLostDisks">,
-  ): readonly NodeId[] | undefined {
+  drawCore(random: Random, all: boolean, healsLostDisks: boolean): readonly NodeId[] | undefined {
     const { ids } = this.#world;
     const majority = (ids.length >> 1) + 1;
     const sound = ids.filter((id) => !this.#spoiled.has(id));
     if (sound.length < majority) return undefined;
-    if (heals !== "all") return shuffle(random, sound).slice(0, majority);
+    if (!all) return shuffle(random, sound).slice(0, majority);
     return healsLostDisks || sound.length === ids.length ? shuffle(random, ids) : undefined;
   }
 

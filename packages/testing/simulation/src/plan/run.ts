@@ -1,5 +1,6 @@
 import { type NodeId, seededRandom } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
+import { calmNetwork } from "../network/network.ts";
 import type { Trace } from "../report/trace.ts";
 import type { Invariant, Operation, Suite } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
@@ -97,9 +98,11 @@ class Run<Node, Call> {
   readonly #eventsMax: number;
   readonly #script: Script<Node, Call> | undefined;
   readonly #exceptions: Exceptions;
+  readonly #except = (name: string): void => this.#exceptions.count(name);
   #violation: Violation | undefined;
   #failuresSeen = 0;
   #skippedProgress = false;
+  #hasSlowLinks: boolean;
   #healedAt: number | undefined;
   #settledAt: number | undefined;
 
@@ -109,6 +112,8 @@ class Run<Node, Call> {
     this.#eventsMax = options.eventsMax ?? 20_000_000;
     this.#invariants = suite.invariants?.() ?? [];
     this.#exceptions = new Exceptions(suite.exceptions);
+    const isCalm = JSON.stringify(plan.network) === JSON.stringify(calmNetwork);
+    this.#hasSlowLinks = !isCalm || (plan.spread ?? 1) > 1;
     this.#script = suite.script?.(plan);
     const { describe = suite.describe } = options;
     this.#world = new World<Node>({
@@ -145,7 +150,7 @@ class Run<Node, Call> {
       await (this.#script ? this.#follow(this.#script) : this.#runPhases());
       return this.#outcome();
     } finally {
-      (this.#world as Partial<Disposable>)[Symbol.dispose]?.();
+      this.#world[Symbol.dispose]();
     }
   }
 
@@ -161,7 +166,7 @@ class Run<Node, Call> {
       world: this.#world,
       stop: () => this.#stop(),
       violate: (kind, message) => this.#violate(kind, message),
-      except: (name) => this.#exceptions.count(name),
+      except: this.#except,
       skipProgress: (name) => this.#skipProgress(name),
       count: (fault) => this.#nemesis.count(fault),
       heal: (nodes) => {
@@ -210,7 +215,7 @@ class Run<Node, Call> {
 
   #check(node: Node, id: NodeId): void {
     for (const invariant of this.#invariants) {
-      const wrong = invariant.check(node, id);
+      const wrong = invariant.check(node, id, this.#except);
       if (wrong !== undefined) this.#violate(`invariant ${invariant.name}`, wrong, { node: id });
     }
   }
@@ -239,7 +244,12 @@ class Run<Node, Call> {
     const world = this.#world;
     const { livenessMs } = this.#plan;
     if (livenessMs === 0) return this.#skipProgress("no-second-phase");
-    const core = this.#nemesis.drawCore(world.random.fork("core"), this.#suite);
+    const { heals, healsLostDisks } = this.#suite;
+    const core = this.#nemesis.drawCore(
+      world.random.fork("core"),
+      heals === "all",
+      healsLostDisks?.(this.#plan.settings ?? {}) ?? false,
+    );
     if (core === undefined) return this.#skipProgress("lost-disks");
     this.#nemesis.heal(core);
     this.#healedAt = world.now;
@@ -263,20 +273,31 @@ class Run<Node, Call> {
 
   /**
    * Gives the healthy nodes `livenessMs` to get somewhere. Another node may go on leading a group for as long as it is heard, and
-   * they can then be only as fast as its links. So the links become good after a while, and the time begins again.
+   * they can then be only as fast as its links. Only then do the links become good after a while, and the time begins again.
    */
   async #until(core: readonly NodeId[], isOver: () => boolean): Promise<void> {
     const world = this.#world;
     const { livenessMs } = this.#plan;
     let from = world.now;
-    await world.run(from + Math.min(livenessMs, slowLinksMsMax), isOver);
+    const others = world.ids.filter((id) => !core.includes(id));
+    let wasLedByOther = false;
+    await world.run(from + Math.min(livenessMs, slowLinksMsMax), () => {
+      wasLedByOther ||= this.#hasSlowLinks && others.some((id) => this.#mayLead(id));
+      return isOver();
+    });
     if (isOver()) return;
-    if (world.ids.some((id) => !core.includes(id) && world.isUp(id))) {
+    if (wasLedByOther) {
+      this.#hasSlowLinks = false;
       this.#exceptions.count("slow-links");
       this.#nemesis.calmLinks();
       from = world.now;
     }
     if (world.now < from + livenessMs) await world.run(from + livenessMs, isOver);
+  }
+
+  #mayLead(id: NodeId): boolean {
+    const node = this.#world.node(id);
+    return node !== undefined && (this.#suite.isChief?.(node) ?? true);
   }
 
   async #converge(core: readonly NodeId[], stop: () => boolean): Promise<void> {
@@ -355,8 +376,11 @@ class Run<Node, Call> {
   #judge(): void {
     const { history } = this.#clients;
     const settled = this.#settledAt === undefined ? {} : { settledAt: this.#settledAt };
-    const except = (name: string): void => this.#exceptions.count(name);
-    const wrong = this.#suite.workload.judge?.(history, { healedAt: this.#healedAt, ...settled, except });
+    const wrong = this.#suite.workload.judge?.(history, {
+      healedAt: this.#healedAt,
+      ...settled,
+      except: this.#except,
+    });
     if (wrong !== undefined) return this.#violate("history", wrong);
     const calls = this.#plan.steps.filter((step) => step.do === "call").length;
     // If nodes were allowed to stop, or too many disks have lost data, there may be no node that can answer.
