@@ -1,6 +1,7 @@
 // What must be true in the end, once the nodes are healthy.
 import { dataPrefix, keysOf } from "../src/core/keys.ts";
 import { hasState, parkedAt } from "../src/core/record.ts";
+import { readRun } from "../src/workflows/run-index.ts";
 import { cells, endRun } from "./calls.ts";
 import { followed, type Member } from "./member.ts";
 import type { Observer } from "./observer.ts";
@@ -96,7 +97,8 @@ async function unpark({ objects, store, observer }: Member): Promise<void> {
     if (!isRun && !value.includes(`[0,${parkedAt}]`)) continue;
     const { type, name } = keysOf(objects.prefix, key);
     observer.expect(!observer.isCalm, `${type}/${name} was parked without a fault`);
-    if (isRun) observer.resumed.add(name);
+    const open = isRun ? (await readRun(objects, type, name, wait))?.run.open : undefined;
+    if (open?.some((step) => step.name === "talk" && step.lostAttempts)) observer.lostTalks.add(name);
     await objects.call(type, name, isRun ? "resume" : "arm", [], wait);
   }
 }

@@ -20,7 +20,19 @@ export const suite: Suite<Member, Call> = {
     mayGoUnanswered: ({ op }) => ["set", "burst", "repeat", "remind", "cross"].includes(op),
     probe: { op: "touch" },
   },
-  invariants: () => [{ name: "the observer sees nothing wrong", check: ({ observer }) => observer.wrong }],
+  invariants: () => [
+    {
+      name: "the observer sees nothing wrong",
+      check({ observer }, _, except) {
+        for (const name of observer.exceptions.splice(0)) except?.(name);
+        return observer.wrong;
+      },
+    },
+  ],
+  exceptions: {
+    "result-of-lost-attempt":
+      "An attempt that was taken for lost may still provide a step's result, but not its stream.",
+  },
   // A narrow link may have an outbox of 4 KiB, and then never carries a record of the store's snapshot.
   faults: faultKinds.filter((kind) => !["bandwidth", "rot", "wipe"].includes(kind)),
   isChief: ({ store, host }) => store.status().leader === host.id,

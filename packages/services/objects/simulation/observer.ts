@@ -36,8 +36,10 @@ export class Observer {
   /** The jobs whose last step no longer throws, and the runs for which `onFailure` was called. */
   readonly fixed = new Set<string>();
   readonly reported = new Set<string>();
-  /** The runs that were resumed. They no longer tell how many attempts they have lost. */
-  readonly resumed = new Set<string>();
+  /** The runs whose step "talk" had lost attempts when they were resumed. They no longer tell that. */
+  readonly lostTalks = new Set<string>();
+  /** The exceptions that the simulator has not counted yet. */
+  readonly exceptions: string[] = [];
   /** The values that the endless run has confirmed. */
   readonly fed = new Set<number>();
   /** Whether the audit has begun to end that run. A client's value may then arrive too late. */

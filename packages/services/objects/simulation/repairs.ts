@@ -156,13 +156,12 @@ export async function auditJob(
   const said = events
     .slice(events.findLastIndex(({ type }) => type !== "chunk") + 1)
     .map((event) => "value" in event && event.value);
-  // An attempt that was taken for lost may still provide the result.
-  const isLost = found.steps[0]!.lostAttempts !== undefined || observer.resumed.has(name);
-  const execution = isLost ? Number.parseInt(`${said[0]}`, 10) : found.result;
-  const isRight =
-    said.every((chunk, i) => chunk === `${execution}.${i}`) && (isLost || said.length === chunks);
+  const isFrom = (execution: unknown): boolean => said.every((chunk, i) => chunk === `${execution}.${i}`);
+  const isComplete = isFrom(found.result) && said.length === chunks;
+  const isLost = found.steps[0]!.lostAttempts !== undefined || observer.lostTalks.has(name);
+  if (isLost && !isComplete) observer.exceptions.push("result-of-lost-attempt");
   observer.expect(
-    isRight,
+    isComplete || (isLost && isFrom(Number.parseInt(`${said[0]}`, 10))),
     `${name} has the result ${found.result}, and the stream ${JSON.stringify(events)}`,
   );
   return !found.retries || observer.reported.has(name);
