@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { type Simulation, simulateCluster } from "../src/testing/index.ts";
-import { chargesOnce, ordersOnce, shipsOnce } from "./simulated-apps.ts";
+import { awaitsJob, chargesOnce, forgetsWorker, ordersOnce, shipsOnce } from "./simulated-apps.ts";
 
 const code = "SIMULATION_FAILED";
 
@@ -33,6 +33,16 @@ test("a simulation crashes a job between two writes to the store", async (t) => 
     /recorded store\.put\('shipped\/1'\) of node (.)\.\n.* Node \1 CRASHES just after this write of job/,
   );
   t.is((await simulateCluster(shipsOnce(true), { runs: 2 })).repeats, 2);
+});
+
+test("a job that awaits another job ends after a crash of the only node", async (t) => {
+  t.like(await simulateCluster(awaitsJob, { nodes: 1, runs: 2 }), { crashes: 2, partitions: 0 });
+  await t.throwsAsync(simulateCluster(awaitsJob, { nodes: 2 as never }), { code: "CLUSTER_OPTION" });
+});
+
+test("a simulation fails if a fault leaves work stuck, and names only that work", async (t) => {
+  const { message } = await t.throwsAsync(simulateCluster(forgetsWorker, { nodes: 1 }), { code });
+  t.regex(message, /Work is stuck, .*\nThe queue mail has no consumer.*\n\n/);
 });
 
 test("a simulation has virtual time and chance, and the code of a crashed node stops", async (t) => {

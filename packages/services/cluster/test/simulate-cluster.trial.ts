@@ -1,8 +1,9 @@
 // `SEEDS=500 ava test/simulate-cluster.trial.ts` looks longer for false alarms.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import test from "ava";
 import { type Simulation, simulateCluster } from "../src/testing/index.ts";
-import { chargesOnce, ordersOnce } from "./simulated-apps.ts";
+import { awaitsJob, chargesOnce, forgetsWorker, ordersOnce } from "./simulated-apps.ts";
 
 const runs = Number(process.env.SEEDS ?? 40);
 const code = "SIMULATION_FAILED";
@@ -12,7 +13,28 @@ for (const [name, app] of Object.entries({ chargesOnce, ordersOnce }))
     const summary = await simulateCluster(app(true), { runs });
     t.log(summary);
     t.true(summary.crashes > 0 && summary.partitions > 0 && summary.repeats > 0);
+    t.true((await simulateCluster(app(true), { runs, nodes: 1 })).repeats > 0);
   });
+
+test.serial("a job that awaits another job passes with the default options", async (t) => {
+  t.is((await simulateCluster(awaitsJob)).runs, 13 + 3);
+});
+
+test.serial("the default options find what only a single node shows, and the seed replays it", async (t) => {
+  const { message, seed } = await t.throwsAsync(simulateCluster(forgetsWorker), { code });
+  t.regex(message, /^The test fails on a single node with seed -1,/);
+  await t.throwsAsync(simulateCluster(forgetsWorker, { seed }), { message });
+});
+
+test.serial("a test that needs three nodes passes with a warning", async (t) => {
+  const warned = once(process, "warning");
+  await simulateCluster(async (simulation) => {
+    let starts = 0;
+    await simulation.start(() => starts++);
+    assert.equal(starts, 3);
+  });
+  t.regex((await warned)[0].message, /skips its runs on a single node/);
+});
 
 for (const how of ["run", "start", "queue"])
   test.serial(`the first seed catches work that comes from ${how}`, async (t) => {

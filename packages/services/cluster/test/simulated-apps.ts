@@ -68,3 +68,32 @@ export const ordersOnce = (isIdempotent: boolean) => async (simulation: Simulati
   assert.deepEqual([...charges.values()].sort(), ["o1", "o2"]);
   assert.equal((await app.call(({ store }) => store.get("orders/o2")))?.value, "paid");
 };
+
+/** One job waits for another. The test asserts nothing, so only a lack of progress can fail it. */
+export async function awaitsJob(simulation: Simulation): Promise<void> {
+  const app = await simulation.start(async (cluster) => {
+    const tasks = await cluster.tasks();
+    await tasks.work("mail", () => {});
+    await tasks.work("render", () => "a page");
+    await tasks.work("report", () => tasks.run("render", null));
+    return tasks;
+  });
+  await app.call((tasks) => tasks.add("report", null));
+  await sleep(500);
+  await app.call((tasks) => tasks.add("mail", null));
+  await app.settle();
+}
+
+/** Each node starts its worker only in its first life. No worker ever takes the jobs of "unserved". */
+export async function forgetsWorker(simulation: Simulation): Promise<void> {
+  const started = new Set<string>();
+  const app = await simulation.start(async (cluster) => {
+    const tasks = await cluster.tasks();
+    if (!started.has(cluster.host.id)) await tasks.work("mail", () => {});
+    started.add(cluster.host.id);
+    return tasks;
+  });
+  await app.call((tasks) => tasks.add("unserved", null));
+  await app.call((tasks) => tasks.add("mail", null));
+  await app.settle();
+}

@@ -1,7 +1,5 @@
 import { type Random, seededRandom } from "@coterie/host";
 
-export const nodeIds: readonly string[] = ["a", "b", "c"];
-
 /** A place in the application at which a fault may begin, such as the end of a handler. */
 export interface Place {
   /** The order of this type is the order in which the runs aim at places. */
@@ -43,17 +41,23 @@ export function criticalPlaces(visits: readonly Visit[]): Place[] {
  * The faults of a seed, drawn from the visits of the run without faults. The first seeds crash a node at one critical place each.
  * Later seeds have up to three faults, which is too few to use up the attempts of a job.
  */
-export function drawFaults(seed: number, visits: readonly Visit[]): Fault[] {
+export function drawFaults(seed: number, visits: readonly Visit[], nodeIds: readonly string[]): Fault[] {
   const place = criticalPlaces(visits)[seed - 1];
-  if (place) return [{ kind: "crash", place, skips: 0, delayMs: 0, durationMs: longMs }];
+  const isAlone = nodeIds.length === 1;
+  if (place) return [{ kind: "crash", place, skips: 0, delayMs: 0, durationMs: isAlone ? shortMs : longMs }];
   if (visits.length === 0) return [];
   const random = seededRandom(`faults/${seed}`);
   return Array.from({ length: random.between(1, 3) }, (_, i) =>
-    drawFault(random, visits, i === 0 ? seed % 2 === 0 : random.float() < 0.5),
+    drawFault(random, visits, nodeIds, isAlone || (i === 0 ? seed % 2 === 0 : random.float() < 0.5)),
   );
 }
 
-function drawFault(random: Random, visits: readonly Visit[], isCrash: boolean): Fault {
+function drawFault(
+  random: Random,
+  visits: readonly Visit[],
+  nodeIds: readonly string[],
+  isCrash: boolean,
+): Fault {
   const index = random.between(0, visits.length - 1);
   const place = visits[index]!;
   const skips = visits.slice(0, index).filter((visit) => keyOf(visit) === keyOf(place)).length;

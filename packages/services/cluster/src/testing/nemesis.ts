@@ -1,5 +1,5 @@
 import type { World } from "@coterie/simulation";
-import { type Fault, keyOf, nodeIds, type Place, type Visit } from "./fault-plan.ts";
+import { type Fault, keyOf, type Place, type Visit } from "./fault-plan.ts";
 import type { Story } from "./story.ts";
 
 /** How long a fault waits for the end of a call on its node. */
@@ -7,7 +7,7 @@ const patienceMs = 200;
 /** After a partition, the node needs this long to rejoin and to open new sessions. */
 const rejoinMs = 5_000;
 
-/** Causes the faults of a plan, one at a time, so that a majority is always up. */
+/** Causes the faults of a plan, one at a time, so that two of three nodes are always up. */
 export class Nemesis {
   readonly visits: Visit[] = [];
   readonly caused: Fault[] = [];
@@ -24,6 +24,7 @@ export class Nemesis {
   readonly #counts: Map<string, number> = new Map();
   /** The faults whose place was visited, and that have not begun. */
   #due = 0;
+  #hasEnded = false;
 
   constructor(world: World<unknown>, story: Story, faults: readonly Fault[]) {
     this.#world = world;
@@ -41,6 +42,11 @@ export class Nemesis {
     void this.visit({ type: "test", name: "" }, "", "");
   }
 
+  /** Call this when the test has ended. No fault begins after that. */
+  end(): void {
+    this.#hasEnded = true;
+  }
+
   /** Call this when a node has started its application. */
   onStarted(node: string): void {
     if (this.victim === node) this.victim = undefined;
@@ -48,7 +54,7 @@ export class Nemesis {
 
   /** A node passes a place. If a promise is returned, the node's code must wait for it. `when` describes a crash at this place. */
   visit(place: Place, node: string, when: string): Promise<void> | undefined {
-    if (!this.hasBegun) return undefined;
+    if (!this.hasBegun || this.#hasEnded) return undefined;
     const world = this.#world;
     const key = keyOf(place);
     const count = this.#counts.get(key) ?? 0;
@@ -68,7 +74,7 @@ export class Nemesis {
       this.#due--;
       this.hasMissed ||= isSpared;
       if (isSpared) this.#waiting.add(fault);
-      else this.#cause(fault, victim, isExact ? when : "");
+      else if (!this.#hasEnded) this.#cause(fault, victim, isExact ? when : "");
       // Does nothing if the node has crashed.
       if (isExact) world.on(node, () => resolve());
     };
@@ -98,7 +104,7 @@ export class Nemesis {
     this.#story.cutOff = node;
     const heal = world.partition(
       [node],
-      nodeIds.filter((id) => id !== node),
+      world.ids.filter((id) => id !== node),
     );
     later(fault.durationMs, () => {
       this.#story.add(`Node ${node} is connected again.`);

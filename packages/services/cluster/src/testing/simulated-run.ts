@@ -2,20 +2,22 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { createMembership } from "@coterie/gossip";
 import { type Cancel, type Host, type Random, seededRandom, withHost } from "@coterie/host";
 import type { World } from "@coterie/simulation";
-import type { ClusterHandle } from "../cluster.ts";
+import type { ClusterHandle, WorkProblem } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { startCluster } from "../node/start-cluster.ts";
-import { type Fault, nodeIds } from "./fault-plan.ts";
+import type { Fault } from "./fault-plan.ts";
 import { Nemesis } from "./nemesis.ts";
 import { watchRealIo } from "./real-io.ts";
 import type { SimulatedApp, Simulation, SimulationOptions } from "./simulation.ts";
 import { brief, Story } from "./story.ts";
+import { hasWork, stuckWithinMs, stuckWorkOf } from "./stuck-work.ts";
 import { virtualGlobals } from "./virtual-globals.ts";
 import { type Work, watchWork, watchWrites } from "./watch-work.ts";
 
 /** 2020-01-01, as on the simulated hosts. */
 const beganAt = 1_577_836_800_000;
 const startMsMax = 8_000;
+const lookEveryMs = 4_997;
 const busyMsMax = 300_000;
 /** Later writes of an attempt share one place, so that a loop does not use up the runs. */
 const writePlacesMax = 5;
@@ -24,12 +26,15 @@ export interface RunParts {
   readonly World: typeof World;
   readonly test: (simulation: Simulation) => unknown;
   readonly options: SimulationOptions & { readonly timeoutMs: number };
+  readonly nodeIds: readonly string[];
   readonly seed: number;
   readonly faults: readonly Fault[];
   /** Makes the calls of the test go to other nodes. */
   readonly shift: number;
   /** Makes the run slower. */
   readonly watchesIo: boolean;
+  /** Looks for stuck work for the full time after the test, even without faults. */
+  readonly isPatient?: boolean;
 }
 
 export interface Failure {
@@ -70,6 +75,8 @@ export class SimulatedRun {
   readonly story: Story;
   readonly nemesis: Nemesis;
   failure: Failure | undefined;
+  /** The work that stood still after the test had passed. */
+  stuck: readonly WorkProblem[] = [];
   readonly #parts: RunParts;
   readonly #world: World<Started>;
   readonly #random: Random;
@@ -97,7 +104,9 @@ export class SimulatedRun {
     );
     this.#world = new parts.World<Started>({
       seed: parts.seed,
-      nodes: nodeIds,
+      nodes: parts.nodeIds,
+      // A single node has only its files to recover from. Three nodes are faster with their state in memory.
+      ...(parts.nodeIds.length === 1 && { machines: { stateFiles: {} } }),
       start: (host) => this.#startNode(host),
       onEvent: ({ machine }) => (this.#eventNode = machine?.id),
       globals: {
@@ -105,14 +114,14 @@ export class SimulatedRun {
         restore: () => void [io.restore(), virtual.restore()],
       },
     });
-    for (const id of nodeIds) this.#world.crash(id);
+    for (const id of parts.nodeIds) this.#world.crash(id);
     this.story = new Story(now);
     this.nemesis = new Nemesis(this.#world as World<unknown>, this.story, parts.faults);
   }
 
   async run(): Promise<this> {
-    const { test, seed, options } = this.#parts;
-    const world = this.#world;
+    const { test, seed, options, nodeIds } = this.#parts;
+    using world = this.#world;
     const simulation: Simulation = {
       seed,
       start: (start) => this.#start(start),
@@ -139,13 +148,31 @@ export class SimulatedRun {
       const starting = nodeIds.filter((id) => world.isUp(id) && !world.node(id));
       const titles = [...starting.map((id) => `the start function on node ${id}`), ...this.#runningTitles()];
       const running = titles.slice(0, 5).join(", ");
-      this.failure ??= {
-        text: `The test has not ended within ${options.timeoutMs} ms of virtual time (the option timeoutMs).${running && ` Still running: ${running}.`}`,
-      };
+      const late = `The test has not ended within ${options.timeoutMs} ms of virtual time (the option timeoutMs).${running && ` Still running: ${running}.`}`;
+      this.failure ??= { text: [late, ...stuckWorkOf(this.#clusters()).map(({ text }) => text)].join("\n") };
     }
     if (this.#startApp === undefined)
       this.failure ??= { text: "The test must call start, to start its application.", isMisuse: true };
+    if (!this.failure) await this.#findStuckWork();
     return this;
+  }
+
+  #clusters(): ClusterHandle[] {
+    return this.#world.ids.flatMap((id) => this.#world.node(id)?.cluster ?? []);
+  }
+
+  /** Lets the nodes go on after the test, until their work has ended or they have had the time to list it as stuck. */
+  async #findStuckWork(): Promise<void> {
+    const { isPatient, options } = this.#parts;
+    const [world, { nemesis }] = [this.#world, this];
+    if (!isPatient && nemesis.caused.length === 0) return;
+    nemesis.end();
+    const untilMs = world.now + stuckWithinMs;
+    while (world.now < untilMs && (isPatient || !nemesis.isCalm || this.#clusters().some(hasWork))) {
+      await world.runFor(lookEveryMs);
+      options.signal?.throwIfAborted();
+    }
+    this.stuck = stuckWorkOf(this.#clusters());
   }
 
   #onRealIo(what: string, stack: string): void {
@@ -176,6 +203,7 @@ export class SimulatedRun {
 
   async #startNode(simulated: Host): Promise<Started> {
     const { id } = simulated;
+    const { nodeIds } = this.#parts;
     const { coordination, queues, documents } = this.#parts.options;
     const host = withHost(simulated, { warn: (text) => this.story.add(`Node ${id} warns: ${text}`, "") });
     const process = { host, isAlive: () => this.#world.host(id) === simulated };
@@ -188,6 +216,7 @@ export class SimulatedRun {
       ...(coordination && { coordination }),
       ...(queues && { queues }),
       ...(documents && { documents }),
+      ...(host.stateDisk && { stateFolder: "state" }),
     };
     const cluster = await startCluster(host, membership, { ...services, founders: nodeIds, log: () => {} });
     watchWork(cluster, (work, run) => this.#watch(process, work, run));
@@ -203,9 +232,12 @@ export class SimulatedRun {
         "Call start once, with a function that starts your application on a cluster.",
       );
     this.#startApp = start;
+    const { nodeIds } = this.#parts;
     for (const id of nodeIds) this.#world.start(id);
     await this.#until(() => nodeIds.every((id) => this.#world.node(id)));
-    this.story.add("The application has started on the nodes a, b and c.");
+    this.story.add(
+      `The application has started on ${nodeIds.length === 1 ? "node a" : "the nodes a, b and c"}.`,
+    );
     this.nemesis.begin();
     return {
       call: (act, { repeat = false } = {}) => this.#call(act as never, repeat),
@@ -273,7 +305,11 @@ export class SimulatedRun {
     const { nemesis, story } = this;
     const title = `call ${++this.#calls} of the test`;
     for (;;) {
-      const healthy = nodeIds.filter((id) => id !== nemesis.victim);
+      const healthy = this.#world.ids.filter((id) => id !== nemesis.victim);
+      if (healthy.length === 0) {
+        await this.#until(() => nemesis.victim === undefined);
+        continue;
+      }
       const id = healthy[(this.#random.uint32() + this.#parts.shift) % healthy.length]!;
       const { process, cluster, app } = this.#world.node(id)!;
       const run = (): Result => act(app, cluster);

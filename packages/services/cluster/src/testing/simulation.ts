@@ -3,9 +3,11 @@ import type { TestServicesOptions } from "./test-cluster.ts";
 
 /** Options of `simulateCluster`. */
 export interface SimulationOptions extends TestServicesOptions {
+  /** The number of nodes. Default: 3. Without `runs` and `seed`, a single node is then also crashed at each critical place. */
+  readonly nodes?: 1 | 3 | undefined;
   /** The number of runs with faults. Default: one for each place at which a crash is critical, and ten more, but at most 100. */
   readonly runs?: number | undefined;
-  /** Makes only the run with this seed, to replay a failure. */
+  /** Makes only the run with this seed, to replay a failure. A negative seed stands for a run on a single node. */
   readonly seed?: number | undefined;
   /** The most virtual time for one run. Default: half an hour. */
   readonly timeoutMs?: number | undefined;
@@ -25,7 +27,7 @@ export interface SimulationSummary {
 /** One run of a test. The test's own code and its fakes run outside the nodes, and never crash. */
 export interface Simulation {
   readonly seed: number;
-  /** Starts the nodes a, b and c. Calls `start` on each of them, and again after each crash. Resolves when all have started. */
+  /** Starts the nodes a, b and c, or only a. Calls `start` on each, and again after each crash. Resolves when all have started. */
   start<App>(start: (cluster: ClusterHandle) => App | Promise<App>): Promise<SimulatedApp<App>>;
   /**
    * Marks a fake as an outside system. Its methods then run to their end even if the calling node crashes, and their calls
@@ -36,7 +38,7 @@ export interface Simulation {
 
 /** Options of `call`. */
 export interface SimulatedCallOptions {
-  /** Lets faults hit the node during the call, which is then repeated on another node, as a browser would. Default: false. */
+  /** Lets faults hit the node during the call, which is then repeated on a healthy node, as a browser would. Default: false. */
   readonly repeat?: boolean | undefined;
 }
 
@@ -46,7 +48,7 @@ export interface SettleOptions {
   readonly quietMs?: number | undefined;
 }
 
-/** An application on three nodes. `App` is what its start function returns. */
+/** An application on simulated nodes. `App` is what its start function returns. */
 export interface SimulatedApp<App> {
   /** Runs `act` on a healthy node, like a request, and returns its result. */
   call<Result>(
