@@ -26,8 +26,8 @@ export interface LeakTest {
   readonly clients: readonly Client[];
   /** Removes what these visits have stored on purpose, through a connection that was open before. */
   clean?(names: readonly string[]): unknown;
-  /** Kinds of objects that may grow. Say why. */
-  readonly except?: RegExp;
+  /** Kinds of objects that may grow, each with the most that the process may gain. Say what limits them. */
+  readonly bounds?: readonly (readonly [kinds: RegExp, gainMax: number])[];
   /** Whether the state that outlasts a connection for a while, such as a session, has expired. */
   isSettled?(): boolean;
 }
@@ -62,13 +62,21 @@ export async function findLeaks(test: LeakTest): Promise<Record<string, number>>
     return countLiveObjects();
   };
   let before = await series();
+  const first = before;
+  const isWithinBound = (kind: string, count = 0): boolean =>
+    (test.bounds ?? []).some(
+      ([kinds, gainMax]) => kinds.test(kind) && count - (first.get(kind) ?? 0) <= gainMax,
+    );
   let growing: [kind: string, growth: number][] | undefined;
   for (let i = 0; i < seriesMax && growing?.length !== 0; i++) {
     const after = await series();
     const suspects = growing?.map(([kind]) => kind) ?? [...after.keys()];
     growing = suspects
       .map((kind): [string, number] => [kind, (after.get(kind) ?? 0) - (before.get(kind) ?? 0)])
-      .filter(([kind, growth]) => growth >= growthMin && !keptByLogs.test(kind) && !test.except?.test(kind));
+      .filter(
+        ([kind, growth]) =>
+          growth >= growthMin && !keptByLogs.test(kind) && !isWithinBound(kind, after.get(kind)),
+      );
     before = after;
   }
   return Object.fromEntries(growing ?? []);

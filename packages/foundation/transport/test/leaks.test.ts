@@ -62,5 +62,5 @@ test.serial("peers that come and go leave nothing behind", async (t) => {
     for (let i = 0; i < 10; i++) parts.clock.pass(20_000);
   }
   // The number of buffers in arrays levels off at about 4,100, and on a busy machine that takes more series than the test runs.
-  t.deepEqual(await findLeaks({ clients: [peer], clean, except: /^Array item: Buffer$/ }), {});
+  t.deepEqual(await findLeaks({ clients: [peer], clean, bounds: [[/^Array item: Buffer$/, 4_100]] }), {});
 });

@@ -89,8 +89,11 @@ test.serial("clients of AMQP 0-9-1, AMQP 1.0 and MQTT leave nothing behind", asy
         ({ name }) =>
           visit(name, broker, channel),
     ),
-    // The cache of decoded methods is bounded.
-    except: /\{name,args\}|^\{exchange,key,mandatory,|^Array item: Uint8Array$/,
+    // Each of the six caches of decoded values has 256 places.
+    bounds: [
+      [/\{name,args\}|^\{exchange,key,mandatory,/, 256],
+      [/^Array item: Uint8Array$/, 6 * 256],
+    ],
     async clean(names) {
       for (const name of names)
         mqtt.send({ cmd: "publish", topic: `other/${name}`, payload: "", qos: 0, retain: true });

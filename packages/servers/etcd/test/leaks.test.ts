@@ -106,8 +106,8 @@ test.serial("clients of gRPC and JSON leave nothing behind", async (t) => {
         ({ name }) =>
           visit(name, server.address, resident),
     ),
-    // The store shortens its list of compacted revisions in large steps, and keeps up to 256 samples of recent ones.
-    except: /^Array item: \{revision,|\{at,revision\}$/,
+    // The store keeps up to 256 samples of recent revisions.
+    bounds: [[/\{at,revision\}$/, 256]],
     async clean(names) {
       const revoke = (name) =>
         start(resident, "/etcdserverpb.Lease/LeaseRevoke", wire.LeaseRequest, { ID: leaseOf(name) });

@@ -62,7 +62,7 @@ test.serial("pages leave nothing behind", async (t) => {
   }
 
   const clean = async () => objects.store.compact(await objects.store.put("last", ""));
-  // The store shortens its list of compacted revisions in large steps, and thins out its samples of recent revisions only at their limit.
-  const except = /^Array item: \{revision,|\{at,revision\}$/;
-  t.deepEqual(await findLeaks({ clients: [page, uncheckedPage], clean, except }), {});
+  // The store keeps up to 256 samples of recent revisions.
+  const bounds = [[/\{at,revision\}$/, 256]] as const;
+  t.deepEqual(await findLeaks({ clients: [page, uncheckedPage], clean, bounds }), {});
 });

@@ -74,20 +74,20 @@ for (const [role, at] of [
       const node = nodes[at];
       const host = world.host(at === "a" ? "n1" : "n2");
       const { signal } = new AbortController();
-      const sizes = () => ({
-        ...collectionSizes(node, [node.log, host, host.clock, host.transport, world.network]),
-        // These entries limit the rate of warnings, and end after a minute.
-        "Watchdog.#failures": 0,
-      });
       const useAll = async (round) => {
         for (const [i, use] of Object.values(uses).entries())
           await use({ t, node, name: `q${round}-${i}`, signal, sleep });
-        await sleep(500);
-        return sizes();
       };
-      const first = await useAll(0);
+      const sizes = async () => {
+        // The entries that limit the rate of warnings end after a minute.
+        await sleep(61_000);
+        return collectionSizes(node, [node.log, host, host.clock, host.transport, world.network]);
+      };
+      await useAll(0);
+      const first = await sizes();
       await useAll(1);
-      t.deepEqual(await useAll(2), first);
+      await useAll(2);
+      t.deepEqual(await sizes(), first);
       t.is(getEventListeners(signal, "abort").length, 0);
     }));
 

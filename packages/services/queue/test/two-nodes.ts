@@ -43,7 +43,7 @@ export async function run(context, program) {
     };
     running.then(end, end);
   });
-  if (!(await world.until(() => ended !== null, 60_000))) throw new Error("it has not ended");
+  if (!(await world.until(() => ended !== null, 180_000))) throw new Error("it has not ended");
   await ended;
   for (const [name, values] of assertions) context[name](...values);
 }

@@ -1,4 +1,5 @@
 // Watches that wait, listings that let others run, and the revisions of the recent past.
+import { collectionSizes } from "@coterie/simulation";
 import test from "ava";
 import fc from "fast-check";
 import { ManualClock } from "../../queue/test/manual-clock.ts";
@@ -72,6 +73,7 @@ test("the revision of a time ago is never too new, and at most half as old again
         recent.add(times.push(clock.time));
         clock.time += ms;
       }
+    t.true((collectionSizes(recent)["RecentRevisions.#samples"] ?? 0) <= 256);
     const samples = recent.after(0);
     const revisionBefore = (ageMs) => times.findLastIndex((at) => clock.time - at > ageMs) + 1;
     const agoMs = 10 ** exponent;

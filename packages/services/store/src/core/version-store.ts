@@ -169,7 +169,7 @@ export class MemoryVersionStore implements VersionStore {
   *forget(): Iterable<KeyValue> {
     const { changes } = this.#history[this.#forgotten]!;
     this.#history[this.#forgotten++] = forgotten;
-    if (this.#forgotten >= 1_024 && this.#forgotten * 2 >= this.#history.length) {
+    if (this.#forgotten * 2 >= this.#history.length) {
       this.#history = this.#history.slice(this.#forgotten);
       this.#forgotten = 0;
     }
