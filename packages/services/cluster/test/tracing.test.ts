@@ -124,6 +124,11 @@ const traceparent = `00-${remoteId}-b7ad6b7169203331-01`;
 const post = async (path, headers) =>
   (await fetch(`${url}/coterie/v1${path}`, { method: "POST", headers, body: "1" })).json();
 
+// Each test also works alone, or after the first has failed. OpenTelemetry ignores a second registration.
+test.beforeEach((t) => {
+  if (!t.title.includes("without an SDK")) provider.register();
+});
+
 test.serial("without an SDK, only the header traceparent is stored", async (t) => {
   t.deepEqual(await bodyOf(await tasks.add("idle", 1)), { input: 1 });
   t.deepEqual(await bodyOf((await tasks.addFlow({ name: "idle", input: 1 })).id), { input: 1 });
@@ -140,7 +145,6 @@ test.serial("without an SDK, only the header traceparent is stored", async (t) =
   const { value } = await (await node.store()).get("$objects/data/child/plain\0");
   t.regex(value, /completed/);
   t.notRegex(value, /trace/);
-  provider.register();
 });
 
 test.serial("a trace follows a job through its attempts, and into onFailure", async (t) => {
