@@ -110,26 +110,42 @@ export function serveSimulated(
   gateway: Gateway,
   accessOf: (client: NodeId) => Access = (client) => new Access(client, "all"),
 ): Cancel {
-  const { channel } = new Ends(gateway.host, (carrier, from) => gateway.accept(carrier, accessOf(from)));
+  return acceptSimulated(gateway.host, (carrier, from) => gateway.accept(carrier, accessOf(from)));
+}
+
+/** Calls `accept` with each connection to this host. Returns a function that stops this. */
+export function acceptSimulated(host: Host, accept: (carrier: Carrier, from: NodeId) => void): Cancel {
+  const { channel } = new Ends(host, accept);
   return () => channel[Symbol.dispose]();
+}
+
+/** Opens connections from a simulated host. */
+export interface SimulatedDialer extends Disposable {
+  connect(node: NodeId): Carrier;
+  /** Ends all connections. */
+  cut(): void;
+}
+
+/** A host can have one dialer at a time. */
+export function simulatedDialer(host: Host): SimulatedDialer {
+  const ends = new Ends(host);
+  const process = processIdOf(host);
+  let count = 0;
+  return {
+    connect: (node) => new SimulatedCarrier(ends, node, `${host.id}/${process}/${count++}`),
+    cut() {
+      for (const carrier of [...ends.open.values()]) carrier.cut();
+    },
+    [Symbol.dispose]: () => ends.channel[Symbol.dispose](),
+  };
 }
 
 /** A link that connects to a random one of these nodes each time, as through a load balancer. `cut` ends its connection. */
 export function simulatedLink(host: Host, nodes: readonly NodeId[]): { link: Link; cut(): void } {
-  const ends = new Ends(host);
-  const process = processIdOf(host);
-  const random = host.random.fork(`client/${process}`);
-  let count = 0;
-  const dial = async (): Promise<Carrier> =>
-    new SimulatedCarrier(
-      ends,
-      nodes[random.between(0, nodes.length - 1)]!,
-      `${host.id}/${process}/${count++}`,
-    );
+  const dialer = simulatedDialer(host);
+  const random = host.random.fork(`client/${processIdOf(host)}`);
+  const dial = async (): Promise<Carrier> => dialer.connect(nodes[random.between(0, nodes.length - 1)]!);
   const link = new Link({ clock: host.clock, random, dial, warn: (text) => host.warn?.(text) });
-  link.stopped.addEventListener("abort", () => queueMicrotask(() => ends.channel[Symbol.dispose]()));
-  const cut = (): void => {
-    for (const carrier of [...ends.open.values()]) carrier.cut();
-  };
-  return { link, cut };
+  link.stopped.addEventListener("abort", () => queueMicrotask(() => dialer[Symbol.dispose]()));
+  return { link, cut: dialer.cut };
 }

@@ -1,24 +1,11 @@
-import type { ClusterServices } from "../src/index.ts";
+import { type ApplicationOptions, openApplication } from "../simulation/workload/application.ts";
+import type { Call } from "../simulation/workload/calls.ts";
+import type { ClusterHandle } from "../src/index.ts";
 
-const wait = { timeoutMs: 2_000 };
-
-/** The calls that `Load` makes in a program. A worker for `note` must put the key `done/INPUT`. */
-export function loadCalls({
-  store,
-  tasks,
-  coordination,
-}: Pick<ClusterServices, "store" | "tasks" | "coordination">) {
-  return {
-    get: async (key: string) => (await store.get(key, wait))?.value ?? null,
-    put: (key: string, value: string) => store.put(key, value, wait).then(() => null),
-    add: (id: string) => tasks.add("note", id, wait).then(() => null),
-    lock: (name: string) => coordination.withLock(name, ({ token }) => token, wait),
-    keys: async (prefix: string) => {
-      const keys: string[] = [];
-      for await (const { key } of store.entries({ prefix })) keys.push(key);
-      return keys;
-    },
-  };
+/** Starts the application of the suite `deployed`, and returns the calls that `Load` makes. */
+export async function loadCalls(cluster: ClusterHandle, options: ApplicationOptions) {
+  const { perform, read, finished } = await openApplication(cluster, options);
+  return { perform: (call: Call) => perform(call, { timeoutMs: 2_000 }), read, finished };
 }
 
-export type LoadCalls = ReturnType<typeof loadCalls>;
+export type LoadCalls = Awaited<ReturnType<typeof loadCalls>>;

@@ -1,7 +1,4 @@
-import { simulate } from "@coterie/simulation";
 import test from "ava";
-import { suite } from "../simulation/cluster.suite.ts";
-import { runLifetime } from "../simulation/lifetime.ts";
 import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./backup.cases.ts";
@@ -11,6 +8,7 @@ import "./commits.cases.ts";
 import "./continuous-backup.cases.ts";
 import "./damage.cases.ts";
 import "./damaged-logs.cases.ts";
+import "./deployed.cases.ts";
 import "./first-start.cases.ts";
 import "./founding.cases.ts";
 import "./in-memory.cases.ts";
@@ -28,6 +26,7 @@ import "./record.cases.ts";
 import "./restore-everywhere.cases.ts";
 import "./shard-backups.cases.ts";
 import "./shards.cases.ts";
+import "./tokens.cases.ts";
 import "./zones.cases.ts";
 
 test("one process with data becomes three, and then any of them may fail", async (t) => {
@@ -101,17 +100,3 @@ test("a node that leaves passes on its vote first", async (t) => {
   t.true(await nodes.up("a", "b"), "a node that starts again joins again");
   t.is(await nodes.ask("a", greeting), "hello");
 });
-
-test("clusters begin in any order, and lose no write while nodes fail, lose their disks and pass on votes", async (t) => {
-  const report = await simulate({ ...suite, seed: 1 });
-  t.true(report.ok, report.story);
-});
-
-for (const seed of [515, 1274, 1604])
-  test(`a cluster heals while nodes join, leave, fail and lose their disks (seed ${seed})`, async (t) => {
-    const { violation, story, counts } = await runLifetime(seed);
-    t.is(violation, undefined, story.join("\n"));
-    t.true(counts["answered calls"] > 0);
-  });
-
-import "./tokens.cases.ts";

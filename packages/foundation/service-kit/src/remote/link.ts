@@ -92,6 +92,7 @@ interface Connection {
  */
 export class Link implements Disposable {
   readonly clock: Clock;
+  readonly random: Random;
   readonly #options: LinkOptions;
   readonly #hello: Uint8Array;
   readonly #calls: OpenCalls<CallOptions> = new OpenCalls();
@@ -120,6 +121,7 @@ export class Link implements Disposable {
 
   constructor(options: LinkOptions) {
     this.clock = options.clock;
+    this.random = options.random;
     this.#options = options;
     this.#waiting = new Waiting(options.clock);
     const name = options.name ?? [0, 0, 0].map(() => options.random.uint32().toString(36)).join("");

@@ -2,8 +2,7 @@
 import { flushCompileCache } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Holding, LockLostError } from "@coterie/coordination";
-import { defineWorkflow, type Run, resultOf } from "@coterie/objects/workflows";
-import { openCluster } from "../../src/index.ts";
+import * as library from "../../src/index.ts";
 import { loadCalls } from "../load-calls.ts";
 import { serveCalls } from "../serve-calls.ts";
 import { type Event, note, now } from "./journal.ts";
@@ -13,9 +12,8 @@ const isWorker = name !== "web";
 const record = (event: Event, at?: number): void => note(process.env["JOURNAL"]!, name, event, at);
 let isClosing = false;
 
-const cluster = await openCluster();
-const services = await cluster.services(["store", "tasks", "coordination"]);
-const { store, tasks, coordination } = services;
+const cluster = await library.openCluster();
+const { tasks, coordination } = await cluster.services(["tasks", "coordination"]);
 
 /** Notes again and again that the lock is held. */
 async function hold({ name: lock, token, signal }: Holding, forMs: number, everyMs: number): Promise<void> {
@@ -47,23 +45,7 @@ async function keepLocking(lock: string, work: (holding: Holding) => Promise<voi
       });
 }
 
-async function order(run: Run, amount: number): Promise<number> {
-  let sum = 0;
-  for (const step of [1, 2, 3]) {
-    sum += await run.step(`step ${step}`, async () => {
-      record({ type: "step", run: run.id });
-      await sleep(Math.random() * 1_000);
-      return amount * step;
-    });
-    if (step === 2) await run.sleep("pause", 1_000);
-  }
-  return sum;
-}
-
-const objects = await cluster.objects(
-  { order: defineWorkflow({ run: order }) },
-  { runs: isWorker, lostAttemptsMax: 1_000 },
-);
+const load = await loadCalls(cluster, { library, isWorker, onWork: record });
 const ownLock = Promise.withResolvers<void>();
 void keepLocking(`own/${name}`, (holding) => {
   ownLock.resolve();
@@ -71,15 +53,6 @@ void keepLocking(`own/${name}`, (holding) => {
 });
 
 if (isWorker) {
-  await tasks.work(
-    "note",
-    async ({ input, attempt }) => {
-      if (attempt > 1) record({ type: "redelivered" });
-      await sleep(Math.random() * 500);
-      await store.put(`done/${input}`, "");
-    },
-    { concurrency: 32 },
-  );
   await tasks.work("tick", ({ id, scheduledAt }) =>
     record({ type: "tick", id, scheduledAt: Number(scheduledAt) }),
   );
@@ -87,20 +60,17 @@ if (isWorker) {
   for (const lock of ["a", "b"]) void keepLocking(lock, count);
 } else {
   // Killed workers must not use up a job's attempts.
-  for (const queue of ["note", "tick"])
-    await tasks.configure(queue, { attemptsMax: 1_000, lostAttemptsMax: 1_000 });
+  await tasks.configure("tick", { attemptsMax: 1_000, lostAttemptsMax: 1_000 });
 }
 
 /** Only waits for changes, so the load balancer ends its connections. */
-const idle = isWorker ? undefined : await (await openCluster()).coordination();
+const idle = isWorker ? undefined : await (await library.openCluster()).coordination();
 const changes = idle?.files.watch("/news")[Symbol.asyncIterator]();
 const firstChange = changes?.next();
 
 const calls = {
-  ...loadCalls(services),
+  ...load,
   ready: () => ownLock.promise,
-  start: (id: string, amount: number) => objects.get("order", id).start(amount),
-  result: (id: string) => resultOf(objects, "order", id, { timeoutMs: 60_000 }),
   waitingTicks: async () => (await tasks.counts("tick")).waiting,
   /** Whether the idle client's watch still works. */
   async isIdleClientTold() {

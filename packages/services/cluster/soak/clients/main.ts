@@ -161,17 +161,6 @@ async function firesWithoutWorkers(web: Client, random: Random): Promise<boolean
   return false;
 }
 
-/** Starts a workflow each second. Returns the numbers of those whose start was acknowledged. */
-async function startWorkflows(web: Client, until: number): Promise<number[]> {
-  const acknowledged: number[] = [];
-  for (let run = 1; now() < until; run++, await sleep(1_000))
-    await web.call("start", String(run), run).then(
-      () => acknowledged.push(run),
-      (error) => whisper(`workflow ${run} has not started: ${error}`),
-    );
-  return acknowledged;
-}
-
 async function run(idleCuts: () => number): Promise<void> {
   await Promise.all(nodes.map((_, i) => startNode(i)));
   const web = await startClient("web");
@@ -193,21 +182,11 @@ async function run(idleCuts: () => number): Promise<void> {
       );
     }
   };
-  const [runs] = await Promise.all([
-    startWorkflows(web, until),
-    restartNodes(until, random.fork("nodes")),
-    rounds(random.fork("workers")),
-  ]);
+  await Promise.all([restartNodes(until, random.fork("nodes")), rounds(random.fork("workers"))]);
 
   const end = Date.now();
   await Promise.all([startClient(), startClient()]);
   problems.push(...(await load.judge(web)));
-  for (const run of runs) {
-    const result = await web.call("result", String(run)).catch(String);
-    if (result === 6 * run) continue;
-    problems.push(`workflow ${run} has the result ${result}; later ones were not checked`);
-    break;
-  }
   if (!(await web.call("isIdleClientTold"))) problems.push("the idle client's watch has missed a change");
   // Tasks that a killed worker held come back when their lease ends.
   const judge = (): readonly string[] => faultsIn(readJournal(journal), from, end);
@@ -215,7 +194,7 @@ async function run(idleCuts: () => number): Promise<void> {
   problems.push(...judge());
   for (const process of [...clients.splice(0), ...nodes]) await stop(process, "SIGTERM");
 
-  say(`${started} workers, at most ${most} at once; ${runs.length} workflows; ${load.answered} calls`);
+  say(`${started} workers, at most ${most} at once; ${load.answered} calls`);
   say(
     `${lostInOutages(readJournal(journal)).length} locks were lost while the nodes themselves could not write`,
   );

@@ -64,7 +64,7 @@ export function clientHost(link: Link, local?: LocalNode, logger?: Logger): Host
     id: link.id,
     epoch: 1,
     clock: link.clock,
-    random: seededRandom(crypto.randomUUID()),
+    random: link.random.fork("host"),
     get transport(): never {
       throw onlyOnNodes("host.transport", local);
     },

@@ -58,6 +58,7 @@ export class ClusterClient implements ClusterHandle {
   readonly #view: NodeView;
   readonly #local: LocalNode | undefined;
   #tasks: TasksHandle | undefined;
+  #backups = 0;
   #closed: Promise<void> | undefined;
 
   /** The link must have connected, so that the host has its id. */
@@ -210,7 +211,7 @@ export class ClusterClient implements ClusterHandle {
   }
 
   async *backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
-    yield* remoteBackup(this.#link, this.#begin(wait).timeoutMs, wait.signal);
+    yield* remoteBackup(this.#link, ++this.#backups, this.#begin(wait).timeoutMs, wait.signal);
   }
 
   /** No other process reports the metrics of a node that is shared, or in a thread. */

@@ -120,15 +120,14 @@ export class NodeView {
   }
 }
 
-let backups = 0;
-
-/** Reads a backup from the client's node. `timeoutMs` limits the time until it begins. */
+/** Reads a backup from the client's node. `number` counts the client's backups. `timeoutMs` limits the time until it begins. */
 export async function* remoteBackup(
   link: Link,
+  number: number,
   timeoutMs: number,
   signal: AbortSignal | undefined,
 ): AsyncIterable<Uint8Array> {
-  const request = { number: ++backups, timeoutMs: Math.min(Math.ceil(timeoutMs), Number.MAX_SAFE_INTEGER) };
+  const request = { number, timeoutMs: Math.min(Math.ceil(timeoutMs), Number.MAX_SAFE_INTEGER) };
   try {
     for (let isFirst = true; ; isFirst = false) {
       const options = { signal, timeoutMs: isFirst ? timeoutMs : chunkMs, errors: clusterErrors };

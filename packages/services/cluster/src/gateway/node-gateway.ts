@@ -148,14 +148,32 @@ export class NodeGateway implements Disposable {
     return true;
   }
 
-  async #accept(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+  /**
+   * Decides whether this node takes a client from another machine. `hash` is that of its token. Throws `AccessDeniedError`, or
+   * another error if the client should try another node.
+   */
+  async admit(hash: string | undefined): Promise<Access> {
     const { gateway } = this;
     gateway.closed.throwIfAborted();
     if (this.#refusal) throw this.#refusal;
     if (this.#isCutOff) throw this.#cutOff();
     if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
-    const access = await this.#parts.tokens.accessOf(credentialOf(request));
+    const access = await this.#parts.tokens.accessOf(hash);
     await this.#demandCaughtUp();
+    return access;
+  }
+
+  /** Serves a client that was admitted. Call the returned function when the connection has ended. */
+  acceptRemote(carrier: Carrier, access: Access, address: string): () => void {
+    this.#remote.add(carrier);
+    this.#serve(carrier, access, address);
+    if (this.#refusal) this.refuseRemote();
+    else this.#checkLater();
+    return () => void this.#remote.delete(carrier);
+  }
+
+  async #accept(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    const access = await this.admit(credentialOf(request));
     this.#sockets ??= import("ws").then(({ WebSocketServer }) => {
       const options = { noServer: true, clientTracking: false, perMessageDeflate: false };
       return new WebSocketServer({
@@ -165,12 +183,10 @@ export class NodeGateway implements Disposable {
       });
     });
     (await this.#sockets).handleUpgrade(request, socket, head, (opened) => {
-      const carrier = webSocketCarrier(opened);
-      this.#remote.add(carrier);
-      opened.once("close", () => this.#remote.delete(carrier));
-      this.#serve(carrier, access, request.socket.remoteAddress ?? "");
-      if (this.#refusal) this.refuseRemote();
-      else this.#checkLater();
+      opened.once(
+        "close",
+        this.acceptRemote(webSocketCarrier(opened), access, request.socket.remoteAddress ?? ""),
+      );
     });
   }
 

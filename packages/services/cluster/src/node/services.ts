@@ -47,6 +47,11 @@ export interface ServicesOptions {
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
 }
 
+export interface SnapshotOptions {
+  readonly snapshotEntries: number;
+  readonly trailingEntries: number;
+}
+
 export interface ServicesParts extends JumpParts {
   readonly host: Host;
   readonly raft: RaftGroups;
@@ -56,7 +61,10 @@ export interface ServicesParts extends JumpParts {
   readonly quotas: QuotaKeeper;
   readonly shards: ShardKeeper;
   /** Without `stateFolder`, the services keep their state in memory by default. */
-  readonly options: ServicesOptions & { readonly stateFolder?: string | undefined };
+  readonly options: ServicesOptions & {
+    readonly stateFolder?: string | undefined;
+    readonly snapshots?: SnapshotOptions | undefined;
+  };
   /** Returns the other nodes that are up. */
   readonly peers: () => readonly NodeId[];
   /** Discards a group whose files are damaged, so that it can be opened again. Otherwise throws `error`. */
@@ -204,7 +212,7 @@ export class Services implements AsyncDisposable {
       _: Host,
       { group, ...rest }: GroupOptions<Command, Result, Query, Answer>,
     ): Promise<Consensus<Command, Result, Query, Answer>> => {
-      const member = await raft.open(group, rest).catch((error: unknown) => {
+      const member = await raft.open(group, { ...rest, ...options.snapshots }).catch((error: unknown) => {
         failed.set(error, group);
         throw error;
       });

@@ -39,7 +39,7 @@ import { Origin } from "./origin.ts";
 import { QuotaKeeper } from "./quota-keeper.ts";
 import { demandCompleteRecovery, recovered } from "./recovery.ts";
 import { type SeedAddresses, SeedSearch } from "./seed-search.ts";
-import type { ServicesOptions } from "./services.ts";
+import type { ServicesOptions, SnapshotOptions } from "./services.ts";
 
 /** Few heartbeats keep an idle node cheap. Commits are announced, so that workers and watchers do not wait for a heartbeat. */
 const timing: RaftGroupsOptions = {
@@ -96,6 +96,9 @@ export interface NodeStartOptions extends StartOptions {
   readonly onRestored?: ((time: number) => void) | undefined;
   /** The clock by which the replicated logs measure delays and leases. Default: the host's clock. */
   readonly logClock?: Clock | undefined;
+  /** These let a simulation take snapshots and free its journal after a few entries. */
+  readonly snapshots?: SnapshotOptions | undefined;
+  readonly journal?: Pick<RaftGroupsOptions, "journalSegmentBytes" | "journalBytesMax"> | undefined;
   /** Also gets the lines of the option `log`, with their levels. */
   readonly decisionLog?: Log | undefined;
 }
@@ -112,7 +115,14 @@ export async function startCluster(
   options: StartOptions,
   closed: () => Promise<void> = async () => {},
 ): Promise<ClusterHandle> {
-  const { continuousBackup: backup, continuousRestore, logClock, decisionLog } = options as NodeStartOptions;
+  const {
+    continuousBackup: backup,
+    continuousRestore,
+    logClock,
+    snapshots,
+    journal,
+    decisionLog,
+  } = options as NodeStartOptions;
   const { voters, steadyMs, replaceAfterMs } = options;
   const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
   const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);
@@ -172,7 +182,10 @@ export async function startCluster(
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
     options.watchProblems?.((text) => log.write(text, true, "refusal"));
     const logHost = logClock ? withHost(host, { clock: logClock }) : host;
-    const raft = await damagedLogs.openAll(() => createRaftGroups(logHost, timing), signal);
+    const raft = await damagedLogs.openAll(
+      () => createRaftGroups(logHost, { ...timing, ...journal }),
+      signal,
+    );
     opened = raft;
     if (restore && origin.isDecided)
       log.write(`${host.id} does not restore the backup, because its folder is not empty.`);
@@ -188,6 +201,7 @@ export async function startCluster(
     await quotas.start();
     const openRecord = (): Promise<ClusterNodeParts["record"]> =>
       raft.open(recordGroup, {
+        ...snapshots,
         voters: origin.firstVoters,
         stateMachine: clusterRecord(() => node?.onRecord()),
       });

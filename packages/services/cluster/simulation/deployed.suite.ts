@@ -1,0 +1,56 @@
+import { type Operation, pick, type Suite } from "@coterie/simulation";
+import { Deployment, progressMs } from "./deployed/deployment.ts";
+import { type Incident, incidents } from "./deployed/incidents.ts";
+import { Life } from "./deployed/life.ts";
+import type { Process } from "./deployed/processes.ts";
+import { choices, type DeployedSettings, otherMachines } from "./deployed/settings.ts";
+import { type Call, drawCall } from "./workload/calls.ts";
+
+const incidentKinds = Object.keys(incidents) as Incident["op"][];
+
+/** The default deployment, from its first start to the restore of its backup. README.md describes its phases. */
+export const suite: Suite<Process, Call | Incident> = {
+  name: "deployed",
+  nodes: [1, 1, 1, 3, 3, 3, 3, 5],
+  settings: choices,
+  hints: true,
+  intensity: 0.4,
+  durationMs: 15_000,
+  calls: 60,
+  exceptions: {
+    "first-use-needs-all":
+      "A service was first used while a node was away. Its newer commands fail until that node has confirmed its version.",
+  },
+  livenessMs: progressMs,
+  node: (host) => ({ host }),
+  isChief: ({ host, node }) => node?.tokenKeeper.record.status().leader === host.id,
+  workload: {
+    draw: (random, { index: id }) =>
+      random.float() < 0.12 ? { op: pick(random, incidentKinds), id } : drawCall(random, id),
+    perform() {},
+  },
+  script(plan) {
+    const settings = plan.settings as DeployedSettings;
+    const { commitBytes, checkpointBytes, date } = settings;
+    const history: Operation<Call>[] = [];
+    let deployment: Deployment;
+    return {
+      machines: otherMachines,
+      history,
+      world: {
+        start: (host) => deployment.boot(host),
+        machines: {
+          stateFiles: { commitBytes, checkpointBytes },
+          diskBytes: 2 ** 30,
+          health: true,
+          beginsAt: Date.parse(date),
+        },
+      },
+      async run(stage) {
+        deployment = new Deployment(stage, settings, plan.nodes, history);
+        using _ = deployment.cleanup;
+        await new Life(deployment, plan).run();
+      },
+    };
+  },
+};

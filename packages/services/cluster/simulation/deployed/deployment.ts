@@ -1,0 +1,278 @@
+import type { Host, NodeId, Random } from "@coterie/host";
+import { type CrashKind, type Operation, type Stage, type World, watchTimers } from "@coterie/simulation";
+import type { ClusterStatus } from "../../src/index.ts";
+import { recoverOn } from "../../src/node/recovery.ts";
+import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
+import { outcomeOf } from "../workload/audit.ts";
+import type { Call } from "../workload/calls.ts";
+import { SimulatedBucket } from "./bucket.ts";
+import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
+import { clients, type DeployedSettings } from "./settings.ts";
+
+/** Ends a world. */
+export class Violation extends Error {
+  readonly kind: string;
+
+  constructor(kind: string, message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+/** The errors that faults may cause. Any other error of a call is a violation. */
+const transientErrors: ReadonlySet<string> = new Set([
+  ...[
+    "Error",
+    "TimeoutError",
+    "StoppedError",
+    "OutcomeUnknownError",
+    "LeaseLostError",
+    "LockLostError",
+    "LockTimeoutError",
+    "MembersBehindError",
+  ],
+]);
+
+export const isTransient = (error: unknown): boolean => transientErrors.has((error as Error).name);
+
+/** The time in which a healthy cluster must do anything that a world waits for. */
+export const progressMs = 60_000;
+const callMs = 5_000;
+const isVerbose: boolean = process.env["DEPLOYED_LOG"] !== undefined;
+
+/** The machines of one world, and what their operator knows. Its methods wait in virtual time. */
+export class Deployment implements Environment {
+  readonly stage: Stage<Process>;
+  readonly world: World<Process>;
+  readonly settings: DeployedSettings;
+  readonly random: Random;
+  readonly cleanup: DisposableStack = new DisposableStack();
+  bucket: SimulatedBucket = new SimulatedBucket();
+  /** The nodes that should run. */
+  nodes: readonly NodeId[];
+  founders: readonly NodeId[];
+  /** The clients that should run. */
+  clients: readonly NodeId[] = Object.keys(clients);
+  /** Machines that stay down even if a fault ends. */
+  readonly keptDown: Set<NodeId> = new Set();
+  /** All calls, with what their callers were told. */
+  readonly told: Operation<Call>[];
+  /** The same calls, with the effects that the current cluster must show. */
+  history: Operation<Call>[] = [];
+  /** The node that has lost data, until it is ready again. */
+  rebuilding: NodeId | undefined;
+  /** Nodes on whose disk a bit has flipped. */
+  readonly damaged: Set<NodeId> = new Set();
+  /** Created tokens by their texts, with the times at which their creation and revocation were confirmed. */
+  readonly tokens: Map<string, { readonly createdAt: number; revokedAt?: number }> = new Map();
+  /** The latest backup file, and when it was taken. */
+  file: { readonly chunks: readonly Uint8Array[]; readonly from: number; readonly to: number } | undefined;
+  restore: ((host: Host) => Pick<NodeStartOptions, "restore" | "continuousRestore">) | undefined;
+  /** The node that recovers its folder at its next start. */
+  survivor: NodeId | undefined;
+  lastId = 200;
+  /** Whether the faults have ended on all machines. */
+  isCalm = false;
+  /** The wall time at the world's start, once the clocks have been set. */
+  #beganAt: number | undefined;
+  readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
+
+  constructor(stage: Stage<Process>, settings: DeployedSettings, nodes: number, told: Operation<Call>[]) {
+    this.stage = stage;
+    this.world = stage.world;
+    this.settings = settings;
+    this.told = told;
+    this.random = stage.world.random.fork("deployment");
+    this.nodes = stage.world.ids.slice(0, nodes);
+    this.founders = this.nodes.slice(0, 3);
+  }
+
+  note(id: NodeId, text: string): void {
+    if (isVerbose) console.error(`${(this.world.now / 1_000).toFixed(3)} ${id}: ${text}`);
+    this.world.trace?.add({ what: "note", text: `${id}: ${text}` });
+  }
+
+  /** Counts what the operator does. */
+  did(what: string, id: NodeId = "operator"): void {
+    this.stage.count(what);
+    this.note(id, what);
+  }
+
+  /** Starts the program of a machine. */
+  boot(host: Host): Process {
+    const { id } = host;
+    const process: Process = { host };
+    this.#setClock(host);
+    host.health!.watch((text) => {
+      const { health_damage_found: found, health_repairs: repairs } = host.metrics!();
+      if (found! + repairs! !== 0 && !this.damaged.has(id))
+        this.stage.violate("repair without damage", `${id}: ${text}`);
+    });
+    this.#timers.set(process, watchTimers(host.clock));
+    if (this.keptDown.has(id) || ![...this.nodes, ...this.clients].includes(id))
+      this.world.crash(id, "process");
+    else void this.#run(process);
+    return process;
+  }
+
+  async #run(process: Process): Promise<void> {
+    const { host } = process;
+    const { id } = host;
+    this.note(id, "starts");
+    try {
+      if (id === this.survivor) await recoverOn(host.disk, id, true);
+      if (id in clients) await startClient(process, this);
+      else
+        await startNode(process, this, {
+          founders: this.founders.includes(id) ? this.founders : [],
+          ...this.restore?.(host),
+        });
+      if (id !== "admin") await startApplication(process, this.settings);
+      this.note(id, "has started");
+    } catch (error) {
+      if (process.isClosing || this.world.host(id) !== host) return;
+      this.note(id, `has not started: ${error}`);
+      if (!isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
+      // A program whose first calls time out exits, and its supervisor starts it again.
+      await this.restart(id, "process", 100);
+    }
+  }
+
+  /** Makes all wall clocks agree, also those of machines that start later. */
+  setClocks(beganAt: number): void {
+    this.#beganAt = beganAt;
+    for (const id of this.world.ids) this.#setClock(this.world.host(id));
+  }
+
+  #setClock(host: Host | undefined): void {
+    if (host && this.#beganAt) this.world.jump(host.id, this.#beganAt + this.world.now - host.clock.wall());
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.world.at(this.world.now + ms, resolve));
+  }
+
+  status(id: NodeId): ClusterStatus | undefined {
+    return this.world.node(id)?.node?.status();
+  }
+
+  timersOf(process: Process): number {
+    return this.#timers.get(process)!.size;
+  }
+
+  /** Runs `act` in a machine's process. Throws if that process has not started, or ends before `act` does. */
+  async on<Value>(id: NodeId, act: (process: Required<Process>) => Value | Promise<Value>): Promise<Value> {
+    const { world } = this;
+    const process = world.node(id);
+    if (!process?.cluster || !(process.application || id === "admin"))
+      throw new Error(`${id} has not started.`);
+    const { promise, resolve, reject } = Promise.withResolvers<Value>();
+    let isOver = false;
+    const watch = (): void => {
+      if (world.node(id) !== process) reject(new Error(`${id} has ended.`));
+      else if (!isOver) world.at(world.now + 500, watch);
+    };
+    watch();
+    world.on(id, async () => {
+      const result = (async () => act(process as Required<Process>))();
+      await result.catch(() => {});
+      isOver = world.node(id) === process;
+      if (isOver) world.at(world.now, () => resolve(result));
+    });
+    return promise;
+  }
+
+  /** Makes a call of the workload, and records it. Returns its error as a text. */
+  async call(id: NodeId, input: Call): Promise<string | undefined> {
+    const { world } = this;
+    if (!world.node(id)?.application || world.node(id)?.isClosing) return `${id} has not started`;
+    const operation: Operation<Call> = {
+      process: `${input.id}@${id}`,
+      input,
+      invokedAt: world.now,
+      outcome: "unknown",
+    };
+    this.told.push(operation);
+    this.history.push(operation);
+    try {
+      const output = await this.on(id, ({ application }) =>
+        application.perform(input, { timeoutMs: callMs }),
+      );
+      Object.assign(operation, { outcome: "ok", output, completedAt: world.now });
+      world.mix(`${JSON.stringify(output)}`);
+      this.note(id, `${input.op} ${input.id}: ${JSON.stringify(output)}`);
+      return undefined;
+    } catch (error) {
+      Object.assign(operation, { outcome: outcomeOf(input, error), completedAt: world.now });
+      const text = `${input.op} ${input.id} at ${id}: ${error}`;
+      this.note(id, text);
+      if (!isTransient(error)) this.stage.violate("unexpected error", `${text}\n${(error as Error).stack}`);
+      return text;
+    }
+  }
+
+  /** Repeats `check` until it finds nothing wrong. Throws a `Violation` of this kind once the time is over. */
+  async until(
+    kind: string,
+    check: () => string | undefined | void | Promise<string | undefined | void>,
+    withinMs: number = progressMs,
+  ): Promise<void> {
+    const end = this.world.now + withinMs;
+    for (let pauseMs = 100; ; pauseMs = Math.min(1_000, 2 * pauseMs)) {
+      const wrong = await (async () => check())().catch((error: unknown) => {
+        if (error instanceof Violation || !isTransient(error)) throw error;
+        return String(error);
+      });
+      if (wrong === undefined) return;
+      if (this.world.now >= end)
+        throw new Violation(kind, `after ${withinMs} ms: ${wrong}\n${this.#describe()}`);
+      await this.sleep(pauseMs);
+    }
+  }
+
+  #describe(): string {
+    const lines = this.nodes.map((id) => {
+      const { groups = {}, problems = [] } = this.status(id) ?? {};
+      const views = Object.entries(groups).map(
+        ([name, { leader, voters, appliedIndex, lastIndex }]) =>
+          `${name} ${leader} of ${voters} at ${appliedIndex}/${lastIndex}`,
+      );
+      const texts = [
+        ...(this.world.host(id)?.health?.problems ?? []),
+        ...problems.map(({ kind, name }) => `${kind} ${name}`),
+      ];
+      return `  ${id}: ${this.world.isUp(id) ? [...views, ...texts].join("; ") : "down"}`;
+    });
+    return lines.join("\n");
+  }
+
+  /** Ends a process. With `close`, the process first closes its node or client. */
+  async stop(id: NodeId, how: CrashKind | "close"): Promise<void> {
+    const process = this.world.node(id);
+    if (how === "close" && process?.cluster) {
+      const wasCalm = this.isCalm;
+      process.isClosing = true;
+      const closing = this.on(id, ({ cluster }) => cluster.close()).then(() => undefined, String);
+      // Container platforms kill a process after ten seconds.
+      const wrong = await Promise.race([closing, this.sleep(10_000).then(() => "it takes more than 10 s")]);
+      if (wrong && wasCalm) throw new Violation("no shutdown", `${id} has not closed: ${wrong}`);
+      if (this.world.node(id) !== process) return;
+    }
+    this.world.crash(id, how === "close" ? "process" : how);
+  }
+
+  async restart(id: NodeId, how: CrashKind | "close", afterMs: number): Promise<void> {
+    await this.stop(id, how);
+    await this.sleep(afterMs);
+    this.world.start(id);
+  }
+
+  /** A document has no majority. An edit may exist only on the node that has made it. */
+  loseEditsOf(id: NodeId): void {
+    this.history = this.history.map((one) =>
+      one.input.op === "edit" && one.outcome === "ok" && one.output === id
+        ? { ...one, outcome: "unknown" }
+        : one,
+    );
+  }
+}

@@ -1,0 +1,110 @@
+// How a world loses its cluster, and gets the data back.
+import type { NodeId } from "@coterie/host";
+import { pick } from "@coterie/simulation";
+import { Archive } from "../../src/backup/archive.ts";
+import { findProblems } from "../../src/backup/verify.ts";
+import { restoredHistory } from "../workload/audit.ts";
+import { drawCall } from "../workload/calls.ts";
+import { SimulatedBucket } from "./bucket.ts";
+import { type Deployment, Violation } from "./deployment.ts";
+import { readChunks, takeFile } from "./incidents.ts";
+import { backedUpAt, backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
+import { backupKey as key, type DeployedSettings, retentionMs } from "./settings.ts";
+
+/** Makes calls for a second, so that a backup is cut in the middle of work. */
+function makeCalls(deployment: Deployment): Promise<unknown> {
+  const { random, nodes } = deployment;
+  const calls = Array.from({ length: 16 }, async (_, i) => {
+    await deployment.sleep(i * 60);
+    await deployment.call(pick(random, nodes), drawCall(random, ++deployment.lastId));
+  });
+  const messages = async (): Promise<void> => {
+    // The continuous backup takes its points at whole and half seconds.
+    await deployment.sleep(980 - (deployment.world.host("admin")!.clock.wall() % 500));
+    for (let i = 0; i < 5; i++) await deployment.call(nodes[0]!, { op: "message", id: ++deployment.lastId });
+  };
+  return Promise.all([...calls, messages()]);
+}
+
+async function verifyBackup(deployment: Deployment): Promise<void> {
+  const { bucket, settings } = deployment;
+  const problems = await deployment.on("admin", ({ host }) =>
+    findProblems(new Archive({ bucket: bucket.at(host), key }, host.clock, host.failed)),
+  );
+  const wrong = problems.filter(
+    (text) => !(text.includes("has a gap") && settings.backlogBytesMax < 2 ** 20),
+  );
+  if (wrong.length > 0) throw new Violation("backup", wrong.join(" "));
+}
+
+/** Replaces the cluster with one node, whose data is from between `from` and `to`. */
+async function continueOn(deployment: Deployment, id: NodeId, from: number, to: number): Promise<void> {
+  const { world, random, tokens } = deployment;
+  for (const one of world.ids) world.crash(one);
+  await deployment.sleep(1_100);
+  deployment.history = restoredHistory(deployment.history, from, to);
+  for (const [name, { createdAt, revokedAt = 0 }] of tokens)
+    if (Math.max(createdAt, revokedAt) >= from) tokens.delete(name);
+  deployment.nodes = [id];
+  deployment.founders = [id];
+  world.start(id);
+  if (random.float() < 0.5) {
+    await deployment.sleep(random.between(1, 500));
+    deployment.did("interrupt a restore", id);
+    await deployment.restart(id, "power", 10);
+  }
+  await deployment.until("no restore", () => (deployment.status(id) ? undefined : `${id} has not started`));
+  for (const client of deployment.clients) world.start(client);
+  await nodesHeal(deployment);
+  [deployment.restore, deployment.survivor] = [undefined, undefined];
+  await callsSucceed(deployment);
+}
+
+/** Recovers the cluster from one of its nodes. */
+export async function recover(deployment: Deployment): Promise<void> {
+  const id = pick(deployment.random, deployment.status(deployment.nodes[0]!)!.groups["cluster"]!.voters);
+  const from = deployment.world.now;
+  await deployment.on(id, ({ cluster }) => cluster.ready());
+  await Promise.race([makeCalls(deployment), deployment.sleep(700)]);
+  deployment.did("recover", id);
+  deployment.survivor = id;
+  deployment.bucket = new SimulatedBucket();
+  await continueOn(deployment, id, from, deployment.world.now);
+}
+
+/** Loses all nodes, and restores a backup on the machine `id`. */
+export async function restore(
+  deployment: Deployment,
+  id: NodeId,
+  how: DeployedSettings["ending"],
+): Promise<void> {
+  const { world, bucket, random } = deployment;
+  await backupCatchesUp(deployment);
+  await verifyBackup(deployment);
+  deployment.did("restore", id);
+  const calls = makeCalls(deployment);
+  await deployment.sleep(random.between(500, 1_200));
+  if (how === "file") {
+    if (!deployment.file || random.float() < 0.5) await takeFile(deployment, "admin");
+    const { chunks, from, to } = deployment.file!;
+    deployment.restore = () => ({ restore: () => readChunks(chunks) });
+    deployment.bucket = new SimulatedBucket();
+    return continueOn(deployment, id, from, to);
+  }
+  let [from, to] = [backedUpAt(deployment), world.now + 2];
+  const at = how === "earlier point" ? world.host("admin")!.clock.wall() : undefined;
+  if (how === "earlier point") {
+    await callsSucceed(deployment);
+    await deployment.sleep(random.between(500, retentionMs / 2));
+  } else if (how === "after closing") {
+    await calls;
+    from = world.now;
+    // The node that uploads must close while it has a majority.
+    await deployment.stop(deployment.status(deployment.nodes[0]!)!.groups["cluster"]!.leader!, "close");
+    to = world.now;
+  }
+  deployment.restore = (host) => ({
+    continuousRestore: { settings: () => ({ bucket: bucket.at(host), key, at }) },
+  });
+  await continueOn(deployment, id, from, to);
+}

@@ -1,0 +1,123 @@
+// What happens among the simulator's own faults. An incident may fail with a transient error.
+import type { NodeId, Random } from "@coterie/host";
+import { pick } from "@coterie/simulation";
+import type { Shards } from "../../../store/src/node/shards.ts";
+import { checkBackup } from "../../src/index.ts";
+import { bucketFaults } from "./bucket.ts";
+import type { Deployment } from "./deployment.ts";
+import { spares } from "./settings.ts";
+import { useToken } from "./tokens.ts";
+
+/** Takes a backup file on a node or through a client. */
+export async function takeFile(deployment: Deployment, id: NodeId): Promise<void> {
+  const from = deployment.world.now;
+  const chunks = await deployment.on(id, ({ cluster }) =>
+    Array.fromAsync(cluster.backup({ timeoutMs: 10_000 }), (chunk) => Uint8Array.from(chunk)),
+  );
+  await checkBackup(readChunks(chunks));
+  deployment.file = { chunks, from, to: deployment.world.now };
+}
+
+export async function* readChunks(chunks: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
+  yield* chunks;
+}
+
+export function addNodes(deployment: Deployment, ids: readonly NodeId[]): void {
+  // The operator of a single founder removes this setting when adding nodes.
+  if (deployment.founders.length === 1) deployment.founders = [];
+  deployment.nodes = [...new Set([...deployment.nodes, ...ids])];
+  for (const id of ids) deployment.world.start(id);
+}
+
+/** Data survives the loss of one disk at a time, once every group has three voters. */
+export async function loseData(
+  deployment: Deployment,
+  id: NodeId,
+  how: "wipe" | "rot",
+  downMs: number,
+): Promise<void> {
+  const { world } = deployment;
+  const groups = deployment.nodes.flatMap((one) => Object.values(deployment.status(one)?.groups ?? {}));
+  const isReplicated = groups.every(({ voters, isChanging }) => voters.length >= 3 && !isChanging);
+  if (deployment.rebuilding || !isReplicated || !(deployment.isCalm || deployment.founders.length === 3))
+    return;
+  deployment.rebuilding = id;
+  deployment.did(how, id);
+  world.crash(id);
+  deployment.loseEditsOf(id);
+  if (how === "wipe") world.wipe(id);
+  else {
+    deployment.damaged.add(id);
+    deployment.note(id, `a bit flips: ${JSON.stringify(world.platter(id).rot())}`);
+  }
+  await deployment.sleep(downMs);
+  world.start(id);
+}
+
+const someTime = (random: Random): number => 8_000 ** random.float();
+const someClient = (random: Random): NodeId => pick(random, ["worker", "web"]);
+const keyBounds = [
+  "$objects/",
+  "app/",
+  "app/done/",
+  "app/leased/",
+  "app/news",
+  "app/register/",
+  "app/right/",
+  "b",
+];
+
+export const incidents = {
+  "close a node": (deployment, id, random) => deployment.restart(id, "close", someTime(random)),
+  "stop a client": (deployment, _, random) =>
+    deployment.restart(someClient(random), pick(random, ["close", "process"] as const), someTime(random)),
+  async "pause a client"(deployment, _, random) {
+    const id = someClient(random);
+    deployment.world.pause(id);
+    await deployment.sleep(pick(random, [500, 4_000, 12_000]));
+    deployment.world.resume(id);
+  },
+  async "fail the bucket"(deployment, _, random) {
+    deployment.bucket.fault = { kind: pick(random, bucketFaults), chance: pick(random, [0.3, 1]) };
+    await deployment.sleep(random.between(500, 8_000));
+    deployment.bucket.fault = undefined;
+  },
+  "move the leaders": (deployment, id, random) =>
+    deployment.on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership()),
+  "take a backup file": (deployment, id, random) => takeFile(deployment, pick(random, [id, "admin"])),
+  "use a token": (deployment, _, random) => useToken(deployment, pick(random, ["keep", "revoke"] as const)),
+  "lose data": (deployment, id, random) =>
+    loseData(deployment, id, pick(random, ["wipe", "rot"] as const), someTime(random)),
+  async "change the members"(deployment, id, random) {
+    const { nodes } = deployment;
+    if (nodes.length <= 3) {
+      if (deployment.status(id) && random.float() < 0.3)
+        addNodes(deployment, nodes.length === 1 ? spares : ["s1"]);
+      return;
+    }
+    // A node that starts again joins again.
+    await deployment
+      .on(id, ({ cluster }) => cluster.leave({ timeoutMs: 8_000 }))
+      .finally(() => deployment.restart(id, "close", 500));
+  },
+  // The store moves keys by itself only when it has megabytes.
+  async "move keys"(deployment, id, random) {
+    if (deployment.settings.shards === 1) return;
+    await deployment.on(id, async ({ cluster }) => {
+      const { base } = (await cluster.store()) as unknown as { base: Shards };
+      for (let i = random.between(0, 1); i + 1 < keyBounds.length; i += 2) {
+        const [keys, to] = [
+          { from: keyBounds[i]!, to: keyBounds[i + 1]! },
+          random.between(0, base.all.length - 1),
+        ];
+        const from = base.all.findIndex(({ owned }, shard) => shard !== to && owned.has(keys));
+        if (from >= 0) await base.migrate(from, keys, to, { timeoutMs: 5_000 });
+      }
+    });
+  },
+} satisfies Record<string, (deployment: Deployment, id: NodeId, random: Random) => Promise<void>>;
+
+export interface Incident {
+  readonly op: keyof typeof incidents;
+  readonly id: number;
+}

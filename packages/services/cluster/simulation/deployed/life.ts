@@ -1,0 +1,229 @@
+import type { NodeId } from "@coterie/host";
+import { calmNetwork, type Pair, type Plan, pick, shuffle } from "@coterie/simulation";
+import type { ClusterStatus } from "../../src/index.ts";
+import { audit, auditNumbers } from "../workload/audit.ts";
+import type { Call } from "../workload/calls.ts";
+import { type Deployment, isTransient, Violation } from "./deployment.ts";
+import { recover, restore } from "./endings.ts";
+import { type Incident, incidents } from "./incidents.ts";
+import { procedures } from "./procedures.ts";
+import { backupCatchesUp, callsSucceed, countsReturn, nodesHeal, workEnds } from "./progress.ts";
+import { auditTokens } from "./tokens.ts";
+
+const generations = 3;
+/** Each wait has its own limit. This one catches a call that ignores its timeout. */
+const lifeMsMax = 900_000;
+
+/** The phases of one world, from the first start of its cluster to the audit of the restored one. */
+export class Life {
+  readonly #deployment: Deployment;
+  readonly #plan: Plan<Call | Incident>;
+  /** The last status of each node, also if it is down. */
+  readonly #statuses: Map<NodeId, ClusterStatus> = new Map();
+  /** The indexes of the snapshots that were seen, by node and group. */
+  readonly #snapshots: Map<string, Set<number>> = new Map();
+  /** The nodes on which the application has ever started. */
+  readonly #started: Set<NodeId> = new Set();
+  readonly #steps: Promise<unknown>[] = [];
+  #phase = "faults";
+  #hasChangedMembers = false;
+
+  constructor(deployment: Deployment, plan: Plan<Call | Incident>) {
+    this.#deployment = deployment;
+    this.#plan = plan;
+  }
+
+  async run(): Promise<void> {
+    const { world, stage, clients } = this.#deployment;
+    let isOver = false;
+    // TCP hides lost packets from a client. Its connections are cut instead.
+    const reliable = { ...calmNetwork, delay: this.#plan.network.delay };
+    for (const client of clients) for (const id of world.ids) world.network.remodel([client, id], reliable);
+    for (const step of this.#plan.steps)
+      if (step.do === "call")
+        world.at(step.atMs, () =>
+          this.#steps.push(this.#take(step.call, step.node).catch((error) => this.#fail(error))),
+        );
+    world.at(0, async () => {
+      this.#observe();
+      await this.#live().catch((error) => this.#fail(error));
+      isOver = true;
+    });
+    await world.run(lifeMsMax, () => stage.stop() || isOver);
+    if (!isOver) this.#fail(new Violation("no progress", "a call has never ended"));
+  }
+
+  #fail(error: Error): void {
+    const [kind, text] =
+      error instanceof Violation ? [error.kind, error.message] : ["unexpected error", error.stack];
+    this.#deployment.stage.violate(kind, `${this.#phase}: ${text}`);
+  }
+
+  #begin(phase: string): void {
+    this.#phase = phase;
+    this.#deployment.note("phase", phase);
+  }
+
+  async #live(): Promise<void> {
+    const deployment = this.#deployment;
+    const { procedure, ending, shards } = deployment.settings;
+    await deployment.sleep(this.#plan.durationMs);
+    if (this.#plan.livenessMs === 0) return;
+    this.#begin("healthy majority");
+    this.#setClocks();
+    await this.#serveWithMajority();
+    this.#begin("healing");
+    await this.#healAll();
+    deployment.isCalm = true;
+    this.#begin(procedure);
+    await procedures[procedure](deployment);
+    await nodesHeal(deployment);
+    this.#begin("generations");
+    await this.#completeGenerations();
+    await this.#audit();
+    if (ending === "twice" || (ending === "after recovery" && shards === 1 && deployment.nodes.length > 1)) {
+      this.#begin(ending === "twice" ? "first restore" : "recovery");
+      await (ending === "twice" ? restore(deployment, "r2", ending) : recover(deployment));
+      await this.#audit();
+    }
+    this.#begin(`restore (${ending})`);
+    await restore(deployment, "r1", ending);
+    await this.#audit();
+    await backupCatchesUp(deployment);
+    this.#begin("shutdown");
+    for (const id of [...deployment.clients, ...deployment.nodes]) await deployment.stop(id, "close");
+  }
+
+  /** Takes a step of the plan. It has random numbers of its own, so that it stays the same when other steps are removed. */
+  async #take({ op, id }: Call | Incident, node: NodeId): Promise<unknown> {
+    const deployment = this.#deployment;
+    const { world } = deployment;
+    const random = world.random.fork(`step ${id}`);
+    if (op in incidents) {
+      deployment.did(op, node);
+      this.#hasChangedMembers ||= op === "change the members";
+      return incidents[op as Incident["op"]](deployment, node, random).catch((error: Error) => {
+        deployment.note(node, `${op}: ${error}`);
+        const isRefusal = ["ClusterMemberError", "ClusterBackupError"].includes(error.name);
+        if (error instanceof Violation || !(isTransient(error) || isRefusal)) throw error;
+      });
+    }
+    const caller = op === "edit" ? node : pick(random, [node, node, "web", "worker"]);
+    if (random.float() < 0.25)
+      world.at(world.now + 40 * random.float() ** 2, () =>
+        world.on(caller, (process) => process.cutConnections?.()),
+      );
+    return deployment.call(caller, { op: op as Call["op"], id });
+  }
+
+  #observe(): void {
+    const deployment = this.#deployment;
+    const { world } = deployment;
+    world.at(world.now + 500, () => this.#observe());
+    for (const id of deployment.nodes) {
+      const status = deployment.status(id);
+      if (world.node(id)?.application) this.#started.add(id);
+      if (status) this.#statuses.set(id, status);
+      for (const [group, { snapshotIndex }] of Object.entries(status?.groups ?? {}))
+        if (snapshotIndex > 0)
+          this.#snapshots.set(
+            `${id} ${group}`,
+            (this.#snapshots.get(`${id} ${group}`) ?? new Set<number>()).add(snapshotIndex),
+          );
+    }
+  }
+
+  /** Sets all wall clocks to a time that none has reached. Delays that follow a wrong clock would otherwise look like stuck work. */
+  #setClocks(): void {
+    const aheadMs = this.#plan.steps.reduce(
+      (sum, step) => sum + (step.do === "jump" ? Math.max(0, step.byMs) : step.do === "drift" ? 500 : 0),
+      0,
+    );
+    this.#deployment.setClocks(Date.parse(this.#deployment.settings.date) + aheadMs);
+  }
+
+  async #healAll(): Promise<void> {
+    const deployment = this.#deployment;
+    deployment.keptDown.clear();
+    deployment.stage.heal(deployment.world.ids);
+    this.#setClocks();
+    await Promise.all(this.#steps);
+    await nodesHeal(deployment);
+  }
+
+  /** As many nodes as can fail while every group keeps a majority, in the view of every node. */
+  #drawMinority(): NodeId[] {
+    const { nodes, random, rebuilding } = this.#deployment;
+    const groups = nodes.flatMap((id) =>
+      Object.values((this.#deployment.status(id) ?? this.#statuses.get(id))?.groups ?? {}),
+    );
+    const minority: NodeId[] = [];
+    for (const id of rebuilding ? [rebuilding] : shuffle(random, nodes)) {
+      const more = [...minority, id];
+      const keepsMajority = (voters: readonly NodeId[]): boolean =>
+        2 * voters.filter((one) => more.includes(one)).length < Math.max(1, voters.length);
+      if (keepsMajority(nodes) && groups.every(({ voters }) => keepsMajority(voters))) minority.push(id);
+    }
+    return minority;
+  }
+
+  async #serveWithMajority(): Promise<void> {
+    const deployment = this.#deployment;
+    const { world, stage, settings } = deployment;
+    // Founding needs all founders, and nodes that come and go change what a majority is.
+    if (this.#hasChangedMembers || deployment.nodes.some((id) => !this.#statuses.has(id)))
+      await this.#healAll();
+    else if (deployment.nodes.some((id) => !this.#started.has(id))) {
+      stage.except("first-use-needs-all");
+      await this.#healAll();
+    }
+    const minority = this.#drawMinority();
+    const majority = deployment.nodes.filter((id) => !minority.includes(id));
+    deployment.note("operator", `[${minority}] are ${settings.minority}`);
+    stage.heal(world.ids.filter((id) => !minority.includes(id)));
+    for (const id of minority) {
+      const how = settings.minority;
+      if (how === "down") {
+        deployment.keptDown.add(id);
+        world.crash(id);
+      }
+      if (how === "paused") world.pause(id);
+      if (how === "cut off" || how === "deaf") world.cut(majority.map((other): Pair => [other, id]));
+      if (how === "cut off" || how === "mute") world.cut(majority.map((other): Pair => [id, other]));
+    }
+    await callsSucceed(deployment, majority);
+    await workEnds(deployment, majority[0]!);
+  }
+
+  #completeGenerations(): Promise<void> {
+    const deployment = this.#deployment;
+    const snapshotsOf = (group: string): number =>
+      Math.max(0, ...[...this.#snapshots].map(([name, { size }]) => (name.includes(group) ? size : 0)));
+    return deployment.until("no generations", async () => {
+      const counts = [snapshotsOf("store"), snapshotsOf("queues"), deployment.bucket.bases];
+      if (Math.min(counts[0]!, counts[1]!) < generations) await callsSucceed(deployment);
+      return Math.min(...counts) >= generations
+        ? undefined
+        : `the store, the queues and the backup have had ${counts} copies`;
+    });
+  }
+
+  /** Every node, and a client, must show the effects of all calls. */
+  async #audit(): Promise<void> {
+    const deployment = this.#deployment;
+    const { nodes } = deployment;
+    await workEnds(deployment, nodes[0]!);
+    await countsReturn(deployment);
+    await auditTokens(deployment);
+    for (const id of [...nodes, "web"]) {
+      const contents = await deployment.on(id, async ({ application, node }) => {
+        const documents = await node?.documents();
+        await documents?.synchronize();
+        const edits = (await documents?.use("notes", String))?.split(" ").slice(0, -1).map(Number);
+        return { ...(await application.read(deployment.lastId)), ...(edits && { edits }) };
+      });
+      const wrong = [...audit(deployment.history, contents), ...auditNumbers(deployment.told)];
+      if (wrong.length > 0) throw new Violation("audit", `on ${id}: ${wrong.slice(0, 10).join("\n")}`);
+    }
+  }
+}

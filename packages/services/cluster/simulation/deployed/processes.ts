@@ -1,0 +1,97 @@
+// The programs that run on the machines of a world.
+import { createMembership } from "@coterie/gossip";
+import { type Host, type NodeId, withHost } from "@coterie/host";
+import type { Link } from "@coterie/service-kit/remote";
+import { simulatedDialer } from "@coterie/service-kit/testing";
+import { simulatedAddress } from "@coterie/simulation";
+import { openClient } from "../../src/client/connect.ts";
+import * as library from "../../src/index.ts";
+import { measureMachine } from "../../src/node/capacity.ts";
+import type { ClusterNode } from "../../src/node/cluster-node.ts";
+import { inStep } from "../../src/node/in-step.ts";
+import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
+import { type Application, openApplication } from "../workload/application.ts";
+import type { SimulatedBucket } from "./bucket.ts";
+import { linkTo, serveClients } from "./connections.ts";
+import { backupKey, clients, type DeployedSettings, quotaBytes, retentionMs } from "./settings.ts";
+
+/** A process has its members as far as it has started. */
+export interface Process {
+  readonly host: Host;
+  cluster?: library.ClusterHandle;
+  application?: Application;
+  /** Only on a node. */
+  node?: ClusterNode;
+  /** Only on a client's machine. Opens another client. */
+  connect?(token: string): Promise<{ client: library.ClusterHandle; link: Link }>;
+  cutConnections?(): void;
+  isClosing?: boolean;
+}
+
+/** What a process learns from its deployment. */
+export interface Environment {
+  readonly settings: DeployedSettings;
+  readonly bucket: SimulatedBucket;
+  readonly nodes: readonly NodeId[];
+  /** Frees what a crashed process has left in the real process. */
+  readonly cleanup: DisposableStack;
+  note(id: NodeId, text: string): void;
+}
+
+/** Puts a node together as `openNode` does. */
+export async function startNode(
+  process: Process,
+  environment: Environment,
+  own: Pick<NodeStartOptions, "founders" | "restore" | "continuousRestore">,
+): Promise<void> {
+  const { settings, bucket, nodes } = environment;
+  const { shards, voters, replaceAfterMs, snapshotEntries, trailingEntries, backlogBytesMax } = settings;
+  const log = (text: string): void => environment.note(process.host.id, text);
+  const host = inStep(withHost(process.host, { warn: log }));
+  serveClients(process.host, () => process.node?.gateway);
+  const membership = createMembership(host, {
+    seeds: nodes.map(simulatedAddress),
+    seedsAtOnce: 4,
+    settings: { probeIntervalMs: 2_000 },
+  });
+  const options: NodeStartOptions = {
+    ...{ ...own, voters, replaceAfterMs, quotaBytes, log },
+    steadyMs: 1_000,
+    stateFolder: "state",
+    measure: () => measureMachine({ store: "state", queues: "state" }, host),
+    store: { shards },
+    gateway: { tokens: Object.values(clients) },
+    snapshots: { snapshotEntries, trailingEntries },
+    journal: { journalSegmentBytes: 65_536, journalBytesMax: 524_288 },
+    continuousBackup: {
+      bucket: bucket.at(process.host),
+      key: backupKey,
+      retentionMs,
+      intervalMs: 500,
+      backlogBytesMax,
+    },
+  };
+  process.node = (await library.startCluster(host, membership, options, async () =>
+    membership[Symbol.asyncDispose](),
+  )) as ClusterNode;
+  process.cluster = process.node;
+}
+
+export async function startClient(process: Process, environment: Environment): Promise<void> {
+  const { host } = process;
+  const dialer = simulatedDialer(host);
+  const write = (_: unknown, text: string): void => environment.note(host.id, text);
+  let links = 0;
+  process.cutConnections = dialer.cut;
+  process.connect = async (token) => {
+    const random = host.random.fork(`link ${links++}`);
+    const link = environment.cleanup.use(linkTo(() => environment.nodes, token, { host, dialer, random }));
+    return { link, client: await openClient(link, { logger: { info: write, warn: write, error: write } }) };
+  };
+  process.cluster = (await process.connect(clients[host.id as keyof typeof clients].token)).client;
+}
+
+export async function startApplication(process: Process, { workers }: DeployedSettings): Promise<void> {
+  const isWorker = process.node ? workers !== "client" : process.host.id === "worker" && workers !== "nodes";
+  process.application = await openApplication(process.cluster!, { library, isWorker });
+}

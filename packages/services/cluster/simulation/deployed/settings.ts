@@ -1,0 +1,61 @@
+/** Each seed draws one value of each setting. Shrinking tries the first. */
+export const choices = {
+  /** The plan stores the day, so that it replays on other days. */
+  date: [new Date().toISOString().slice(0, 10)],
+  shards: [1, 1, 1, 2],
+  voters: [3, 3, 5],
+  snapshotEntries: [40, 15, 25],
+  trailingEntries: [10, 1],
+  commitBytes: [8_192, 1_024, 65_536],
+  checkpointBytes: [131_072, 1_048_576],
+  backlogBytesMax: [2 ** 24, 2 ** 24, 4_096],
+  replaceAfterMs: [60_000, 4_000],
+  /** The processes that run jobs and objects. */
+  workers: ["nodes", "client", "all"],
+  /** What the nodes outside the healthy majority do. */
+  minority: ["down", "paused", "cut off", "deaf", "mute", "unchanged"],
+  /** What the operator does once the cluster has healed. */
+  procedure: [
+    "use a token",
+    "restart in turn",
+    "replace a node",
+    "lose a disk",
+    "fill the quota",
+    "forget a worker",
+  ],
+  /** How the data gets into the last cluster. */
+  ending: ["latest point", "after closing", "earlier point", "file", "twice", "after recovery"],
+} as const;
+
+export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
+
+export const quotaBytes: number = 2 ** 20;
+/** The backup takes a full copy after half of this time. */
+export const retentionMs = 16_000;
+export const backupKey = "the key of a simulated backup, 40 letters";
+
+/** The machines of the clients, with their tokens. The nodes declare these tokens. */
+export const clients = {
+  admin: { token: "9f2c41d7e08b6a35c7d1", scopes: ["all"] },
+  worker: {
+    token: "5be70a93c4f1d8265e0b",
+    scopes: ["store:write:app/", "jobs:write", "locks:write", "objects:write"],
+  },
+  web: {
+    token: "d3816c5f0ae947b2f6c8",
+    scopes: [
+      "store:write:app/",
+      "jobs:write:app-",
+      "locks:write:app-",
+      "locks:write:/app-",
+      "objects:write:list",
+      "workflows:write:order",
+    ],
+  },
+} as const;
+
+/** Machines that may join the cluster. */
+export const spares: readonly string[] = ["s1", "s2"];
+/** Machines on which a backup is restored. */
+export const heirs: readonly string[] = ["r1", "r2"];
+export const otherMachines: readonly string[] = [...spares, "s3", ...heirs, ...Object.keys(clients)];

@@ -1,0 +1,250 @@
+// A program that uses all services together. It runs on nodes and on clients, in virtual and in real time.
+import { sleep, type Wait } from "@coterie/host";
+import type { Run } from "@coterie/objects/workflows";
+import type { Store } from "@coterie/store";
+import type { TasksHandle } from "@coterie/tasks";
+import type * as Library from "../../src/index.ts";
+import { batchOf, type Call, type Contents, registerOf, valueOf } from "./calls.ts";
+
+export interface ApplicationOptions {
+  /** The release that has opened the cluster. */
+  readonly library: Pick<typeof Library, "connectTasks" | "defineObject" | "defineWorkflow">;
+  /** Whether this process runs jobs and objects. */
+  readonly isWorker: boolean;
+  /** Called when a step begins, and when a job runs again although it has not failed. */
+  readonly onWork?: (event: { type: "step"; run: string } | { type: "redelivered" }) => void;
+}
+
+export interface Application {
+  perform(call: Call, wait: Wait): Promise<unknown>;
+  /** Reads what the calls up to this id have stored. */
+  read(lastId: number): Promise<Contents>;
+  /** The ids of the calls whose work has ended. */
+  finished(): Promise<number[]>;
+}
+
+export const jobNames: readonly string[] = ["app-note", "app-parent", "app-double", "app-sum", "app-beat"];
+
+/** Faults must not use up the attempts of a job. */
+const patient = { attemptsMax: 1_000, lostAttemptsMax: 1_000, backoffMs: 100, backoffMsMax: 1_000 };
+const stepOptions = { retries: 1_000, backoffMs: 100, backoffMsMax: 1_000 };
+
+/** Writes a key once. A repetition with another value leaves a key for the audit. */
+async function writeOnce(store: Store, key: string, value: string): Promise<void> {
+  const { results } = await store.txn({
+    if: [[key, "version", "=", 0]],
+    do: [{ put: key, value }],
+    else: [{ get: key }],
+  });
+  const earlier = results[0]?.value ?? value;
+  if (earlier !== value) await store.put(`app/wrong/${key}`, `was ${earlier}, and then ${value}`);
+}
+
+const finish = (store: Store, id: number, doubled: unknown, identity: string | number): Promise<void> =>
+  writeOnce(store, `app/done/${id}`, `${doubled} ${identity}`);
+
+function definitionsOf(
+  { library: { defineObject, defineWorkflow }, onWork }: ApplicationOptions,
+  store: Store,
+) {
+  const list = defineObject({
+    initial: [] as number[],
+    methods: { append: (object, id: number) => object.state.push(id), read: (object) => object.state },
+  });
+  async function order(run: Run, id: number): Promise<void> {
+    await run.step(
+      "append",
+      ({ objects, key }) => {
+        onWork?.({ type: "step", run: run.id });
+        return objects.call("list", `${batchOf(id)}`, "append", [id], { id: key }).then(Number);
+      },
+      stepOptions,
+    );
+    await run.sleep("pause", 300);
+    const doubled = await run.task<number>("app-double", id);
+    await run.step(
+      "finish",
+      ({ key }) => {
+        onWork?.({ type: "step", run: run.id });
+        return finish(store, id, doubled, key);
+      },
+      stepOptions,
+    );
+  }
+  return { list, order: defineWorkflow({ run: order }) };
+}
+
+async function startWorkers(
+  { host }: Library.ClusterHandle,
+  tasks: TasksHandle,
+  store: Store,
+  { onWork }: ApplicationOptions,
+): Promise<void> {
+  const options = { concurrency: 8, onError() {} };
+  await Promise.all([
+    tasks.work<number, void>(
+      "app-note",
+      async ({ input, attempt, id, signal }) => {
+        if (input % 5 === 0 && attempt === 1) throw new Error("The first attempt fails.");
+        if (input % 5 !== 0 && attempt > 1) onWork?.({ type: "redelivered" });
+        await sleep(host.clock, 200 * (input % 4), signal);
+        await finish(store, input, 2 * input, id);
+      },
+      options,
+    ),
+    tasks.work<number, number>(
+      "app-double",
+      async ({ input, signal }) => {
+        await sleep(host.clock, 150 * (input % 3), signal);
+        return 2 * input;
+      },
+      options,
+    ),
+    tasks.work<number, void>(
+      "app-parent",
+      async ({ input, id, signal }) =>
+        finish(store, input, await tasks.run("app-double", input, { signal }), id),
+      options,
+    ),
+    tasks.work<number, void>(
+      "app-sum",
+      ({ input, id, children }) =>
+        finish(
+          store,
+          input,
+          children.reduce((sum, { output }) => sum + Number(output), 0),
+          id,
+        ),
+      options,
+    ),
+    tasks.work(
+      "app-beat",
+      ({ id, scheduledAt }) => writeOnce(store, `app/beat/${Number(scheduledAt)}`, `${id}`),
+      options,
+    ),
+  ]);
+  tasks.every("app-beat", "*/10 * * * * *", null, { stored: true, catchUp: "latest" });
+}
+
+/** Watches one key for as long as the process runs. */
+function watchNews(store: Store, from: number): { revision: number; problem?: string } {
+  const seen: { revision: number; problem?: string } = { revision: 0 };
+  const watch = async (): Promise<void> => {
+    for await (const { revision, previous } of store.watch("app/news", { from })) {
+      if (seen.revision > 0 && previous?.revision !== seen.revision)
+        seen.problem ??= `revision ${revision} follows ${previous?.revision}, but came after ${seen.revision}`;
+      seen.revision = revision;
+    }
+  };
+  watch().catch((error: Error) => {
+    if (error.name !== "StoppedError") seen.problem ??= String(error);
+  });
+  return seen;
+}
+
+/** Throws if the cluster does not answer in time. The process should then start again. */
+export async function openApplication(
+  cluster: Library.ClusterHandle,
+  options: ApplicationOptions,
+): Promise<Application> {
+  const { library, isWorker } = options;
+  const { clock } = cluster.host;
+  const { store, tasks, queues, coordination } = await cluster.services([
+    "store",
+    "tasks",
+    "queues",
+    "coordination",
+  ]);
+  const [objects, { revision }] = await Promise.all([
+    cluster.objects(definitionsOf(options, store), { runs: isWorker, lostAttemptsMax: 1_000 }),
+    store.range("app/news"),
+    ...jobNames.map((name) => tasks.configure(name, patient)),
+  ]);
+  if (isWorker)
+    await Promise.all([library.connectTasks(objects, tasks), startWorkers(cluster, tasks, store, options)]);
+  const news = watchNews(store, revision + 1);
+  const readCounter = async (wait?: Wait): Promise<number> =>
+    Number((await coordination.files.read("/app-counter", wait))?.content ?? 0);
+
+  const calls: Record<Call["op"], (id: number, wait: Wait) => Promise<unknown>> = {
+    get: async (id, wait) => JSON.parse((await store.get(registerOf(id), wait))?.value ?? "null"),
+    put: (id, wait) => store.put(registerOf(id), `${id}`, wait),
+    async pair(id, wait) {
+      const puts = ["left", "right"].map((side) => ({ put: `app/${side}/${id}`, value: valueOf(id) }));
+      return (await store.txn({ do: puts }, wait)).revision;
+    },
+    async erase(id, wait) {
+      await store.put(`app/erased/${id}`, valueOf(id), wait);
+      return store.delete(`app/erased/${id}`, wait);
+    },
+    async lease(id, wait) {
+      await using lease = await store.lease({ ...wait, ttlMs: 3_000 });
+      return await store.put(`app/leased/${id}`, "", { ...wait, lease });
+    },
+    async watch(id, wait) {
+      const written = await store.put("app/news", `${id}`, wait);
+      for (let ms = 10; news.revision < written && !news.problem; ms *= 2) {
+        if (ms > wait.timeoutMs!) throw new Error(`The watch has not seen revision ${written}.`);
+        await sleep(clock, ms);
+      }
+      return news.problem ?? null;
+    },
+    // The keys show whether a backup has both services at one moment.
+    async message(id, wait) {
+      const queue = await queues.open(`app-kept-${batchOf(id)}`, wait);
+      await store.put(`app/before/${id}`, "", wait);
+      const number = await queue.put({ id, value: valueOf(id) }, wait);
+      await store.put(`app/after/${id}`, "", wait);
+      return number;
+    },
+    lock: (_, wait) =>
+      coordination.withLock(
+        "app-counter",
+        async (holding) => {
+          const count = (await readCounter(wait)) + 1;
+          await coordination.files.write("/app-counter", `${count}`, { ...wait, holding });
+          return { count, token: holding.token };
+        },
+        wait,
+      ),
+    append: (id, wait) => objects.call("list", `${batchOf(id)}`, "append", [id], wait),
+    job: (id, wait) =>
+      tasks.add("app-note", id, { ...wait, ...[{}, { key: "one" }, { id: `${id}`, delayMs: 700 }][id % 3] }),
+    parent: (id, wait) => tasks.add("app-parent", id, wait),
+    async flow(id, wait) {
+      const children = [id + 1, -1].map((input) => ({ name: "app-double", input }));
+      return (await tasks.addFlow({ name: "app-sum", input: id, children }, wait)).id;
+    },
+    run: (id, wait) => tasks.run("app-double", id, wait),
+    workflow: (id, wait) => objects.call("order", `${id}`, "start", [id], wait),
+    async edit(id, wait) {
+      const documents = await cluster.documents(wait);
+      await documents.use(
+        "notes",
+        (text) => void (text as { insert(at: number, text: string): unknown }).insert(0, `${id} `),
+      );
+      return cluster.host.id;
+    },
+  };
+
+  return {
+    perform: ({ op, id }, wait) => calls[op](id, wait),
+    finished: () =>
+      Array.fromAsync(store.entries({ prefix: "app/done/" }), ({ key }) => Number(key.split("/")[2])),
+    async read(lastId) {
+      const [messages, lists] = [[] as number[], [] as (readonly number[])[]];
+      // Small pages, so that a read has several.
+      const all = await Array.fromAsync(store.entries({ prefix: "app/" }, { limit: 50 }));
+      for (let batch = 0; batch <= batchOf(lastId); batch++) {
+        const queue = await queues.open<{ id: number; value: string }>(`app-kept-${batch}`);
+        for (const { body } of await queue.peek({ limit: 1_000 }))
+          messages.push(body.value === valueOf(body.id) ? body.id : -1);
+        lists.push(await objects.get("list", `${batch}`).read());
+      }
+      const entries = Object.fromEntries(
+        all.map(({ key, value, version, revision }) => [key, { value, version, revision }]),
+      );
+      return { entries, messages, lists, counter: await readCounter() };
+    },
+  };
+}
