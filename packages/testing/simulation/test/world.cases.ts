@@ -1,3 +1,4 @@
+import { createRequire } from "node:module";
 import test from "ava";
 import { World } from "../src/index.ts";
 import { startRegister } from "./primary.ts";
@@ -80,4 +81,17 @@ test("every microtask of an event runs before the next event", async (t) => {
   });
   await w.run(10);
   t.deepEqual(order, ["event 0", "end 0", "event 1", "end 1", "event 2", "end 2"]);
+});
+
+test("AVA can load its library for comparisons inside a world", async (t) => {
+  const require = createRequire(import.meta.resolve("ava"));
+  let isEqual = false;
+  const start = () => {
+    for (const file of Object.keys(require.cache))
+      if (/lodash|concordance/.test(file)) delete require.cache[file];
+    isEqual = require("concordance").compare([1], [1]).pass;
+    return {};
+  };
+  await new World({ seed: 1, nodes: 1, start }).run(1);
+  t.true(isEqual);
 });
