@@ -88,4 +88,12 @@ export const planted = [
     replace: "  slabUsed += length - 1;\n  return new Uint8Array(slab, slabUsed - length + 1, length);",
     test: "test/quick.test.ts",
   },
+  {
+    name: "unsynced-state",
+    what: "does not sync a state on disk",
+    file: "src/replica.ts",
+    find: "this.#machine.sync()",
+    replace: "Promise.resolve()",
+    test: "test/on-disk.cases.ts",
+  },
 ];

@@ -1,0 +1,51 @@
+// Bugs that the tests must find, each by changing one place: `npm run simulate -- log-engine --planted`.
+export const planted = [
+  {
+    name: "unsynced-followed-state",
+    what: "does not sync a state that has followers",
+    file: "src/follow/feed.ts",
+    find: "inner.sync()",
+    replace: "Promise.resolve()",
+    test: "test/syncs.cases.ts",
+  },
+  {
+    name: "unsynced-group-folder",
+    what: "does not sync the folders of a group",
+    file: "src/groups/group-disk.ts",
+    find: "this.#disk.syncFolder(this.#inside(folder))",
+    replace: "Promise.resolve()",
+    test: "test/groups/groups.cases.ts",
+  },
+  {
+    name: "unsynced-epoch-removal",
+    what: "does not sync the removal of a destroyed log's marker",
+    file: "src/journal/destroyed.ts",
+    find: "disk.syncFolder(folder)",
+    replace: "Promise.resolve()",
+    test: "test/syncs.cases.ts",
+  },
+  {
+    name: "unsynced-emptied-folder",
+    what: "does not sync the removal of a log's files",
+    file: "src/journal/empty-folder.ts",
+    find: "disk.syncFolder(folder)",
+    replace: "Promise.resolve()",
+    test: "test/syncs.cases.ts",
+  },
+  {
+    name: "unsynced-version",
+    what: "does not sync the version that a log needs",
+    file: "src/journal/required-version.ts",
+    find: "disk.syncFolder(this.#folder)",
+    replace: "Promise.resolve()",
+    test: "test/syncs.cases.ts",
+  },
+  {
+    name: "unsynced-version-removal",
+    what: "does not sync the removal of that version",
+    file: "src/journal/required-version.ts",
+    find: "disk.syncFolder(folder)",
+    replace: "Promise.resolve()",
+    test: "test/syncs.cases.ts",
+  },
+];
