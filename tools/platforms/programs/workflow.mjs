@@ -1,5 +1,6 @@
 // One branch of a workflow fails before the workflow awaits it. The process must not end with an unhandled rejection.
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openCluster } from "@coterie/cluster";
 import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
@@ -19,4 +20,10 @@ const cluster = await openCluster();
 const objects = await cluster.objects({ order });
 await objects.get("order", "7").start();
 assert.match(await resultOf(objects, "order", "7"), /declined/);
+
+// A restore reads every row of the state, including the empty ones that a workflow leaves.
+await writeFile("workflow.backup", cluster.backup());
 await cluster.close();
+const restored = await openCluster({ directory: "restored", restore: "workflow.backup" });
+assert.match(await resultOf(await restored.objects({ order }), "order", "7"), /declined/);
+await restored.close();

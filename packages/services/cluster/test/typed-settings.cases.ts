@@ -47,6 +47,7 @@ test("no name, label or misspelled scope becomes a token", (t) => {
   ]);
   for (const tokens of [
     ...mistakes,
+    ...["tenant-5f3a9c1e7b2d", "v2/eu-west-1/k8s/"].map((id) => `${a} jobs:write:mail,${id}`),
     `${a},jobs.write.mailing`,
     `${a} store:read all`,
     `${a} store:read:t/${b},t/${key}`,

@@ -380,7 +380,8 @@ test.serial("a cancelled run stops its child, and undoes its step after the step
     async check(ending, { world, attempts }) {
       equal(ending, "WorkflowCancelledError");
       const statuses = async ({ objects }) => {
-        for (const id of await objects.list("hotel"))
+        // The slow step may still hold up this node's reads.
+        for (const id of await objects.list("hotel", { timeoutMs: 2 * usual.slowMs }))
           equal((await objects.call("hotel", id, "inspect")).status, "cancelled");
       };
       await settles(world, "n1", statuses, { withinMs: 0, idleMs: 2_500 });

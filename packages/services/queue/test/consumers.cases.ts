@@ -316,6 +316,8 @@ test("a handler that hangs beyond its time limit gives up its slot, and is repor
   await until(queue.putAll(["bad", "good"]));
   await clock.pass(5_000);
   t.deepEqual([done, consumer.running], [[], 1], "a handler gets some time to stop");
+  await clock.pass(3_000);
+  t.deepEqual(done, ["good"], "but its retry does not");
   await clock.pass(30_000);
   t.deepEqual([done, consumer.running, a.metrics().abandonedHandlers], [["good"], 0, 3]);
   t.regex(warnings.join(), /message 1 has ended\. It is abandoned/);

@@ -1,4 +1,4 @@
-import { crc32 } from "node:zlib";
+import { crc32 } from "@coterie/storage";
 import { type Bytes, bufferOf, type Row, type SqliteFile } from "./sqlite-file.ts";
 
 export const partsSchema: string =

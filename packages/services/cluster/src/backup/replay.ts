@@ -3,7 +3,6 @@ import type { LogFiller } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { fillLog } from "@coterie/raft/leader";
-import type { OpenGroups } from "@coterie/service-kit/node";
 import type { RecordLog } from "../core/record.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { isReserved } from "../gateway/reserved-queues.ts";
@@ -56,7 +55,7 @@ export async function replay(
 /** Call this once all services have caught up. After a crash, call it again. */
 export async function finishReplay(
   { pausesQueues, restoredAfter }: AfterReplay,
-  parts: { readonly record: RecordLog; readonly groups: OpenGroups; readonly queues: Queues | undefined },
+  parts: { readonly record: RecordLog; readonly queues: Queues | undefined },
   signal: AbortSignal,
 ): Promise<void> {
   const { record, queues } = parts;

@@ -59,7 +59,9 @@ function isStrayWord(entries: readonly Entry[], i: number): boolean {
   const { prefix = "" } = parseScope(scopeBefore);
   // Ids look random, but a second id resembles the first.
   if (prefix !== "" && shapeOf(prefix) === shapeOf(token)) return true;
-  if (!readsLikeName(token)) return false;
+  const continuesScope = prefix !== "" && !hasScopes && !gap.includes("\n");
+  const isId = continuesScope && readsLikeId(token) && !readsLikeId(previous!.token);
+  if (!isId && !readsLikeName(token)) return false;
   // Handwritten tokens often say what they are.
   if (entries.every((one) => /token|secret/i.test(one.token))) return false;
   if (prefix !== "" || !separator.test(gap)) return true;
@@ -67,6 +69,10 @@ function isStrayWord(entries: readonly Entry[], i: number): boolean {
   if (previous && (scopeBefore !== allScope || scopeWithoutColons.test(token))) return true;
   return next !== undefined && !separator.test(next.gap);
 }
+
+/** Whether a text has several short parts in lower case, as `tenant-5f3a9c1e7b2d` has. A UUID may be a token. */
+const readsLikeId = (text: string): boolean =>
+  /^(?:[a-z\d]{0,16}[-_./])+[a-z\d]{0,16}$/.test(text) && /[^\da-f-]/.test(text);
 
 const shapeOf = (text: string): string => text.replaceAll(/[a-z\d]/gi, "x");
 

@@ -228,7 +228,7 @@ export class ClusterNode implements ClusterHandle {
     if (origin.afterReplay) {
       await this.#catchUpWithAll(this.#begin({ signal, timeoutMs: 2 ** 30 }));
       const queues = this.#caughtUp.get("queues") as Queues | undefined;
-      await finishReplay(origin.afterReplay, { record, groups: this.#groups, queues }, signal);
+      await finishReplay(origin.afterReplay, { record, queues }, signal);
       await origin.update({ afterReplay: undefined });
     }
     this.#backups.continuous?.start();

@@ -28,11 +28,15 @@ export class Handlers {
   readonly #running: Map<number, Running> = new Map();
   readonly #inGrace: Set<Running> = new Set();
   #warnedAt = Number.NEGATIVE_INFINITY;
-  /** The number of abandoned handlers that still run. */
-  abandoned = 0;
+  /** The message of each abandoned handler that still runs. */
+  readonly #abandoned: number[] = [];
 
   constructor(host: Pick<Host, "clock" | "warn">) {
     this.#host = host;
+  }
+
+  get abandoned(): number {
+    return this.#abandoned.length;
   }
 
   /** Resolves when `work` has ended, or has been abandoned. `work` must not reject. */
@@ -45,7 +49,7 @@ export class Handlers {
       void work.then(() => {
         this.forget(attempt);
         if (this.#inGrace.delete(running)) running.cancelGrace!();
-        if (running.isAbandoned) this.abandoned--;
+        if (running.isAbandoned) this.#abandoned.splice(this.#abandoned.indexOf(attempt.id), 1);
         free();
       });
     });
@@ -56,7 +60,9 @@ export class Handlers {
     const running = this.#running.get(attempt.id);
     if (running?.attempt !== attempt || running.cancelGrace) return;
     this.#inGrace.add(running);
-    this.#freeAfter(running, afterMs + graceMs);
+    // A retry that hangs too would be due again by the end of its grace, and so overtake the waiting messages.
+    const hangsAgain = this.#abandoned.includes(attempt.id);
+    this.#freeAfter(running, afterMs + (hangsAgain ? 0 : graceMs));
   }
 
   /** Must be called for an attempt that is interrupted. Its worker closes, and needs no slot. */
@@ -78,9 +84,10 @@ export class Handlers {
       this.#inGrace.delete(running);
       this.forget(attempt);
       running.isAbandoned = true;
+      this.#abandoned.push(attempt.id);
       this.#warn(
         attempt,
-        `It is abandoned, and no longer counts against concurrency. Abandoned handlers in this process: ${++this.abandoned}.`,
+        `It is abandoned, and no longer counts against concurrency. Abandoned handlers in this process: ${this.abandoned}.`,
       );
       running.free();
     });
