@@ -157,7 +157,7 @@ test("everything that a client waits for ends when it reaches the restored clust
       locked.resolve();
       return aborted(signal);
     }),
-    waiter: locked.promise.then(() => coordination.withLock("lock", () => {})),
+    waiter: locked.promise.then(() => coordination.withLock("lock", () => {}, { timeoutMs: 300_000 })),
     resultOf: resultOf(objects, "order", "1"),
     streamOf: Array.fromAsync(streamOf(objects, "order", "1")),
     failed: aborted(client.host.failed),

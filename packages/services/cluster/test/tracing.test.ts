@@ -118,7 +118,10 @@ test.after.always(async () => {
   server.close();
 });
 
-const bodyOf = async (id) => (await queues.history.get(id)).body;
+async function bodyOf(id) {
+  const { idempotencyKey: _, ...body } = (await queues.history.get(id)).body;
+  return body;
+}
 const remoteId = "0af7651916cd43dd8448eb211c80319c";
 const traceparent = `00-${remoteId}-b7ad6b7169203331-01`;
 const post = async (path, headers) =>

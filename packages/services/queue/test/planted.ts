@@ -43,9 +43,9 @@ export const planted = [
   {
     name: "all-are-blamed",
     what: "counts the death of a process as a failure of every message that it held",
-    file: "src/core/leases.ts",
-    find: "const isToBlame = session.held.size === 1;",
-    replace: "const isToBlame = true;",
+    file: "src/core/suspects.ts",
+    find: "held.size === 1 ||",
+    replace: "true ||",
     test: "test/quick.test.ts",
   },
   {
@@ -115,9 +115,9 @@ export const planted = [
   {
     name: "never-a-suspect",
     what: "lets a message crash busy processes for ever",
-    file: "src/core/leases.ts",
-    find: " && !message.wasLost",
-    replace: "",
+    file: "src/core/suspects.ts",
+    find: "const isSuspect = count >= suspectFrom;",
+    replace: "const isSuspect = false;",
     test: "test/quick.test.ts",
   },
   {
