@@ -50,7 +50,7 @@ export const objectsTable: OptionTable<ObjectsOptions> = {
   leaseMs: { default: 3_000, min: 100, max: 600_000, whole: true },
   graceMs: { default: 5_000, min: 0, max: 86_400_000 },
   moveMs: { default: 600_000, min: 0, max: 86_400_000 },
-  lostAttemptsMax: { default: 5, min: 1, max: 1_000, whole: true },
+  lostAttemptsMax: { default: 7, min: 1, max: 1_000, whole: true },
   idleMs: { default: 30_000, min: 1 },
   awakeMax: { default: 10_000, min: 1, whole: true },
   queueMax: { default: 1_000, min: 1, max: 10_000, whole: true },

@@ -21,19 +21,19 @@ test("mistakes: a step that ends its process parks its own run, and not the runs
   );
   const { world, ask, call, warnings } = nodes;
   for (const name of [...names, "bad"]) await call("n2", "flow", name, "start");
-  await world.runFor(400_000);
+  await world.runFor(700_000);
   const runs = await ask("n2", (objects) => listRuns(objects, "flow"));
   t.deepEqual(
     runs.map(({ status }) => status),
     [...names.map(() => "completed"), "blocked"],
   );
-  t.is(crashes, 5);
+  t.is(crashes, 7);
   t.true((await call("n2", "flow", "0", "inspect")).steps[0].lostAttempts >= 2);
   t.like(await call("n2", "flow", "bad", "inspect"), {
     error: { code: "WORKFLOW_PARKED" },
-    waitingFor: [{ lostAttempts: 5 }],
+    waitingFor: [{ lostAttempts: 7 }],
   });
-  t.true(warnings.some((text) => /"bad" of flow is blocked.*5 attempts of step "resize"/.test(text)));
+  t.true(warnings.some((text) => /"bad" of flow is blocked.*7 attempts of step "resize"/.test(text)));
   isMended = true;
   t.deepEqual(
     [await call("n2", "flow", "0", "resume"), await call("n2", "flow", "bad", "resume")],
@@ -92,7 +92,7 @@ test("mistakes: an alarm that ends its process is parked, and the alarms beside 
       });
       return host.id === "n2" ? { box, flow } : ({} as never);
     },
-    { nodes: 2 },
+    { nodes: 2, options: { lostAttemptsMax: 4 } },
   );
   const { world, call, warnings, metric } = nodes;
   const at = world.host("n2")!.clock.wall() + 5_000;
@@ -100,11 +100,11 @@ test("mistakes: an alarm that ends its process is parked, and the alarms beside 
   await call("n1", "flow", "1", "start");
   await world.runFor(100_000);
   for (const name of names) t.is(await call("n1", "box", name, "read"), 1);
-  t.deepEqual([crashes, metric("alarms_parked") > 0], [6, true]);
+  t.deepEqual([crashes, metric("alarms_parked") > 0], [5, true]);
   t.regex(warnings.join("\n"), /alarm of box\/bad is parked/);
   await call("n1", "box", "bad", "ring", at, false);
   await world.runFor(200_000);
-  t.deepEqual([await call("n1", "box", "bad", "read"), metric("alarms_parked"), crashes], [1, 0, 12]);
+  t.deepEqual([await call("n1", "box", "bad", "read"), metric("alarms_parked"), crashes], [1, 0, 10]);
   t.like(await call("n1", "flow", "1", "inspect"), { status: "blocked", error: { code: "WORKFLOW_PARKED" } });
 });
 

@@ -2,6 +2,7 @@
 import "./workflows.simulation.cases.ts";
 import "./deployments.simulation.cases.ts";
 import "./mistakes.simulation.cases.ts";
+import "./suspects.simulation.cases.ts";
 import "./model.cases.ts";
 import "./crashes.simulation.cases.ts";
 import "./crowds.simulation.cases.ts";

@@ -6,8 +6,7 @@ import test from "ava";
 import { decodeMember, encodeMember, holdOf, Placement } from "../src/core/placement.ts";
 import { drainObjects } from "../src/index.ts";
 import { Handover } from "../src/node/handover.ts";
-import { Quarantine } from "../src/node/quarantine.ts";
-import { manualClock, settled } from "./support/clock.ts";
+import { manualClock } from "./support/clock.ts";
 import { onObjects, upTo } from "./support/store.ts";
 
 const fails = () => Promise.reject(new TimeoutError("The store has not answered."));
@@ -196,29 +195,6 @@ test("placement: a hold ends at its own limit, which later changes of the list d
     handover.close();
     clock.pass(limitMs);
     t.deepEqual([aborted.length, handover.size], [1, 0]);
-  }
-});
-
-test("placement: work that was lost starts one piece at a time, and a last attempt runs alone", async (t) => {
-  const [clock, entered] = [manualClock(), []];
-  const quarantine = new Quarantine({
-    host: { clock },
-    options: { lostAttemptsMax: 5 },
-    stopped: new AbortController().signal,
-  });
-  for (const lost of [2, 3, 4, 2, 2]) void quarantine.enter(lost).then((leave) => entered.push(leave));
-  await settled();
-  for (const [act, count] of [
-    [() => clock.pass(999), 1],
-    [() => clock.pass(1), 2],
-    [() => entered[1](), 3],
-    [() => entered[0]() ?? clock.pass(599_999), 3],
-    [() => clock.pass(1), 4],
-    [() => entered[3](), 5],
-  ]) {
-    act();
-    await settled();
-    t.is(entered.length, count);
   }
 });
 

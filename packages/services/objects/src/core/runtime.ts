@@ -11,6 +11,17 @@ export class InterruptedError extends StoppedError {
   protected static readonly mark: symbol = /* @__PURE__ */ shareClass(InterruptedError, "InterruptedError");
 }
 
+/** After this many losses, a step or an alarm is suspected of causing them. */
+export const suspectFrom = 2;
+
+export interface Suspect {
+  /** The same in each attempt. */
+  readonly id: string;
+  readonly losses: number;
+  /** Ends the wait. */
+  readonly signal: AbortSignal;
+}
+
 /** What the node offers a run during one call. */
 export interface Runtime {
   /** Set while the run waits for its work to end before it moves to another node. With `soon`, new work still has time to end. */
@@ -27,8 +38,8 @@ export interface Runtime {
   warn(text: string): void;
   /** Must be called when the run ends. */
   onEnd(): void;
-  /** Waits until work with this many lost attempts may run. Call the result when the work has ended. */
-  isolate(lostAttempts: number): Promise<() => void>;
+  /** Waits until the suspect may run. Call the result when the work has ended. */
+  isolate(suspect: Suspect): Promise<() => void>;
 }
 
 /** What a workflow's definition tells the node. */

@@ -462,7 +462,7 @@ export class Activation {
       onEnd: () => {
         this.#joined += this.#waiters?.releaseAll() ?? 0;
       },
-      isolate: (lostAttempts) => quarantine.enter(lostAttempts),
+      isolate: (suspect) => quarantine.enter(suspect),
     };
   }
 

@@ -1,3 +1,4 @@
+import type { Cancel } from "@coterie/host";
 import { ChangeWaiter, type ClockJumps } from "@coterie/service-kit";
 import { StoreLimitError } from "@coterie/store";
 import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/keys.ts";
@@ -16,6 +17,11 @@ const wholeEveryMsMax = 10_000;
 const runningMax = 256;
 /** An object may move between the count of an attempt and its start, so fewer lost attempts prove nothing. */
 const lostAttemptsMin = 3;
+/** A higher limit includes the first loss, which the index lacks. So an alarm causes no more crashes than a step survives. */
+const smallLimitMax = 5;
+
+const limitOf = (lostAttemptsMax: number): number =>
+  lostAttemptsMax > smallLimitMax ? lostAttemptsMax - 1 : Math.max(lostAttemptsMin, lostAttemptsMax);
 
 export interface AlarmParts extends Parts {
   readonly registry: Registry;
@@ -35,6 +41,8 @@ export class Alarms {
   readonly #running: Map<string, Promise<void>> = new Map();
   /** Those of them that may be due again, with that time. */
   readonly #skipped: Map<string, number> = new Map();
+  /** Those of them that wait in the quarantine. They do not count towards `runningMax`. */
+  readonly #waiting: Map<string, { readonly revision: number; readonly wait: AbortController }> = new Map();
   /** The wall clock of the next reading. */
   #next = Number.POSITIVE_INFINITY;
   #isReading = false;
@@ -94,7 +102,11 @@ export class Alarms {
           began + Math.min(wholeEveryMsMax, Math.max(pollMs, restFactor * (host.clock.now() - began)));
       for (const due of page.dues) {
         if (due.at > now) return due.at;
-        while (this.#running.size >= runningMax && !stopped.aborted) await this.#ends.next([stopped]);
+        while (this.#running.size - this.#waiting.size >= runningMax && !stopped.aborted)
+          await this.#ends.next([stopped]);
+        const waiting = this.#waiting.get(due.name);
+        // An alarm that was set again is no suspect.
+        if (waiting && waiting.revision < due.revision) waiting.wait.abort();
         if (this.#running.has(due.name)) this.#skipped.set(due.name, due.at);
         else if (activations.takesDue(due)) void this.start(due);
       }
@@ -121,17 +133,25 @@ export class Alarms {
     return running;
   }
 
+  async #isolate({ type, name, lostAttempts, revision }: Due): Promise<Cancel> {
+    const wait = new AbortController();
+    this.#waiting.set(name, { revision, wait });
+    const suspect = { id: `${type}/${name}`, losses: lostAttempts + 1, signal: wait.signal };
+    const leave = await this.#parts.quarantine.enter(suspect);
+    this.#waiting.delete(name);
+    return leave;
+  }
+
   /**
    * An alarm that was due when a node failed may have caused the failure. Such an alarm is counted as lost before it runs, and
    * its commit takes that back. Resolves with whether that commit has succeeded.
    */
   async #attempt(due: Due): Promise<boolean> {
-    const { activations, registry, quarantine, committer, options } = this.#parts;
+    const { activations, registry, committer, options } = this.#parts;
     const { type, name, at, version, lostAttempts, revision } = due;
-    if (lostAttempts >= Math.max(lostAttemptsMin, options.lostAttemptsMax))
-      return activations.runDue(due, lostAttempts);
+    if (lostAttempts >= limitOf(options.lostAttemptsMax)) return activations.runDue(due, lostAttempts);
     if (lostAttempts === 0 && at > registry.disturbedAt) return activations.runDue(due);
-    const leave = lostAttempts > 0 ? await quarantine.enter(lostAttempts) : undefined;
+    const leave = lostAttempts > 0 ? await this.#isolate(due) : undefined;
     try {
       if (!activations.takesDue(due)) return false;
       const key = new ObjectKeys(options.prefix, type, name).due(at);

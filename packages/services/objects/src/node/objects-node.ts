@@ -186,7 +186,8 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.#caller = caller;
     this.#removals = new Removals(parts);
     this.#stranded = new StrandedAlarms(parts, registry);
-    const shared = { ...parts, registry, committer: new Committer(parts), quarantine: new Quarantine(parts) };
+    const quarantine = new Quarantine(parts, { hasDelays: !testObjects });
+    const shared = { ...parts, registry, committer: new Committer(parts), quarantine };
     this.activations = new Activations({
       ...shared,
       ...(!options.runs && {

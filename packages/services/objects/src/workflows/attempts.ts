@@ -1,5 +1,5 @@
 import { messagesOf, TimeoutError } from "@coterie/host";
-import { InterruptedError, type Runtime, runtimeOf } from "../core/runtime.ts";
+import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import { NonRetryableError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
@@ -22,8 +22,6 @@ import { runWatched } from "./step-watchers.ts";
 
 type StepCommand = Command & { readonly kind: "step" };
 
-/** After this many lost attempts, a step is suspected of causing the losses. */
-const suspectFrom = 2;
 /** The state has the errors of all open steps, so all but one are short. */
 const openErrorBytesMax = 100;
 
@@ -74,6 +72,7 @@ export class Attempts {
       if (job || step.isQueued) step.attempts--;
       else {
         step.lostAttempts = (step.lostAttempts ?? 0) + 1;
+        step.hasSurvived = undefined;
         const text = `Run "${name}" of ${type} has lost attempt ${step.attempts} of step "${step.name}" with its node.`;
         this.#runtime.report("steps_lost", step.lostAttempts >= suspectFrom ? text : undefined);
       }
@@ -116,6 +115,7 @@ export class Attempts {
     }
     if (job.ending === undefined || "value" in job.ending) return undefined;
     const { thrown, at } = job.ending;
+    if (step.lostAttempts && !step.isQueued) step.hasSurvived = true;
     if (thrown instanceof Postponement) {
       this.#jobs.drop(this.#object, jobKeyOf(this.#run, step));
       return void backOff(step, thrown.until);
@@ -155,7 +155,7 @@ export class Attempts {
       return;
     }
     const { lostAttempts = 0 } = step;
-    const isQueued = lostAttempts >= suspectFrom;
+    const isQueued = lostAttempts >= suspectFrom && !step.hasSurvived;
     const attempt = ++step.attempts;
     const until = isQueued ? undefined : after(this.#now, command.options.timeoutMs);
     if (step.batches) this.restarts.push({ step: step.name, stepNumber: step.number, attempt });
@@ -173,7 +173,7 @@ export class Attempts {
     let endIsolation: (() => void) | undefined;
     const work = async (signal: AbortSignal, objects: Objects): Promise<unknown> => {
       if (isQueued) {
-        endIsolation = await isolate(lostAttempts);
+        endIsolation = await isolate({ id: key, losses: lostAttempts, signal });
         if (signal.aborted) return endIsolation();
         const args = [address, attempt, command.options.timeoutMs];
         if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();

@@ -43,6 +43,8 @@ export interface OpenStep {
   /** Attempts that were lost with their node are not failures. */
   failures?: number;
   lostAttempts?: number | undefined;
+  /** An attempt has ended since the latest loss, so the next one is not queued. */
+  hasSurvived?: boolean | undefined;
   /** The attempt waits until it may run apart from other attempts that were lost repeatedly. */
   isQueued?: boolean | undefined;
   /** For a step with the option `cleanup`: whether its wait for other work has ended, and when that wait gives a warning. */

@@ -17,12 +17,14 @@ interface Setup {
   readonly nodes?: number;
   /** The nodes that open their objects only when the test says so. */
   readonly later?: readonly string[];
+  /** The logs of other services, which need the world. */
+  readonly logs?: readonly OutsideLog[];
 }
 
 /** Nodes in virtual time. The store's log is outside the world, so it outlasts them. A node has the types that `define` returns. */
 export async function cluster(
-  define: (host: Host) => Definitions,
-  { options, nodes = 3, later = [] }: Setup = {},
+  define: (host: Host, own: Host) => Definitions | Promise<Definitions>,
+  { options, nodes = 3, later = [], logs = [] }: Setup = {},
 ) {
   const warnings: string[] = [];
   const log = new OutsideLog();
@@ -35,14 +37,14 @@ export async function cluster(
       const node: Node = {
         objects: undefined,
         async open() {
-          node.objects = await createObjects(host, store, define(host), options);
+          node.objects = await createObjects(host, store, await define(host, own), options);
         },
       };
       if (!later.includes(host.id)) await node.open();
       return node;
     },
   });
-  log.world = world;
+  for (const each of [log, ...logs]) each.world = world;
   /** Begins something on a node. Returns a function that runs the world until that has ended. */
   const begin = <Result>(id: string, act: (objects: Objects, node: Node) => Promise<Result>) => {
     let ending: { value: Result } | { error: unknown } | undefined;
