@@ -168,4 +168,12 @@ export const planted = [
     replace: "collection as Tree<Key, Value>;",
     test: "test/quick.test.ts",
   },
+  {
+    name: "unsynced-queues",
+    what: "does not sync the state of the queues",
+    file: "src/node/disk-machine.ts",
+    find: "this.#files.sync()",
+    replace: "Promise.resolve()",
+    test: "test/disk.cases.ts",
+  },
 ];

@@ -20,7 +20,6 @@ export {
   type Step,
 } from "./plan/plan.ts";
 export type { Outcome, Violation } from "./plan/run.ts";
-export type { Script, Stage } from "./plan/script.ts";
 export type { ShrinkOptions } from "./plan/shrink.ts";
 export type { Planted, PlantedBug } from "./plant.ts";
 export { shivizLog, shivizParser } from "./report/shiviz.ts";
@@ -29,7 +28,7 @@ export { type Report, type SimulateOptions, simulate } from "./simulate.ts";
 export { faultAtEveryStep, type StepCounts } from "./steps/every-step.ts";
 export { outsideStep, outsideSteps } from "./steps/outside.ts";
 export type { CallOutcome, Scene, StepFault, SteppedOperation, Trial } from "./steps/trial.ts";
-export type { Invariant, Operation, Suite, Workload } from "./suite.ts";
+export type { Invariant, Operation, Script, Stage, Suite, Workload } from "./suite.ts";
 export type { Globals } from "./time/ambient.ts";
 export { type Delay, pick, shuffle } from "./time/chance.ts";
 export { watchTimers } from "./watch-timers.ts";

@@ -2,7 +2,6 @@ import test from "ava";
 import { suite as naive } from "../simulation/naive.suite.ts";
 import { type RegisterCall, registers, type Suite, simulate } from "../src/index.ts";
 import { findSilent } from "../src/plan/answers.ts";
-import "./exceptions.cases.ts";
 
 interface Registers {
   get(key: string): unknown;

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./contract.cases.ts";
 import "./every-step.cases.ts";
+import "./exceptions.cases.ts";
 import "./interrupt.cases.ts";
 import "./judged.cases.ts";
 import "./machines.cases.ts";

@@ -2,7 +2,7 @@ import { type NodeId, seededRandom } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
 import { calmNetwork } from "../network/network.ts";
 import type { Trace } from "../report/trace.ts";
-import type { Invariant, Operation, Suite } from "../suite.ts";
+import type { Invariant, Operation, Script, Stage, Suite } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
 import type { Event } from "../world/machine.ts";
 import { type NodeFailure, namesOf, World, type WorldOptions } from "../world/world.ts";
@@ -11,7 +11,6 @@ import { Clients } from "./clients.ts";
 import { type CountedException, Exceptions } from "./exceptions.ts";
 import { Nemesis } from "./nemesis.ts";
 import type { Plan } from "./plan.ts";
-import type { Script, Stage } from "./script.ts";
 
 /** A violation. Two violations of the same `kind` count as equal when a plan is shrunk. */
 export interface Violation {
