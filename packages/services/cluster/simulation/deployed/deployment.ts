@@ -256,8 +256,16 @@ export class Deployment implements Environment {
       // Container platforms kill a process after ten seconds.
       const wrong = await Promise.race([closing, this.sleep(10_000).then(() => "it takes more than 10 s")]);
       if (wrong && wasCalm) throw new Violation("no shutdown", `${id} has not closed: ${wrong}`);
+      if (wasCalm)
+        await this.until(
+          "no shutdown",
+          () => (this.timersOf(process) === 0 ? undefined : `${id} has closed, and still has timers`),
+          1_000,
+        );
       if (this.world.node(id) !== process) return;
     }
+    // The operating system closes the sockets.
+    if (how === "process") process?.cutConnections?.();
     this.world.crash(id, how === "close" ? "process" : how);
   }
 

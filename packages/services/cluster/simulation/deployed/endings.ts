@@ -2,6 +2,7 @@
 import type { NodeId } from "@coterie/host";
 import { pick } from "@coterie/simulation";
 import { Archive } from "../../src/backup/archive.ts";
+import { parseBaseName } from "../../src/backup/layout.ts";
 import { findProblems } from "../../src/backup/verify.ts";
 import { restoredHistory } from "../workload/audit.ts";
 import { drawCall } from "../workload/calls.ts";
@@ -35,6 +36,15 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
     (text) => !(text.includes("has a gap") && settings.backlogBytesMax < 2 ** 20),
   );
   if (wrong.length > 0) throw new Violation("backup", wrong.join(" "));
+  await deployment.until("retention", () => {
+    const times = bucket.names("bases/").map((name) => parseBaseName(name)!.time);
+    const since = deployment.world.host("admin")!.clock.wall() - retentionMs;
+    if (times.length < bucket.bases && times[0]! > since)
+      throw new Violation("retention", `the backup no longer has the time ${since}: ${times}`);
+    return times[1]! < times.at(-1)! - retentionMs
+      ? `the oldest full copy is not needed: ${times}`
+      : undefined;
+  });
 }
 
 /** Replaces the cluster with one node, whose data is from between `from` and `to`. */
@@ -49,7 +59,7 @@ async function continueOn(deployment: Deployment, id: NodeId, from: number, to: 
   deployment.founders = [id];
   world.start(id);
   if (random.float() < 0.5) {
-    await deployment.sleep(random.between(1, 500));
+    await deployment.sleep(400 ** random.float());
     deployment.did("interrupt a restore", id);
     await deployment.restart(id, "power", 10);
   }
@@ -57,7 +67,8 @@ async function continueOn(deployment: Deployment, id: NodeId, from: number, to: 
   for (const client of deployment.clients) world.start(client);
   await nodesHeal(deployment);
   [deployment.restore, deployment.survivor] = [undefined, undefined];
-  await callsSucceed(deployment);
+  // The leases of the lost processes end meanwhile.
+  await Promise.all([callsSucceed(deployment), deployment.sleep(11_000)]);
 }
 
 /** Recovers the cluster from one of its nodes. */

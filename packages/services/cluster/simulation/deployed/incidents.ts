@@ -1,11 +1,12 @@
 // What happens among the simulator's own faults. An incident may fail with a transient error.
 import type { NodeId, Random } from "@coterie/host";
-import { pick } from "@coterie/simulation";
+import { pick, shuffle } from "@coterie/simulation";
 import type { Shards } from "../../../store/src/node/shards.ts";
 import { checkBackup } from "../../src/index.ts";
+import { callKinds } from "../workload/calls.ts";
 import { bucketFaults } from "./bucket.ts";
 import type { Deployment } from "./deployment.ts";
-import { spares } from "./settings.ts";
+import { clients, spares } from "./settings.ts";
 import { useToken } from "./tokens.ts";
 
 /** Takes a backup file on a node or through a client. */
@@ -67,10 +68,22 @@ const keyBounds = [
   "b",
 ];
 
+/** Stops a process in the middle of calls, and of jobs that wait for jobs. */
+async function stopAtWork(deployment: Deployment, id: NodeId, random: Random): Promise<void> {
+  const kinds = ["parent", "parent", "parent", ...shuffle(random, callKinds).slice(0, 4)] as const;
+  const calls = kinds.map((op) => deployment.call(id, { op, id: ++deployment.lastId }));
+  await deployment.sleep(300 ** random.float());
+  await deployment.restart(
+    id,
+    pick(random, ["close", "process", id in clients ? "process" : "power"] as const),
+    someTime(random),
+  );
+  await Promise.all(calls);
+}
+
 export const incidents = {
-  "close a node": (deployment, id, random) => deployment.restart(id, "close", someTime(random)),
-  "stop a client": (deployment, _, random) =>
-    deployment.restart(someClient(random), pick(random, ["close", "process"] as const), someTime(random)),
+  "stop a node": stopAtWork,
+  "stop a client": (deployment, _, random) => stopAtWork(deployment, someClient(random), random),
   async "pause a client"(deployment, _, random) {
     const id = someClient(random);
     deployment.world.pause(id);
@@ -121,3 +134,10 @@ export interface Incident {
   readonly op: keyof typeof incidents;
   readonly id: number;
 }
+
+/** The errors with which the cluster may refuse an incident, because of a fault or another incident. */
+export const refusals: Partial<Record<Incident["op"], RegExp>> = {
+  "move the leaders": /^ClusterMemberError/,
+  "change the members": /^ClusterMemberError/,
+  "take a backup file": /already reads 2 backups|the client has lost its node/,
+};

@@ -5,9 +5,16 @@ import { audit, auditNumbers } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { type Deployment, isTransient, Violation } from "./deployment.ts";
 import { recover, restore } from "./endings.ts";
-import { type Incident, incidents } from "./incidents.ts";
+import { type Incident, incidents, refusals } from "./incidents.ts";
 import { procedures } from "./procedures.ts";
-import { backupCatchesUp, callsSucceed, countsReturn, nodesHeal, workEnds } from "./progress.ts";
+import {
+  backupCatchesUp,
+  callsSucceed,
+  clientsLeave,
+  countsReturn,
+  nodesHeal,
+  workEnds,
+} from "./progress.ts";
 import { auditTokens } from "./tokens.ts";
 
 const generations = 3;
@@ -91,7 +98,8 @@ export class Life {
     await this.#audit();
     await backupCatchesUp(deployment);
     this.#begin("shutdown");
-    for (const id of [...deployment.clients, ...deployment.nodes]) await deployment.stop(id, "close");
+    await clientsLeave(deployment);
+    await deployment.stop("r1", "close");
   }
 
   /** Takes a step of the plan. It has random numbers of its own, so that it stays the same when other steps are removed. */
@@ -104,7 +112,7 @@ export class Life {
       this.#hasChangedMembers ||= op === "change the members";
       return incidents[op as Incident["op"]](deployment, node, random).catch((error: Error) => {
         deployment.note(node, `${op}: ${error}`);
-        const isRefusal = ["ClusterMemberError", "ClusterBackupError"].includes(error.name);
+        const isRefusal = refusals[op as Incident["op"]]?.test(String(error));
         if (error instanceof Violation || !(isTransient(error) || isRefusal)) throw error;
       });
     }

@@ -1,6 +1,6 @@
 // The programs that run on the machines of a world.
 import { createMembership } from "@coterie/gossip";
-import { type Host, type NodeId, withHost } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import type { Link } from "@coterie/service-kit/remote";
 import { simulatedDialer } from "@coterie/service-kit/testing";
 import { simulatedAddress } from "@coterie/simulation";
@@ -33,6 +33,7 @@ export interface Environment {
   readonly settings: DeployedSettings;
   readonly bucket: SimulatedBucket;
   readonly nodes: readonly NodeId[];
+  readonly isCalm: boolean;
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
   note(id: NodeId, text: string): void;
@@ -47,7 +48,7 @@ export async function startNode(
   const { settings, bucket, nodes } = environment;
   const { shards, voters, replaceAfterMs, snapshotEntries, trailingEntries, backlogBytesMax } = settings;
   const log = (text: string): void => environment.note(process.host.id, text);
-  const host = inStep(withHost(process.host, { warn: log }));
+  const host = inStep(Object.assign(process.host, { warn: log }));
   serveClients(process.host, () => process.node?.gateway);
   const membership = createMembership(host, {
     seeds: nodes.map(simulatedAddress),
@@ -68,7 +69,10 @@ export async function startNode(
       key: backupKey,
       retentionMs,
       intervalMs: 500,
-      backlogBytesMax,
+      // With a tiny backlog, even a healthy backup has gaps.
+      get backlogBytesMax() {
+        return environment.isCalm ? 2 ** 24 : backlogBytesMax;
+      },
     },
   };
   process.node = (await library.startCluster(host, membership, options, async () =>

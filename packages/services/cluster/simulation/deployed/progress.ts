@@ -4,7 +4,7 @@ import { pick } from "@coterie/simulation";
 import { jobNames } from "../workload/application.ts";
 import { unfinished } from "../workload/audit.ts";
 import { type Call, callKinds } from "../workload/calls.ts";
-import type { Deployment } from "./deployment.ts";
+import { type Deployment, progressMs } from "./deployment.ts";
 
 /** One call of each kind succeeds, each on one of these nodes or on a client. */
 export async function callsSucceed(
@@ -85,17 +85,18 @@ export function backedUpAt(deployment: Deployment): number {
   return deployment.world.now - Math.min(...ages) - 1;
 }
 
-/** Nothing is left of the work that has ended, or of processes that have ended. */
-export function countsReturn(deployment: Deployment): Promise<void> {
+/** Nothing is left of the work that has ended, or of processes that have ended. A silent connection ends only after 75 s. */
+export function countsReturn(deployment: Deployment, withinMs: number = 2 * progressMs): Promise<void> {
   const { nodes, clients, world } = deployment;
   const programs = nodes.length + clients.filter((id) => id !== "admin").length;
   const idle =
     /^(queue_(held|held_here|abandoned_handlers|died|expired)|tasks_unserved|health_problems|objects_(moving|calls_waiting|alarms_parked|runs_failed|runs_blocked)|raft_.*_pending_.*|gateway_dropped_total)$/;
-  return deployment.until("no return of counts", async () => {
+  const check = async (): Promise<string | undefined> => {
     const counts: [name: string, count: number, max: number][] = [];
     await deployment.on(nodes[0]!, async ({ cluster }) => {
       const { tasks, coordination, store } = await cluster.services(["tasks", "coordination", "store"]);
-      for (const name of jobNames)
+      // The schedule goes on when its worker has left.
+      for (const name of jobNames.filter((one) => one !== "app-beat" || clients.length > 0))
         for (const [state, count] of Object.entries(await tasks.counts(name)))
           counts.push([`${name} ${state}`, Number(count), 0]);
       counts.push(["locks", (await coordination.locks()).locks.length, 0]);
@@ -117,7 +118,9 @@ export function countsReturn(deployment: Deployment): Promise<void> {
       for (const { kind, name, text } of process.node.status().problems ?? [])
         if (kind !== "worker-lost" && !name.startsWith("app-kept")) return `${id}: ${text}`;
       const files = await deployment.on(id, ({ host }) => host.disk.list("state"));
-      deployment.note(id, `${deployment.timersOf(process)} timers, files: ${files}`);
+      // A repair keeps the damaged file for the operator.
+      const expected = deployment.damaged.has(id) ? /\.sqlite(\.old)?(-wal)?$/ : /\.sqlite(-wal)?$/;
+      for (const name of files) if (!expected.test(name)) return `${id} still has the file ${name}`;
     }
     counts.push(["connections", connections, clients.length]);
     return (
@@ -125,5 +128,13 @@ export function countsReturn(deployment: Deployment): Promise<void> {
         .flatMap(([name, count, max]) => (count > max ? `${name}: ${count}, not ${max}` : []))
         .join("; ") || undefined
     );
-  });
+  };
+  return deployment.until("no return of counts", check, withinMs);
+}
+
+/** Clients that close give everything back at once, without a wait for their leases. */
+export async function clientsLeave(deployment: Deployment): Promise<void> {
+  await Promise.all(deployment.clients.map((id) => deployment.stop(id, "close")));
+  deployment.clients = [];
+  await countsReturn(deployment, 2_000);
 }

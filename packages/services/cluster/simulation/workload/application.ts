@@ -1,4 +1,5 @@
 // A program that uses all services together. It runs on nodes and on clients, in virtual and in real time.
+/// <reference lib="esnext.array" />
 import { sleep, type Wait } from "@coterie/host";
 import type { Run } from "@coterie/objects/workflows";
 import type { Store } from "@coterie/store";

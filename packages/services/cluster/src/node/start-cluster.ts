@@ -77,7 +77,7 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
   readonly seedAddresses?: (() => Promise<SeedAddresses>) | undefined;
   /** Set this if the host's disk loses its data when the process stops. The node then does not vote next to nodes with disks. */
   readonly inMemory?: boolean | undefined;
-  /** A folder of the real file system, in which the services keep their state. Default: they keep it in memory. */
+  /** The folder for the services' state, on the host's `stateDisk` or else in the real file system. Default: they use memory. */
   readonly stateFolder?: string | undefined;
   /** If true, a single founder with an empty disk first waits 5 s for calls from a cluster that exists. Default: false. */
   readonly hasFixedAddress?: boolean | undefined;
