@@ -83,7 +83,7 @@ for (const version of [1, 2])
 
 test("deployments: a node that closes lets its work end, and starts no further step", async (t) => {
   const { define, began, aborted, nodesOf } = application(3_000);
-  const nodes = await cluster(define, { nodes: 2 });
+  const nodes = await cluster((host) => define(host), { nodes: 2 });
   const { world, close, ask, metric } = nodes;
   const started = await startAll(nodes, "n1");
   const before = world.now;
@@ -120,7 +120,7 @@ test("deployments: a step of the last node can call other objects while that nod
 test("deployments: work that outlasts the limits is aborted with a warning, and does not count as lost", async (t) => {
   const { define, aborted } = application(3_600_000);
   const options = { graceMs: 500, moveMs: 2_000, lostAttemptsMax: 1 };
-  const { world, call, open, close, warnings, metric } = await cluster(define, {
+  const { world, call, open, close, warnings, metric } = await cluster((host) => define(host), {
     nodes: 2,
     later: ["n2"],
     options,
