@@ -68,6 +68,6 @@ test.serial(
     const killed = run(t, "killed", `${take} console.log();`, 10_000);
     t.true(await killed.stays);
     killed.child.kill("SIGKILL");
-    t.like(await killed.queue.get(), { attempt: 2, failures: 1 });
+    t.like(await killed.queue.get(), { attempt: 2, failures: 0 });
   },
 );

@@ -44,8 +44,8 @@ export const planted = [
     name: "all-are-blamed",
     what: "counts the death of a process as a failure of every message that it held",
     file: "src/core/suspects.ts",
-    find: "held.size === 1 ||",
-    replace: "true ||",
+    find: "held.size === 1 && !isExcused",
+    replace: "true",
     test: "test/quick.test.ts",
   },
   {

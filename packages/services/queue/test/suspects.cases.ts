@@ -165,6 +165,23 @@ for (const [count, isClient] of [
         t.true(workers.crashes <= 12, `${workers.crashes} crashes`);
       });
 
+test("a job that runs alone survives five kills, unless it has few attempts", async (t) => {
+  for (const [attemptsMax, fatal] of [
+    [5, 6],
+    [1, 1],
+    [3, 3],
+  ]) {
+    const workers = new Workers(1, { attemptsMax });
+    workers.add("video", 1e9);
+    let kills = 0;
+    for (await workers.run(2_000); workers.running.length > 0 && kills < 9; kills++) {
+      workers.kill();
+      await workers.run(2_000);
+    }
+    t.deepEqual([kills, workers.parked], [fatal, ["video"]]);
+  }
+});
+
 test("several jobs that crash their worker are all parked, and no other", async (t) => {
   const workers = new Workers(1, { slots: 3 });
   workers.add("video", 1e9, "long", 2);

@@ -58,7 +58,7 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
 function lose(state: State, message: Message, session: Session): void {
   const queue = state.queues.get(message.queue)!;
   const { charged, ...marks } = state.isVersion8
-    ? verdictOn(state, message, session)
+    ? verdictOn(state, message, session, queue.settings)
     : earlierVerdictOn(state, queue, message, session);
   const failures = message.failures + charged;
   state.lost++;

@@ -16,7 +16,7 @@ export interface QueueSettings {
   readonly forwards?: string | undefined;
   /** Subject patterns. The queue gets a copy of each message that is published under a matching subject. */
   readonly subjects?: readonly string[] | undefined;
-  /** Consumers apply this limit, and no command depends on it. */
+  /** Consumers apply this limit. Commands depend on it only since version 8. */
   readonly lostAttemptsMax?: number | undefined;
   // Only commands of version 3 have the following settings.
   readonly concurrencyMax?: number | undefined;

@@ -1,12 +1,15 @@
 // The search for a message that crashes its consumers, since version 8. A message that was lost is _watched_ in its next attempt,
 // until it has run for longer than it had at the crash. _Suspects_, which were lost twice, start in groups, each in a session without
 // watched messages. Each crash narrows the group, and only suspects ever wait. INTERNALS.md has the reasons.
-import type { Losses, Message } from "./message.ts";
+import { attemptsMaxOf, type Losses, type Message } from "./message.ts";
 import { type Consumer, isSilent, type Session } from "./sessions.ts";
+import type { QueueSettings } from "./settings.ts";
 import { type Tree, tree } from "./tree.ts";
 
 /** The loss at which a message becomes a suspect. */
 const suspectFrom = 2;
+/** A first loss is no failure, unless a program allows fewer attempts than this. */
+const lenientFrom = 5;
 /** From this loss on, every loss counts, so the search ends even if it never separates the suspects. */
 const guiltyFrom = 30;
 /** The messages that were watched together in a crash start again in this many groups. */
@@ -77,7 +80,12 @@ export interface Verdict {
 }
 
 /** Judges one message of a lost session. */
-export function verdictOn({ time, solvedAt }: State, message: Message, session: Session): Verdict {
+export function verdictOn(
+  { time, solvedAt }: State,
+  message: Message,
+  session: Session,
+  settings: QueueSettings,
+): Verdict {
   const { held, watched, leaseMs } = session;
   const stored = lossesOf(message);
   // A guilty message explains the earlier losses of the others.
@@ -86,11 +94,13 @@ export function verdictOn({ time, solvedAt }: State, message: Message, session: 
   const isSuspect = count >= suspectFrom;
   const crowd = watched.has(message.id) ? watched.size : held.size;
   const isAccused = message.isSuspect && crowd === 1;
+  const { lostAttemptsMax = lenientFrom } = settings;
+  const isExcused = count === 1 && Math.min(attemptsMaxOf(message, settings), lostAttemptsMax) >= lenientFrom;
   // One accusation proves nothing, because a new message next to the suspect may have caused the crash.
   const charged =
     isAccused && before.isAccused
       ? Math.max(1, before.uncounted + 1 - suspectFrom)
-      : Number(held.size === 1 || count >= guiltyFrom);
+      : Number((held.size === 1 && !isExcused) || count >= guiltyFrom);
   // Before a first loss, the process renews only at its regular times.
   const endedAt = isSuspect ? aliveAt(session) : Math.min(time, aliveAt(session) + leaseMs / 3);
   const ranMs = message.heldSince && Math.max(0, endedAt - message.heldSince);
