@@ -125,6 +125,21 @@ test("every point has the store and the queues at one moment, while leaders move
   t.deepEqual(await problemsOf(bucket), []);
 });
 
+test("a node that was cut off does not take over from a leader whose uploads work", async (t) => {
+  const nodes = await began("returns", founders, backupTo(new TestBucket()));
+  const { world } = nodes;
+  const recordOn = (id) => world.node(id).status().groups.cluster;
+  const { leader, term } = recordOn("a");
+  const away = founders.find((id) => id !== leader);
+  // The node still hears the leader, but its questions are lost.
+  const mend = world.cut(founders.filter((id) => id !== away).map((id) => [away, id]));
+  t.true(await world.until(() => problemOf(nodes, away) !== undefined, 60_000));
+  mend();
+  await world.runFor(12_000);
+  t.like(recordOn(away), { leader, term });
+  t.is(problemOf(nodes, away), undefined);
+});
+
 test("a node that can reach the bucket takes over from a leader that cannot", async (t) => {
   const bucket = new TestBucket();
   const nodes = await began("cut off", founders, backupTo(bucket));

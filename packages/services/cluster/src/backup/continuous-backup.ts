@@ -177,11 +177,17 @@ export class ContinuousBackup implements Disposable {
     const { host, rpc, record } = this.#parts;
     const [began, { leader }] = [host.clock.now(), record.status()];
     this.#stepAt = nextInstant(began, askEveryMs);
-    const answer = await (leader === null
-      ? undefined
-      : rpc
-          .call(leader, progress, null, { signal: this.#stop.signal, timeoutMs: askEveryMs })
-          .catch(() => undefined));
+    const wait = { signal: this.#stop.signal, timeoutMs: askEveryMs };
+    const ask = async (): Promise<Progress | undefined> =>
+      leader === null ? undefined : rpc.call(leader, progress, null, wait).catch(() => undefined);
+    let answer = await ask();
+    // This node may be the one that was cut off. It then lacks entries, and a takeover would leave a gap in the backup.
+    if (!answer && leader !== null && this.#isStale) {
+      this.#leadersProblem = undefined;
+      await record.barrier(wait);
+      if (record.status().leader !== leader) return;
+      answer = await ask();
+    }
     if (this.#uploader) return;
     this.#leadersProblem = answer?.problem;
     if (answer) [this.#ends, this.#safeAt] = [answer.ends, Math.max(this.#safeAt, began - answer.ageMs)];
