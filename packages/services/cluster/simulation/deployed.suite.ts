@@ -11,13 +11,15 @@ const incidentKinds = Object.keys(incidents) as Incident["op"][];
 /** The default deployment, from its first start to the restore of its backup. README.md describes its phases. */
 export const suite: Suite<Process, Call | Incident> = {
   name: "deployed",
-  nodes: [1, 1, 1, 3, 3, 3, 3, 5],
+  nodes: [1, 1, 1, 1, 3, 3, 3, 3, 3, 5],
   settings: choices,
   hints: true,
   intensity: 0.4,
   durationMs: 15_000,
   calls: 60,
   exceptions: {
+    "gap-after-failover":
+      "A node that has caught up from a snapshot lacks entries that the backup needs. It reports a gap, and uploads a full copy.",
     "first-use-needs-all":
       "A service was first used while a node was away. Its newer commands fail until that node has confirmed its version.",
   },

@@ -1,4 +1,4 @@
-import type { Host, NodeId, Random } from "@coterie/host";
+import { type Host, type NodeId, type Random, StoppedError } from "@coterie/host";
 import { type CrashKind, type Operation, type Stage, type World, watchTimers } from "@coterie/simulation";
 import type { ClusterStatus } from "../../src/index.ts";
 import { recoverOn } from "../../src/node/recovery.ts";
@@ -21,16 +21,13 @@ export class Violation extends Error {
 
 /** The errors that faults may cause. Any other error of a call is a violation. */
 const transientErrors: ReadonlySet<string> = new Set([
-  ...[
-    "Error",
-    "TimeoutError",
-    "StoppedError",
-    "OutcomeUnknownError",
-    "LeaseLostError",
-    "LockLostError",
-    "LockTimeoutError",
-    "MembersBehindError",
-  ],
+  "TimeoutError",
+  "StoppedError",
+  "OutcomeUnknownError",
+  "LeaseLostError",
+  "LockLostError",
+  "LockTimeoutError",
+  "MembersBehindError",
 ]);
 
 export const isTransient = (error: unknown): boolean => transientErrors.has((error as Error).name);
@@ -70,9 +67,13 @@ export class Deployment implements Environment {
   restore: ((host: Host) => Pick<NodeStartOptions, "restore" | "continuousRestore">) | undefined;
   /** The node that recovers its folder at its next start. */
   survivor: NodeId | undefined;
+  /** Whether the cluster has never had a second node. */
+  hasBeenAlone: boolean;
   lastId = 200;
   /** Whether the faults have ended on all machines. */
   isCalm = false;
+  /** Called when a call fails because a member has not confirmed its version. */
+  onMembersBehind: (() => void) | undefined;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
   readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
@@ -84,6 +85,7 @@ export class Deployment implements Environment {
     this.told = told;
     this.random = stage.world.random.fork("deployment");
     this.nodes = stage.world.ids.slice(0, nodes);
+    this.hasBeenAlone = nodes === 1;
     this.founders = this.nodes.slice(0, 3);
   }
 
@@ -132,6 +134,7 @@ export class Deployment implements Environment {
     } catch (error) {
       if (process.isClosing || this.world.host(id) !== host) return;
       this.note(id, `has not started: ${error}`);
+      if ((error as Error).name === "MembersBehindError") this.onMembersBehind?.();
       if (!isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
       // A program whose first calls time out exits, and its supervisor starts it again.
       await this.restart(id, "process", 100);
@@ -165,11 +168,11 @@ export class Deployment implements Environment {
     const { world } = this;
     const process = world.node(id);
     if (!process?.cluster || !(process.application || id === "admin"))
-      throw new Error(`${id} has not started.`);
+      throw new StoppedError(`${id} has not started.`);
     const { promise, resolve, reject } = Promise.withResolvers<Value>();
     let isOver = false;
     const watch = (): void => {
-      if (world.node(id) !== process) reject(new Error(`${id} has ended.`));
+      if (world.node(id) !== process) reject(new StoppedError(`${id} has ended.`));
       else if (!isOver) world.at(world.now + 500, watch);
     };
     watch();
@@ -206,6 +209,7 @@ export class Deployment implements Environment {
       Object.assign(operation, { outcome: outcomeOf(input, error), completedAt: world.now });
       const text = `${input.op} ${input.id} at ${id}: ${error}`;
       this.note(id, text);
+      if ((error as Error).name === "MembersBehindError") this.onMembersBehind?.();
       if (!isTransient(error)) this.stage.violate("unexpected error", `${text}\n${(error as Error).stack}`);
       return text;
     }

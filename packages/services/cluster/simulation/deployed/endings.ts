@@ -32,10 +32,12 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
   const problems = await deployment.on("admin", ({ host }) =>
     findProblems(new Archive({ bucket: bucket.at(host), key }, host.clock, host.failed)),
   );
-  const wrong = problems.filter(
-    (text) => !(text.includes("has a gap") && settings.backlogBytesMax < 2 ** 20),
-  );
-  if (wrong.length > 0) throw new Violation("backup", wrong.join(" "));
+  for (const text of problems) {
+    const isGap = text.includes("has a gap");
+    if (isGap && settings.backlogBytesMax < 2 ** 20) continue;
+    if (!isGap || deployment.hasBeenAlone) throw new Violation("backup", text);
+    deployment.stage.except("gap-after-failover");
+  }
   await deployment.until("retention", () => {
     const times = bucket.names("bases/").map((name) => parseBaseName(name)!.time);
     const since = deployment.world.host("admin")!.clock.wall() - retentionMs;

@@ -29,8 +29,6 @@ export class Life {
   readonly #statuses: Map<NodeId, ClusterStatus> = new Map();
   /** The indexes of the snapshots that were seen, by node and group. */
   readonly #snapshots: Map<string, Set<number>> = new Map();
-  /** The nodes on which the application has ever started. */
-  readonly #started: Set<NodeId> = new Set();
   readonly #steps: Promise<unknown>[] = [];
   #phase = "faults";
   #hasChangedMembers = false;
@@ -130,7 +128,6 @@ export class Life {
     world.at(world.now + 500, () => this.#observe());
     for (const id of deployment.nodes) {
       const status = deployment.status(id);
-      if (world.node(id)?.application) this.#started.add(id);
       if (status) this.#statuses.set(id, status);
       for (const [group, { snapshotIndex }] of Object.entries(status?.groups ?? {}))
         if (snapshotIndex > 0)
@@ -175,16 +172,12 @@ export class Life {
     return minority;
   }
 
-  async #serveWithMajority(): Promise<void> {
+  async #serveWithMajority(isRepeated = false): Promise<void> {
     const deployment = this.#deployment;
     const { world, stage, settings } = deployment;
     // Founding needs all founders, and nodes that come and go change what a majority is.
     if (this.#hasChangedMembers || deployment.nodes.some((id) => !this.#statuses.has(id)))
       await this.#healAll();
-    else if (deployment.nodes.some((id) => !this.#started.has(id))) {
-      stage.except("first-use-needs-all");
-      await this.#healAll();
-    }
     const minority = this.#drawMinority();
     const majority = deployment.nodes.filter((id) => !minority.includes(id));
     deployment.note("operator", `[${minority}] are ${settings.minority}`);
@@ -199,8 +192,17 @@ export class Life {
       if (how === "cut off" || how === "deaf") world.cut(majority.map((other): Pair => [other, id]));
       if (how === "cut off" || how === "mute") world.cut(majority.map((other): Pair => [id, other]));
     }
-    await callsSucceed(deployment, majority);
-    await workEnds(deployment, majority[0]!);
+    const progress = callsSucceed(deployment, majority).then(() =>
+      Promise.all([workEnds(deployment, majority[0]!), backupCatchesUp(deployment, majority)]),
+    );
+    const refusal = new Promise<"refused">((resolve) => {
+      deployment.onMembersBehind = () => resolve("refused");
+    });
+    const mayRefuse = !isRepeated && minority.length > 0;
+    if ((await Promise.race([progress, ...(mayRefuse ? [refusal] : [])])) !== "refused") return;
+    stage.except("first-use-needs-all");
+    await Promise.all([this.#healAll(), progress]);
+    await this.#serveWithMajority(true);
   }
 
   #completeGenerations(): Promise<void> {

@@ -65,8 +65,11 @@ export async function nodesHeal(deployment: Deployment): Promise<void> {
 }
 
 /** The backup has everything that was written before this call, and every node says that it works. */
-export function backupCatchesUp(deployment: Deployment): Promise<void> {
-  const { world, nodes } = deployment;
+export function backupCatchesUp(
+  deployment: Deployment,
+  nodes: readonly NodeId[] = deployment.nodes,
+): Promise<void> {
+  const { world } = deployment;
   const since = world.now;
   return deployment.until("no backup", () => {
     const problem = nodes.map((id) => deployment.status(id)?.backup?.problem).find(Boolean);

@@ -1,13 +1,21 @@
+const briefProcedures = [
+  "use a token",
+  "restart in turn",
+  "replace a node",
+  "lose a disk",
+  "fill the quota",
+] as const;
+
 /** Each seed draws one value of each setting. Shrinking tries the first. */
 export const choices = {
   /** The plan stores the day, so that it replays on other days. */
   date: [new Date().toISOString().slice(0, 10)],
   shards: [1, 1, 1, 2],
   voters: [3, 3, 5],
-  snapshotEntries: [40, 15, 25],
+  snapshotEntries: [50, 20, 35],
   trailingEntries: [10, 1],
-  commitBytes: [8_192, 1_024, 65_536],
-  checkpointBytes: [131_072, 1_048_576],
+  commitBytes: [65_536, 16_384, 4_096],
+  checkpointBytes: [262_144, 65_536],
   backlogBytesMax: [2 ** 24, 2 ** 24, 4_096],
   replaceAfterMs: [60_000, 4_000],
   /** The processes that run jobs and objects. */
@@ -15,21 +23,14 @@ export const choices = {
   /** What the nodes outside the healthy majority do. */
   minority: ["down", "paused", "cut off", "deaf", "mute", "unchanged"],
   /** What the operator does once the cluster has healed. */
-  procedure: [
-    "use a token",
-    "restart in turn",
-    "replace a node",
-    "lose a disk",
-    "fill the quota",
-    "forget a worker",
-  ],
+  procedure: [...briefProcedures, ...briefProcedures, "forget a worker"],
   /** How the data gets into the last cluster. */
   ending: ["latest point", "after closing", "earlier point", "file", "twice", "after recovery"],
 } as const;
 
 export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
 
-export const quotaBytes: number = 2 ** 20;
+export const quotaBytes: number = 2 ** 19;
 /** The backup takes a full copy after half of this time. */
 export const retentionMs = 16_000;
 export const backupKey = "the key of a simulated backup, 40 letters";

@@ -1,6 +1,6 @@
 // A program that uses all services together. It runs on nodes and on clients, in virtual and in real time.
 /// <reference lib="esnext.array" />
-import { sleep, type Wait } from "@coterie/host";
+import { sleep, TimeoutError, type Wait } from "@coterie/host";
 import type { Run } from "@coterie/objects/workflows";
 import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";
@@ -185,7 +185,7 @@ export async function openApplication(
     async watch(id, wait) {
       const written = await store.put("app/news", `${id}`, wait);
       for (let ms = 10; news.revision < written && !news.problem; ms *= 2) {
-        if (ms > wait.timeoutMs!) throw new Error(`The watch has not seen revision ${written}.`);
+        if (ms > wait.timeoutMs!) throw new TimeoutError(`The watch has not seen revision ${written}.`);
         await sleep(clock, ms);
       }
       return news.problem ?? null;
