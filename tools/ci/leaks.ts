@@ -46,9 +46,15 @@ const idleTurnsMax = 25;
 /** A cache stops growing. A leak grows in each series of visits. */
 const seriesMax = 4;
 
-/** A replicated log keeps thousands of entries, their offsets, and heartbeats. Leaked bytes still show in the object that holds them. */
-const keptByLogs =
-  /\{index,term,kind,|\{index,position\}|\{round,at\}|^(Uint8Array|Buffer|ArrayBuffer|Array item: number)$/;
+/** What a replicated log keeps with its default options. Leaked bytes also show in the object that holds them. */
+const keptByLogs: NonNullable<LeakTest["bounds"]> = [
+  // Entries, with their bytes and offsets: `snapshotEntries` plus `trailingEntries`.
+  [/\{index,term,kind,|^(Uint8Array|Buffer|ArrayBuffer|Array item: number)$/, 110_000],
+  // One journal position for each 64 KiB, which allows for 128 MiB of entries.
+  [/\{index,position\}/, 2_048],
+  // The heartbeat rounds of a read lease: `roundsMax`.
+  [/\{round,at\}/, 2_048],
+];
 
 /** Runs series of visits. Returns the kinds of objects that keep growing, with their growth in the last series. */
 export async function findLeaks(test: LeakTest): Promise<Record<string, number>> {
@@ -64,7 +70,7 @@ export async function findLeaks(test: LeakTest): Promise<Record<string, number>>
   let before = await series();
   const first = before;
   const isWithinBound = (kind: string, count = 0): boolean =>
-    (test.bounds ?? []).some(
+    [...keptByLogs, ...(test.bounds ?? [])].some(
       ([kinds, gainMax]) => kinds.test(kind) && count - (first.get(kind) ?? 0) <= gainMax,
     );
   let growing: [kind: string, growth: number][] | undefined;
@@ -73,10 +79,7 @@ export async function findLeaks(test: LeakTest): Promise<Record<string, number>>
     const suspects = growing?.map(([kind]) => kind) ?? [...after.keys()];
     growing = suspects
       .map((kind): [string, number] => [kind, (after.get(kind) ?? 0) - (before.get(kind) ?? 0)])
-      .filter(
-        ([kind, growth]) =>
-          growth >= growthMin && !keptByLogs.test(kind) && !isWithinBound(kind, after.get(kind)),
-      );
+      .filter(([kind, growth]) => growth >= growthMin && !isWithinBound(kind, after.get(kind)));
     before = after;
   }
   return Object.fromEntries(growing ?? []);
