@@ -1,5 +1,5 @@
 import type { NodeId, Wait } from "@coterie/host";
-import type { Suite } from "@coterie/simulation";
+import type { Invariant, Suite } from "@coterie/simulation";
 import type { RegistersMember as Member, Call as RaftCall } from "../src/contract/calls.ts";
 import { lastingInvariants } from "../src/contract/invariants.ts";
 import { suite as raft } from "./raft.suite.ts";
@@ -42,6 +42,27 @@ async function readmit(leader: Member, wait: Wait): Promise<void> {
   }
 }
 
+function hasMajority(voters: readonly NodeId[], isLost: (id: NodeId) => boolean): boolean {
+  return 2 * voters.filter(isLost).length < voters.length;
+}
+
+/** A lost majority excuses a run from making progress, so a leader must not cause one knowingly. */
+function demotesWithCare(): Invariant<Member> {
+  const counts = new WeakMap<Member, number>();
+  return {
+    name: "a leader demotes neither itself nor a voter that it needs",
+    check(member, id) {
+      const { role, members, isUncounted } = member.inspect();
+      const { voters } = members;
+      const hasDemoted = role === "leader" && voters.length < (counts.get(member) ?? 0);
+      counts.set(member, voters.length);
+      if (!hasDemoted) return undefined;
+      const isSound = voters.includes(id) && hasMajority(voters, (voter) => isUncounted?.(voter) === true);
+      return isSound ? undefined : `${id} has left only the voters ${voters.join(", ")}`;
+    },
+  };
+}
+
 /**
  * Raft with members that return with an empty disk. Such a member must not vote or count until it was replaced by itself,
  * and entries that it had acknowledged must survive on the others.
@@ -51,7 +72,7 @@ export const suite: Suite<Member, Call> = {
   name: "raft-new-disk",
   nodes: 3,
   faults: ["loss", "delay", "partition", "slow", "crash", "coup", "wipe"],
-  settings: { isCareful: [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 0] },
+  settings: { isCareful: [1, 0] },
   async node(host, nodes, settings) {
     const member = await raft.node(host, nodes, settings);
     const operator: Operator = operators.get(nodes) ?? {
@@ -64,10 +85,13 @@ export const suite: Suite<Member, Call> = {
     member.on("lost-disk", () => operator.reported.add(host.id));
     return member;
   },
-  invariants: lastingInvariants,
+  invariants: () => [...lastingInvariants(), demotesWithCare()],
   heals: "all",
-  // While a sound member is being replaced, a lost disk leaves the other voters without a majority for ever.
-  healsLostDisks: ({ isCareful }) => isCareful === 1,
+  // While a sound member is being replaced, fewer voters remain. If one of them loses its disk, their majority is gone.
+  healsLostDisks: (lost, nodes) =>
+    [...(operators.get(nodes)?.members.values() ?? [])].every((member) =>
+      hasMajority(member.inspect().members.voters, (id) => lost.has(id)),
+    ),
   workload: {
     ...raft.workload,
     // Only the leader can do these, and not at any time.

@@ -101,6 +101,37 @@ test("a voter that lost its disk neither votes nor counts until it is replaced b
   t.is(await group.ask(world.node(last)!.read("acknowledged")), 1, "its vote counts again");
 });
 
+test("a leader refuses a change whose majority needs a voter that has lost its disk", async (t) => {
+  const group = new Group();
+  const id = await group.lead();
+  const leader = group.world.node(id)!;
+  await group.put(id, "begin");
+  const [lost, sound] = group.world.ids.filter((other) => other !== id) as [string, string];
+  await restartEmpty(group, lost, 1_000);
+  for (const change of [
+    () => leader.remove(sound),
+    () => leader.remove(id),
+    () => leader.replace(sound, sound),
+    () => leader.changeMembers({ voters: group.world.ids, commitQuorum: 3 }),
+  ]) {
+    const error = await t.throwsAsync(group.ask(change()), { message: new RegExp(`${lost} does not count`) });
+    t.like(error, { detail: "unreachable", mayCommit: false });
+  }
+  await group.ask(leader.replace(lost, lost));
+  await group.ask(leader.remove(sound));
+  t.true(await group.put(id, "end"));
+});
+
+test("a leader refuses to replace itself by itself, and stays a voter", async (t) => {
+  const group = new Group();
+  const leader = await group.lead();
+  await group.put(leader, "begin");
+  const refusal = (id: string) => t.throwsAsync(group.ask(group.world.node(id)!.replace(id, id)));
+  t.like(await refusal(leader), { reason: "is-voter", mayCommit: false });
+  t.like(await refusal(group.world.ids.find((id) => id !== leader)!), { name: "NotLeaderError" });
+  t.like(group.status(leader), { role: "leader", voters: group.world.ids });
+});
+
 for (const isShared of [false, true])
   test(`a voter that one process destroys and creates again has lost its disk, shared journal: ${isShared}`, async (t) => {
     const start = async (host, voters) => {

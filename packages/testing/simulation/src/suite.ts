@@ -114,7 +114,7 @@ export interface Suite<Node, Call = unknown> {
    * With `heals: "all"`: whether the cluster must also recover after a minority has lost data through `wipe` or `rot`. Default:
    * never, and such a run skips the check of progress.
    */
-  readonly healsLostDisks?: (settings: Settings) => boolean;
+  readonly healsLostDisks?: (lost: ReadonlySet<NodeId>, nodes: readonly NodeId[]) => boolean;
   /** Virtual time in which the healthy nodes must make progress. Default: 30,000 ms. */
   readonly livenessMs?: number;
   /** How long a client waits for an answer. Default: 5,000 ms. */

@@ -185,6 +185,8 @@ export interface Reach {
   readonly silent: readonly NodeId[];
   /** Members that have never responded. */
   readonly never: readonly NodeId[];
+  /** Voters whose responses do not count, because their folders are new or restored. Absent if there are none. */
+  readonly unconfirmed?: readonly NodeId[];
 }
 
 /** A configuration takes effect as soon as it is in the log. If too few of its voters respond, the change cannot be undone. */
@@ -200,8 +202,13 @@ export function reachOf(
     const at = answeredAt(id);
     return at !== undefined && (mayBeAlive(s, id) || s.now - at < s.options.electionTimeoutMs);
   };
-  const answer = members.voters.filter((id) => id === s.id || answers(id));
-  const others = members.voters.filter((id) => !answer.includes(id));
+  // A node that joins is not listed: the voters accept its new folder without a further change.
+  const unconfirmed = members.voters.filter(
+    (id) => s.members.isVoter(id) && s.progress.get(id)?.isUnconfirmed,
+  );
+  const counted = members.voters.filter((id) => !unconfirmed.includes(id));
+  const answer = counted.filter((id) => id === s.id || answers(id));
+  const others = counted.filter((id) => !answer.includes(id));
   // A commit quorum may be larger than a majority. If it exceeds the number of voters, `changeMembers` refuses the change.
   const canCommit = answer.length >= Math.min(commitQuorum ?? 0, voters.length);
   return {
@@ -209,6 +216,7 @@ export function reachOf(
     answer,
     silent: others.filter((id) => answeredAt(id) !== undefined),
     never: others.filter((id) => answeredAt(id) === undefined),
+    ...(unconfirmed.length > 0 ? { unconfirmed } : {}),
   };
 }
 

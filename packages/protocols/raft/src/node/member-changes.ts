@@ -12,7 +12,7 @@ import {
 } from "@coterie/log-engine";
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
-import type { ChangeRefusal, WantedMembers } from "../core/membership-changes.ts";
+import type { ChangeRefusal, Reach, WantedMembers } from "../core/membership-changes.ts";
 import { ConsensusChecks } from "./consensus-options.ts";
 
 /** A learner may become a voter once it lacks at most this many entries. */
@@ -129,11 +129,11 @@ export class Membership {
     const members = { voters: wanted.voters, ...(commitQuorum ? { commitQuorum } : {}) };
     while (core.inspection.role === "leader") {
       const now = clock.now();
-      const { isEnough, answer, silent, never } = core.reach(members, now);
+      const reach = core.reach(members, now);
+      const { isEnough, silent, never } = reach;
       if (isEnough) return;
       const patienceMs = never.length > 0 ? timeoutMs / 2 : Math.min(timeoutMs / 2, 2 * electionTimeoutMs);
-      if (now - began >= patienceMs)
-        throw this.#refusal("unreachable", undefined, describeReach(answer, silent, never));
+      if (now - began >= patienceMs) throw this.#refusal("unreachable", undefined, describeReach(reach));
       // Also probe nodes that only responded during an earlier change: they are not members, so nothing else contacts them.
       core.probe([...silent, ...never], now);
       touch();
@@ -226,6 +226,14 @@ export class Membership {
 
   /** A voter that has lost its disk starts again as a learner. After that, no member relies on its earlier votes. */
   async #demote(id: NodeId, address: string, wait: ChangeOptions): Promise<void> {
+    const { id: self, role } = this.#parts.core.inspection;
+    // A leader that became a learner would step down, and could not promote itself.
+    if (id === self && role === "leader")
+      throw this.#refusal(
+        "is-voter",
+        id,
+        "It leads, so its vote counts. To replace it anyway, transfer the leadership first.",
+      );
     const { configuration, index } = this.current;
     const member = configuration.voters.find((one) => one.id === id)!;
     const learners = [...configuration.learners, address === "" ? member : { ...member, address }];
@@ -297,15 +305,14 @@ export class Membership {
   }
 }
 
-function describeReach(
-  answer: readonly NodeId[],
-  silent: readonly NodeId[],
-  never: readonly NodeId[],
-): string {
+function describeReach({ answer, silent, never, unconfirmed = [] }: Reach): string {
   const parts = [
     `Voters that answer: ${answer.join(", ") || "none"}.`,
     silent.length > 0 ? `${silent.join(", ")} answered before, but not lately.` : "",
     never.length > 0 ? `${never.join(", ")} never answered: is it running, and is its address right?` : "",
+    ...unconfirmed.map(
+      (id) => `${id} does not count, because its folder is new or restored: replace it with itself.`,
+    ),
     "Fix that first, or pass `force: true`.",
   ];
   return parts.filter(Boolean).join(" ");

@@ -229,13 +229,17 @@ export class Nemesis {
   }
 
   /** Draws the nodes that become healthy: a bare majority, or all. Undefined if too many have lost their data. */
-  drawCore(random: Random, all: boolean, healsLostDisks: boolean): readonly NodeId[] | undefined {
+  drawCore(
+    random: Random,
+    all: boolean,
+    healsLostDisks: (lost: ReadonlySet<NodeId>) => boolean,
+  ): readonly NodeId[] | undefined {
     const { ids } = this.#world;
     const majority = (ids.length >> 1) + 1;
     const sound = ids.filter((id) => !this.#spoiled.has(id));
     if (sound.length < majority) return undefined;
     if (!all) return shuffle(random, sound).slice(0, majority);
-    return healsLostDisks || sound.length === ids.length ? shuffle(random, ids) : undefined;
+    return sound.length === ids.length || healsLostDisks(this.#spoiled) ? shuffle(random, ids) : undefined;
   }
 
   /** From now on only `heal` ends a fault. */

@@ -247,7 +247,7 @@ class Run<Node, Call> {
     const core = this.#nemesis.drawCore(
       world.random.fork("core"),
       heals === "all",
-      healsLostDisks?.(this.#plan.settings ?? {}) ?? false,
+      (lost) => healsLostDisks?.(lost, world.ids) ?? false,
     );
     if (core === undefined) return this.#skipProgress("lost-disks");
     this.#nemesis.heal(core);
