@@ -28,6 +28,8 @@ const transientErrors: ReadonlySet<string> = new Set([
   "LockLostError",
   "LockTimeoutError",
   "MembersBehindError",
+  "DiskError",
+  "DiskFullError",
 ]);
 
 export const isTransient = (error: unknown): boolean => transientErrors.has((error as Error).name);
@@ -172,7 +174,7 @@ export class Deployment implements Environment {
     const { promise, resolve, reject } = Promise.withResolvers<Value>();
     let isOver = false;
     const watch = (): void => {
-      if (world.node(id) !== process) reject(new StoppedError(`${id} has ended.`));
+      if (world.node(id) !== process) reject(new StoppedError(`${id} has ended.`, { mayCommit: true }));
       else if (!isOver) world.at(world.now + 500, watch);
     };
     watch();
