@@ -4,6 +4,7 @@ import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { RequestMemory } from "@coterie/service-kit/remote";
+import { Gateway } from "@coterie/service-kit/gateway";
 import test from "ava";
 import { TestClock } from "../../../foundation/service-kit/test/clock.ts";
 import { localAccess } from "../src/gateway/token-keeper.ts";
@@ -386,7 +387,10 @@ test("HTTP: requests wait for memory and are then refused, while another token i
 test("HTTP: reading jobs reserves memory for their inputs, unless the request waits", async (t) => {
   const { cluster, ask } = await start(t);
   const reserved = [];
-  cluster.gateway.gateway.memory.shareOf = () => ({ hasRoom: (bytes) => reserved.push(bytes) > 0, add() {} });
+  Gateway.memoryOf(cluster.gateway.gateway).shareOf = () => ({
+    hasRoom: (bytes) => reserved.push(bytes) > 0,
+    add() {},
+  });
   for (const [path, mebibytes] of Object.entries({ a: 8, "a/1": 2, "a/1?waitMs=1": 0 })) {
     await ask(`GET /jobs/${path}`);
     t.is(reserved.at(-1) >> 20, mebibytes);

@@ -58,7 +58,6 @@ export interface Served {
   readonly host: Host;
   readonly limits: GatewayLimits;
   readonly turns: Turns;
-  readonly memory: RequestMemory;
   readonly counts: { calls: number; errors: number; throttled: number; dropped: number };
   readonly marks: readonly string[];
   method(name: string): Method | undefined | Promise<Method | undefined>;
@@ -140,15 +139,21 @@ export class Connection implements Caller {
   #signedAt: number = Number.NEGATIVE_INFINITY;
   readonly #onAccessEnded = (): void => this.close(this.access.ended!.reason);
 
-  constructor(gateway: Served, carrier: Carrier, access: Access, onClosed: () => void) {
+  constructor(
+    gateway: Served,
+    memory: RequestMemory,
+    carrier: Carrier,
+    access: Access,
+    onClosed: () => void,
+  ) {
     this.access = access;
     this.heardAt = gateway.host.clock.now();
     this.#gateway = gateway;
     this.#carrier = carrier;
     this.#writer = new FrameWriter((frame) => carrier.send(frame));
     this.#throttle = new Throttle(gateway.host.clock, gateway.limits);
-    this.#callMemory = gateway.memory.shareOf(`calls ${access.name}`);
-    this.#pollMemory = gateway.memory.shareOf(`polls ${access.name}`);
+    this.#callMemory = memory.shareOf(`calls ${access.name}`);
+    this.#pollMemory = memory.shareOf(`polls ${access.name}`);
     this.#onClosed = onClosed;
   }
 

@@ -30,7 +30,7 @@ export class Gateway implements Disposable {
   readonly host: Host;
   readonly limits: GatewayLimits;
   readonly turns: Turns;
-  readonly memory: RequestMemory;
+  readonly #memory: RequestMemory;
   readonly counts = { calls: 0, errors: 0, throttled: 0, dropped: 0 };
   readonly #services: GatewayOptions["services"];
   readonly #methods: Map<string, Method> = new Map();
@@ -47,12 +47,17 @@ export class Gateway implements Disposable {
     this.host = host;
     this.limits = { ...defaultLimits, ...limits };
     this.turns = new Turns(host.clock);
-    this.memory = new RequestMemory(memoryBytes);
+    this.#memory = new RequestMemory(memoryBytes);
     this.#services = services;
     this.#unmeasure = host.measure?.("gateway", () => {
       const totals = Object.entries(this.counts).map(([name, count]) => [`${name}_total`, count]);
       return { clients: this.size, ...Object.fromEntries(totals) };
     });
+  }
+
+  /** The budget that HTTP requests share with the connections. A new member would change the type that programs know. */
+  static memoryOf(gateway: Gateway): RequestMemory {
+    return gateway.#memory;
   }
 
   /** The number of connections. */
@@ -66,7 +71,9 @@ export class Gateway implements Disposable {
 
   /** Serves a client that has proven its access. */
   accept(carrier: Carrier, access: Access): void {
-    const connection = new Connection(this, carrier, access, () => this.#connections.delete(connection));
+    const connection = new Connection(this, this.#memory, carrier, access, () =>
+      this.#connections.delete(connection),
+    );
     this.#connections.set(connection, carrier);
     connection.start();
     if (this.closed.aborted) connection.close(this.closed.reason);

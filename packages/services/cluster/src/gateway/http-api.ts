@@ -5,7 +5,7 @@ import { validTraceContext } from "@coterie/service-kit";
 import {
   type Access,
   fieldsOf,
-  type Gateway,
+  Gateway,
   type Method,
   type Methods,
   optional,
@@ -114,7 +114,7 @@ export class HttpApi {
 
   /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
   async #answer(call: HttpCall): Promise<ApiAnswer> {
-    const { host, limits, memory, counts, closed } = this.#gateway;
+    const { host, limits, counts, closed } = this.#gateway;
     const [path = "", search] = call.target.split(/\?(.*)/s);
     if (path === descriptionPath) return json(description);
     closed.throwIfAborted();
@@ -130,7 +130,11 @@ export class HttpApi {
     if (!this.#callers.has(access))
       this.#callers.set(access, {
         routes: refusingUnknown(this.routesFor(access)),
-        budget: new HttpBudget(host.clock, limits, memory.shareOf(`HTTP ${access.name}`)),
+        budget: new HttpBudget(
+          host.clock,
+          limits,
+          Gateway.memoryOf(this.#gateway).shareOf(`HTTP ${access.name}`),
+        ),
       });
     const { routes, budget } = this.#callers.get(access)!;
     // `AbortSignal.any` would leave a trace of each request in the signals that last.
