@@ -67,7 +67,9 @@ export class SimulatedStateDisk implements StateDisk {
   #find(path: string): Inode {
     const inode = this.#platter.find(onPlatter(path));
     if (inode) return inode;
-    throw Object.assign(new Error(`${path} does not exist on the simulated disk`), { code: "ENOENT" });
+    // Like the real disk, this passes on the code of the operating system.
+    const code = "ENOENT";
+    throw Object.assign(new Error(`${path} does not exist on the simulated disk`), { code });
   }
 
   openReader(path: string): StateReader {
