@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { getEventListeners } from "node:events";
 import { StoppedError, sleep, TimeoutError } from "@coterie/host";
+import { DiskFullError } from "@coterie/storage";
 import test from "ava";
 import { Access } from "../src/gateway.ts";
 import { AccessDeniedError } from "../src/remote.ts";
@@ -69,6 +70,15 @@ test("a client leaves a silent or stopping gateway, but not a slow one", async (
   t.is(await until(one.link.call("test.echo", 7)), 7);
   t.is(one.link.node, "g1");
   t.is(await until(one.link.call("test.stops", null)), 2);
+});
+
+test("a client leaves a gateway whose disk fails", async (t) => {
+  const full = new DiskFullError("The disk is full.");
+  const { client, until } = gatewaysOf(
+    (_, i) => ({ read: { run: () => (i === 0 ? Promise.reject(full) : i) } }),
+    { count: 2 },
+  );
+  t.is(await until(client().link.call("test.read", null)), 1);
 });
 
 test("a client that was blocked does not blame its gateway", async (t) => {

@@ -1,5 +1,6 @@
 import { BusyError, type Cancel, type Host, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { encodePooled } from "@coterie/state-machine";
+import { DiskError } from "@coterie/storage";
 import type { Access } from "./access.ts";
 import type { Carrier } from "./carrier.ts";
 import { sentError } from "./errors.ts";
@@ -338,7 +339,7 @@ export class Connection implements Caller {
     if (call.isAborted) return;
     this.#gateway.counts.errors++;
     // Another node can still run the call.
-    if (error instanceof StoppedError) this.close(error);
+    if (error instanceof StoppedError || error instanceof DiskError) this.close(error);
     else this.#answer(kinds.error, call.number, sentError(error));
   }
 
