@@ -220,7 +220,7 @@ export class Deployment implements Environment {
   /** Repeats `check` until it finds nothing wrong. Throws a `Violation` of this kind once the time is over. */
   async until(
     kind: string,
-    check: () => string | undefined | void | Promise<string | undefined | void>,
+    check: () => string | undefined | Promise<string | undefined>,
     withinMs: number = progressMs,
   ): Promise<void> {
     const end = this.world.now + withinMs;

@@ -10,7 +10,7 @@ import { SimulatedBucket } from "./bucket.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { readChunks, takeFile } from "./incidents.ts";
 import { backedUpAt, backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
-import { backupKey as key, type DeployedSettings, retentionMs } from "./settings.ts";
+import { type DeployedSettings, backupKey as key, retentionMs } from "./settings.ts";
 
 /** Makes calls for a second, so that a backup is cut in the middle of work. */
 function makeCalls(deployment: Deployment): Promise<unknown> {
@@ -69,8 +69,15 @@ async function continueOn(deployment: Deployment, id: NodeId, from: number, to: 
   for (const client of deployment.clients) world.start(client);
   await nodesHeal(deployment);
   [deployment.restore, deployment.survivor] = [undefined, undefined];
+  const before = deployment.told.length;
   // The leases of the lost processes end meanwhile.
   await Promise.all([callsSucceed(deployment), deployment.sleep(11_000)]);
+  // Few numbers are lost in a world, so new ones could pass them by chance.
+  for (const { input, outcome, output } of deployment.told.slice(before)) {
+    const number = input.op === "lock" ? (output as { token: number } | undefined)?.token : output;
+    if (outcome === "ok" && ["put", "pair", "job", "lock"].includes(input.op) && !(Number(number) > 1e9))
+      throw new Violation("audit", `the numbers have not jumped: ${input.op} has returned ${number}`);
+  }
 }
 
 /** Recovers the cluster from one of its nodes. */

@@ -5,7 +5,7 @@ import type { Run } from "@coterie/objects/workflows";
 import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";
 import type * as Library from "../../src/index.ts";
-import { batchOf, type Call, type Contents, registerOf, valueOf } from "./calls.ts";
+import { batchOf, type Call, type Contents, registerOf, textOf } from "./calls.ts";
 
 export interface ApplicationOptions {
   /** The release that has opened the cluster. */
@@ -171,11 +171,11 @@ export async function openApplication(
     get: async (id, wait) => JSON.parse((await store.get(registerOf(id), wait))?.value ?? "null"),
     put: (id, wait) => store.put(registerOf(id), `${id}`, wait),
     async pair(id, wait) {
-      const puts = ["left", "right"].map((side) => ({ put: `app/${side}/${id}`, value: valueOf(id) }));
+      const puts = ["left", "right"].map((side) => ({ put: `app/${side}/${id}`, value: textOf(id) }));
       return (await store.txn({ do: puts }, wait)).revision;
     },
     async erase(id, wait) {
-      await store.put(`app/erased/${id}`, valueOf(id), wait);
+      await store.put(`app/erased/${id}`, textOf(id), wait);
       return store.delete(`app/erased/${id}`, wait);
     },
     async lease(id, wait) {
@@ -194,7 +194,7 @@ export async function openApplication(
     async message(id, wait) {
       const queue = await queues.open(`app-kept-${batchOf(id)}`, wait);
       await store.put(`app/before/${id}`, "", wait);
-      const number = await queue.put({ id, value: valueOf(id) }, wait);
+      const number = await queue.put({ id, value: textOf(id) }, wait);
       await store.put(`app/after/${id}`, "", wait);
       return number;
     },
@@ -210,7 +210,10 @@ export async function openApplication(
       ),
     append: (id, wait) => objects.call("list", `${batchOf(id)}`, "append", [id], wait),
     job: (id, wait) =>
-      tasks.add("app-note", id, { ...wait, ...[{}, { key: "one" }, { id: `${id}`, delayMs: 700 }][id % 3] }),
+      tasks.add("app-note", id, {
+        ...wait,
+        ...[{}, { key: `${id >> 6}` }, { id: `${id}`, delayMs: 700 }][id % 3],
+      }),
     parent: (id, wait) => tasks.add("app-parent", id, wait),
     async flow(id, wait) {
       const children = [id + 1, -1].map((input) => ({ name: "app-double", input }));
@@ -239,7 +242,7 @@ export async function openApplication(
       for (let batch = 0; batch <= batchOf(lastId); batch++) {
         const queue = await queues.open<{ id: number; value: string }>(`app-kept-${batch}`);
         for (const { body } of await queue.peek({ limit: 1_000 }))
-          messages.push(body.value === valueOf(body.id) ? body.id : -1);
+          messages.push(body.value === textOf(body.id) ? body.id : -1);
         lists.push(await objects.get("list", `${batch}`).read());
       }
       const entries = Object.fromEntries(

@@ -1,6 +1,6 @@
 // Compares what the callers were told with what the cluster has stored.
 import { type Operation, type RegisterCall, registers } from "@coterie/simulation";
-import { acceptsWork, batchOf, type Call, type Contents, registerOf, valueOf } from "./calls.ts";
+import { acceptsWork, batchOf, type Call, type Contents, registerOf, textOf } from "./calls.ts";
 
 export type History = readonly Operation<Call>[];
 
@@ -94,7 +94,7 @@ function* auditCall(
       yield* effects(entry("left")?.version);
       yield* result(entry("left")?.revision);
       if (JSON.stringify(entry("left")) !== JSON.stringify(entry("right"))) yield "its two keys differ";
-      if (entry("left") && entry("left")!.value !== valueOf(id)) yield "its value has changed";
+      if (entry("left") && entry("left")!.value !== textOf(id)) yield "its value has changed";
       return;
     case "erase":
       if (outcome !== "unknown" && entry("erased")) yield "its key exists";

@@ -36,7 +36,7 @@ export const batchOf = (id: number): number => Math.floor(id / 1_000);
 export const registerOf = (id: number): string => `app/register/${batchOf(id)}/${id % 2}`;
 
 /** Most values are small. Some fill several pages of a file. */
-export const valueOf = (id: number): string => `${id}é`.repeat(id % 11 === 0 ? 1_200 : 1 + (id % 40));
+export const textOf = (id: number): string => `${id}é`.repeat(id % 11 === 0 ? 1_200 : 1 + (id % 40));
 
 export function drawCall(random: Random, id: number): Call {
   const kinds = [...callKinds, "edit", "get", "get", "put"] as const;
