@@ -1,13 +1,13 @@
 import test from "ava";
 import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
-import { Agreement } from "../src/node/agreement.ts";
+import { Agreement, presumeVersion } from "../src/node/agreement.ts";
 
-function scene(others) {
+function scene(others, stateMachine = {}) {
   const [clock, asked, said] = [new HandClock(), [], []];
   const replica = { version: 2, level: 0, digest: () => "x" };
   const agreement = new Agreement({
-    ...{ clock, errors, replica, others: () => [...others] },
+    ...{ clock, errors, replica, stateMachine, others: () => [...others] },
     send: (to, { asks }) => asks && asked.push(to),
     differs: (index, members, isHere) => said.push(`${index} ${members.sort()}${isHere ? " here" : ""}`),
     split: (index) => said.push(`${index} split`),
@@ -29,7 +29,7 @@ test("a member learns whether it is in the minority, for all digests and in what
       const count = (one) => ["x", ...digests].filter((digest) => digest === one).length;
       const majority = [..."xyz"].find((one) => 2 * count(one) > others.length + 1);
       for (const order of orders(["own", ...others.slice(0, 2)])) {
-        const { agreement, said, report } = scene(others);
+        const { agreement, said, report } = scene(others, (stateMachine = {}));
         for (const id of [...others.slice(2), ...order])
           if (id === "own") agreement.applied(7);
           else report(id, { index: 7, digest: digests[others.indexOf(id)] });
@@ -54,6 +54,23 @@ test("digests are compared for the latest eight indexes, and not with a state th
   agreement.forgetOwn();
   report("c", { index: 9, digest: "y" });
   t.deepEqual(said, ["2 b", "9 b"]);
+});
+
+test("a presumed version counts only for a member that stays silent", async (t) => {
+  for (const [presumed, answer, expected] of [
+    [2, undefined, "done"],
+    [1, undefined, "MembersBehindError"],
+    [2, 1, "MembersBehindError"],
+  ] as const) {
+    const stateMachine = {};
+    presumeVersion(stateMachine, () => presumed);
+    const { clock, agreement, report } = scene("b", stateMachine);
+    const outcome = outcomeOf(agreement.allCan(2, {}, 4_000));
+    await clock.pass(500);
+    if (answer) report("b", { version: answer });
+    await clock.pass(3_500);
+    t.is(outcome.is, expected);
+  }
 });
 
 test("a command of a new version waits for all members, and old reports are renewed", async (t) => {

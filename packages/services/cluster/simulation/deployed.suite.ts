@@ -22,8 +22,6 @@ export const suite: Suite<Process, Call | Incident> = {
       "A node outside the healthy majority goes on leading, although its links are slow or a member cannot reach it.",
     "gap-after-failover":
       "A node that has caught up from a snapshot lacks entries that the backup needs. It reports a gap, and uploads a full copy.",
-    "first-use-needs-all":
-      "A service was first used while a node was away. Its newer commands fail until that node has confirmed its version.",
   },
   livenessMs: progressMs,
   node: (host) => ({ host }),

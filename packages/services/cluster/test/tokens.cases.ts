@@ -3,6 +3,7 @@ import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { checkBackup } from "../src/index.ts";
+import { provenVersion } from "../src/node/latest-version.ts";
 import { versionOfService } from "../src/node/services.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep } from "./nodes.ts";
@@ -161,14 +162,6 @@ test("tokens and revocations survive a restart and a backup, which has no token'
   }
 });
 
-test("the first token waits until all nodes know the command", async (t) => {
-  const nodes = await began("tokens of all members", founders);
-  const level = (node) => node.tokenKeeper.record.status().requiredVersion ?? 0;
-  t.is(await nodes.ask("a", level), 0, "a cluster without tokens can be rolled back");
-  await nodes.ask("a", create({}));
-  t.is(await nodes.ask("a", level), 1);
-});
-
 test("invalid declared tokens are refused, and no message quotes them", (t) => {
   const texts = [
     "short-secret",
@@ -208,6 +201,24 @@ test("the table of tokens is bounded, drops expired tokens, and applies a repeat
   t.is(add(noTokens, token(1, { scopes: ["x".repeat(600_000)] })), "full");
   t.is(add(full, token(1, { createdAt: 10, hash: "new" })).created.length, 1);
   t.is(changeTokens(full, { type: "revokeToken", name: "t1", createdAt: 0 }).created.length, tokensMax);
+});
+
+test("a service that is first used while a node is down gets its latest version", async (t) => {
+  const nodes = await began("first use");
+  await nodes.world.runFor(1_000);
+  nodes.world.crash("c");
+  await nodes.ask("a", (node) => node.coordination());
+  await nodes.ask("a", async (node) => (await (await node.queues()).open("q")).pause());
+  await nodes.world.runFor(3_000);
+  await nodes.ask("a", async (node) => {
+    const { host, tokenKeeper } = node;
+    for (const name of ["coordination", "queues"])
+      t.is((await node[name]()).log.status().requiredVersion, await versionOfService(host, name), name);
+    t.is(provenVersion(tokenKeeper.record, "store"), await versionOfService(host, "store"));
+    t.is(provenVersion(tokenKeeper.record, "shard"), await versionOfService(host, "store", true));
+  });
+  const duringUpgrade = { status: () => ({ requiredVersion: 2 }) };
+  t.is(provenVersion(duringUpgrade as never, "queues"), 0);
 });
 
 test("a new cluster has the latest versions, so its first token needs no member that is down", async (t) => {

@@ -7,6 +7,7 @@ export interface AgreementParts {
   readonly clock: Clock;
   readonly errors: LogErrors;
   readonly replica: Pick<Replica<never, unknown, never, unknown>, "version" | "level" | "digest">;
+  readonly stateMachine?: object;
   /** All other members except the witness, which has no state. */
   readonly others: () => readonly NodeId[];
   readonly send: (to: NodeId, report: MachineWord) => void;
@@ -23,6 +24,16 @@ const recentMs = 10_000;
 const silentMs = 1_000;
 /** Digests are kept and compared for this many of the latest indexes. */
 const keptMax = 8;
+
+const presumedVersions: WeakMap<object, () => number> = new WeakMap();
+
+/**
+ * For a caller that knows from another group which version of this state machine all members have at least. That version counts
+ * for a member that has never reported one and does not answer. `version` returns 0 while nothing is known.
+ */
+export function presumeVersion(stateMachine: object, version: () => number): void {
+  presumedVersions.set(stateMachine, version);
+}
 
 /**
  * The information that members exchange about their state machines. Before a new kind of command gets into the log, every
@@ -45,17 +56,18 @@ export class Agreement {
    * of that version, no member is asked. Throws `MembersBehindError`, or the signal's reason.
    */
   async allCan(version: number, { signal }: Wait, timeoutMs: number): Promise<number> {
-    const { clock, errors, replica, others } = this.#parts;
+    const { clock, errors, replica, others, stateMachine } = this.#parts;
     const began = clock.now();
     const deadline = began + timeoutMs;
     if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
     while (version > replica.level) {
-      const behind = others().filter((id) => (this.#versions.get(id)?.version ?? -1) < version);
+      const presumed = (stateMachine && presumedVersions.get(stateMachine)?.()) ?? 0;
+      const behind = others().filter((id) => (this.#versions.get(id)?.version ?? presumed) < version);
       const now = clock.now();
       if (now >= deadline && behind.length > 0) throw new errors.MembersBehindError(version, behind);
       this.#ask(now);
-      // A member's version can fall, so an old report counts only if the member does not answer now.
-      const isRecent = others().every((id) => now - (this.#versions.get(id)?.at ?? now) < recentMs);
+      // A member's version can fall, so an old report or a presumed version counts only if the member does not answer now.
+      const isRecent = others().every((id) => this.#isRecent(id, now));
       if (behind.length === 0 && (isRecent || now >= Math.min(began + silentMs, began + timeoutMs / 2)))
         break;
       await sleepUntil(clock, Math.min(deadline, now + askEveryMs), signal);
@@ -75,14 +87,17 @@ export class Agreement {
         send(id, { version: replica.version, asks: true, index: 0, digest: "" });
   }
 
+  #isRecent(id: NodeId, now: number): boolean {
+    return now - (this.#versions.get(id)?.at ?? Number.NEGATIVE_INFINITY) < recentMs;
+  }
+
   #ask(now: number): void {
     if (now < this.#askedAt + askEveryMs) return;
     this.#askedAt = now;
     const { others, replica, send } = this.#parts;
     for (const id of others()) {
-      const isRecent = now - (this.#versions.get(id)?.at ?? Number.NEGATIVE_INFINITY) < recentMs;
       const { version } = this.#versions.get(id) ?? {};
-      if (!isRecent || version === undefined || version < replica.version)
+      if (!this.#isRecent(id, now) || version === undefined || version < replica.version)
         send(id, { version: replica.version, asks: true, index: 0, digest: "" });
     }
   }

@@ -134,6 +134,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       clock,
       errors,
       replica,
+      stateMachine: options.stateMachine,
       others: () => this.#others(),
       send: (to, report) => this.#snapshots.report(to, report),
       differs: (index, members, isHere) => {

@@ -74,8 +74,6 @@ export class Deployment implements Environment {
   lastId = 200;
   /** Whether the faults have ended on all machines. */
   isCalm = false;
-  /** Called when a call fails because a member has not confirmed its version. */
-  onMembersBehind: (() => void) | undefined;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
   readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
@@ -136,7 +134,6 @@ export class Deployment implements Environment {
     } catch (error) {
       if (process.isClosing || this.world.host(id) !== host) return;
       this.note(id, `has not started: ${error}`);
-      if ((error as Error).name === "MembersBehindError") this.onMembersBehind?.();
       if (!isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
       // A program whose first calls time out exits, and its supervisor starts it again.
       await this.restart(id, "process", 100);
@@ -211,7 +208,6 @@ export class Deployment implements Environment {
       Object.assign(operation, { outcome: outcomeOf(input, error), completedAt: world.now });
       const text = `${input.op} ${input.id} at ${id}: ${error}`;
       this.note(id, text);
-      if ((error as Error).name === "MembersBehindError") this.onMembersBehind?.();
       if (!isTransient(error)) this.stage.violate("unexpected error", `${text}\n${(error as Error).stack}`);
       return text;
     }

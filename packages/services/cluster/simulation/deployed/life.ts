@@ -172,7 +172,7 @@ export class Life {
     return minority;
   }
 
-  async #serveWithMajority(isRepeated = false): Promise<void> {
+  async #serveWithMajority(): Promise<void> {
     const deployment = this.#deployment;
     const { world, stage, settings } = deployment;
     // Founding needs all founders, and nodes that come and go change what a majority is.
@@ -195,7 +195,7 @@ export class Life {
     const checks = callsSucceed(deployment, majority).then(() =>
       Promise.all([workEnds(deployment, majority[0]!), backupCatchesUp(deployment, majority)]),
     );
-    const progress = checks.catch((error: unknown) => {
+    await checks.catch((error: unknown) => {
       const leads = (id: NodeId): boolean =>
         majority.some((other) =>
           Object.values(deployment.status(other)?.groups ?? {}).some(({ leader }) => leader === id),
@@ -206,14 +206,6 @@ export class Life {
       if (!(error instanceof Violation && hasBadLeader)) throw error;
       stage.skipProgress("leader-behind-bad-links");
     });
-    const refusal = new Promise<"refused">((resolve) => {
-      deployment.onMembersBehind = () => resolve("refused");
-    });
-    const mayRefuse = !isRepeated && minority.length > 0;
-    if ((await Promise.race([progress, ...(mayRefuse ? [refusal] : [])])) !== "refused") return;
-    stage.except("first-use-needs-all");
-    await Promise.all([this.#healAll(), progress]);
-    await this.#serveWithMajority(true);
   }
 
   #completeGenerations(): Promise<void> {

@@ -2,6 +2,20 @@ import { withoutContext } from "@coterie/host";
 import type { Group } from "@coterie/service-kit/node";
 import type { RecordLog } from "../core/record.ts";
 
+/** The versions of the services in the first release with version 3 of the record. Later versions need a later record. */
+const versionsWithRecord3: Readonly<Record<string, number>> = {
+  coordination: 5,
+  store: 2,
+  shard: 3,
+  queues: 8,
+};
+
+/** The version of a service that every node has, because it could not apply the cluster's record otherwise. */
+export function provenVersion(record: RecordLog, kind: string): number {
+  const { requiredVersion = 0 } = record.status();
+  return requiredVersion >= 3 ? (versionsWithRecord3[kind] ?? 0) : 0;
+}
+
 /** Commands that need the latest version of their state machine, and change nothing. The queues upgrade themselves. */
 const emptyCommands = {
   record: (): object => ({ type: "jumped", group: "" }),

@@ -1,7 +1,7 @@
 import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
 import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
 import { endsWithin, errorText, type Host, NewerDataError, type NodeId, type Wait } from "@coterie/host";
-import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
+import { type Consensus, hastenFirstElection, presumeVersion } from "@coterie/log-engine";
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import type { GroupOptions } from "@coterie/service-kit";
@@ -14,7 +14,7 @@ import { limitedServices } from "../core/quota.ts";
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
-import { raiseVersion } from "./latest-version.ts";
+import { provenVersion, raiseVersion } from "./latest-version.ts";
 import { type JumpParts, NumberJump } from "./number-jump.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
@@ -207,11 +207,13 @@ export class Services implements AsyncDisposable {
     voters: readonly NodeId[],
     failed: Map<unknown, string>,
   ): Promise<AsyncDisposable> {
-    const { host, raft, groups, shards, options, peers } = this.#parts;
+    const { host, raft, groups, shards, options, peers, record } = this.#parts;
     const log = async <Command, Result, Query, Answer>(
       _: Host,
       { group, ...rest }: GroupOptions<Command, Result, Query, Answer>,
     ): Promise<Consensus<Command, Result, Query, Answer>> => {
+      const kind = name === "store" && shards.sharding ? "shard" : name;
+      presumeVersion(rest.stateMachine, () => provenVersion(record, kind));
       const member = await raft.open(group, { ...rest, ...options.snapshots }).catch((error: unknown) => {
         failed.set(error, group);
         throw error;
