@@ -29,7 +29,7 @@ test("a member learns whether it is in the minority, for all digests and in what
       const count = (one) => ["x", ...digests].filter((digest) => digest === one).length;
       const majority = [..."xyz"].find((one) => 2 * count(one) > others.length + 1);
       for (const order of orders(["own", ...others.slice(0, 2)])) {
-        const { agreement, said, report } = scene(others, (stateMachine = {}));
+        const { agreement, said, report } = scene(others);
         for (const id of [...others.slice(2), ...order])
           if (id === "own") agreement.applied(7);
           else report(id, { index: 7, digest: digests[others.indexOf(id)] });
