@@ -140,38 +140,42 @@ test("history: the largest table fits into its file, and a clock that is set bac
   t.deepEqual(table.queues(), []);
 });
 
-test("history: clients read it, their jobs count, and a damaged file does not stop the node", async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
-  t.teardown(() => rmSync(directory, { recursive: true }));
-  const completed = async (handle, period) =>
-    (await handle.metricsHistory({ period })).queues.map((one) => [one.name, one.completed]);
-  {
-    await using node = await openCluster({ id: "a", directory });
-    const server = createServer().on("upgrade", (...args) => node.upgrade(...args));
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    t.teardown(() => server.close());
-    const connect = async (...scopes) =>
-      openCluster({
-        url: `http://127.0.0.1:${server.address().port}`,
-        token: (await node.tokens.create({ scopes })).token,
+// Serial, because a closing node waits only briefly for its history, and other tests would keep the event loop busy.
+test.serial(
+  "history: clients read it, their jobs count, and a damaged file does not stop the node",
+  async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+    t.teardown(() => rmSync(directory, { recursive: true }));
+    const completed = async (handle, period) =>
+      (await handle.metricsHistory({ period })).queues.map((one) => [one.name, one.completed]);
+    {
+      await using node = await openCluster({ id: "a", directory });
+      const server = createServer().on("upgrade", (...args) => node.upgrade(...args));
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      t.teardown(() => server.close());
+      const connect = async (...scopes) =>
+        openCluster({
+          url: `http://127.0.0.1:${server.address().port}`,
+          token: (await node.tokens.create({ scopes })).token,
+        });
+      await using remote = await connect("cluster:read", "queues:read", "queues:write");
+      const mails = await (await remote.queues()).open("mails");
+      await mails.put(1);
+      await (await mails.get()).acknowledge();
+      t.deepEqual(await completed(remote, "day"), [["mails", 1]]);
+      await t.throwsAsync(remote.metricsHistory({ period: "year" }), {
+        instanceOf: ClusterOptionError,
+        message: /not year/,
       });
-    await using remote = await connect("cluster:read", "queues:read", "queues:write");
-    const mails = await (await remote.queues()).open("mails");
-    await mails.put(1);
-    await (await mails.get()).acknowledge();
-    t.deepEqual(await completed(remote, "day"), [["mails", 1]]);
-    await t.throwsAsync(remote.metricsHistory({ period: "year" }), {
-      instanceOf: ClusterOptionError,
-      message: /not year/,
-    });
-    await using stranger = await connect("cluster:read");
-    await t.throwsAsync(stranger.metricsHistory(), { name: "AccessDeniedError" });
-    await using local = await openCluster({ directory });
-    t.regex(local.prometheus(), /^coterie_jobs_run_seconds_count\{queue="mails"\} 1$/m);
-  }
-  t.deepEqual(readdirSync(join(directory, "history")).sort(), ["day", "hour", "week"]);
-  writeFileSync(join(directory, "history/day"), "damaged");
-  await using node = await openCluster({ id: "a", directory });
-  await node.queues();
-  t.deepEqual([await completed(node, "week"), await completed(node, "day")], [[["mails", 1]], []]);
-});
+      await using stranger = await connect("cluster:read");
+      await t.throwsAsync(stranger.metricsHistory(), { name: "AccessDeniedError" });
+      await using local = await openCluster({ directory });
+      t.regex(local.prometheus(), /^coterie_jobs_run_seconds_count\{queue="mails"\} 1$/m);
+    }
+    t.deepEqual(readdirSync(join(directory, "history")).sort(), ["day", "hour", "week"]);
+    writeFileSync(join(directory, "history/day"), "damaged");
+    await using node = await openCluster({ id: "a", directory });
+    await node.queues();
+    t.deepEqual([await completed(node, "week"), await completed(node, "day")], [[["mails", 1]], []]);
+  },
+);
