@@ -21,6 +21,7 @@ export { fieldsOfError, type Log, type LogFields, type Logger, type LogLevel, op
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";
 export { checkNode } from "./node-version.ts";
 export { nextOpening, type Opening } from "./opening.ts";
+export { Patience } from "./patience.ts";
 export { processIdOf } from "./process-id.ts";
 export { type Random, seededRandom } from "./random.ts";
 export { isSqliteLocked, retryWhileSqliteIsLocked, type SqliteConnection } from "./sqlite-locks.ts";

@@ -13,6 +13,7 @@ import "./link.cases.ts";
 import "./metrics.cases.ts";
 import "./once.cases.ts";
 import "./origin.cases.ts";
+import "./patience.cases.ts";
 import "./random.cases.ts";
 import "./sqlite-locks.cases.ts";
 import "./system-clock.cases.ts";
