@@ -21,7 +21,7 @@ export function afterFirstGroup(host: Host, node: RunningNode, consensus: Consen
     if (!isOfOtherGroup) return channel;
     return {
       name,
-      send: (to, message) => maySend() && channel.send(to, message),
+      send: (to, message, how) => maySend() && channel.send(to, message, how),
       receive: (receiver) => channel.receive(receiver),
       drained: (to) => channel.drained(to),
       [Symbol.dispose]: () => channel[Symbol.dispose](),

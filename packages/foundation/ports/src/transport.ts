@@ -4,8 +4,9 @@ import type { NodeId } from "./node-id.ts";
 
 export interface ChannelOptions {
   /**
-   * `control` for small messages whose delay matters (votes, heartbeats, probes); `bulk` for payloads. Messages on one lane
-   * never wait for messages on the other. Default: `control`.
+   * `control` for messages whose delay matters (votes, heartbeats, probes); `bulk` for payloads. Each lane has its own outbox
+   * and connection. Within a lane, channels take turns, and large messages travel in pieces. A small message therefore waits
+   * only for earlier messages of its own channel, and for the few pieces that are in flight. Default: `control`.
    */
   readonly lane?: "control" | "bulk";
   /** Whether messages are dropped before the outbox is full, to keep room for other channels. Default: false. */
@@ -22,7 +23,37 @@ export interface ChannelOptions {
   readonly borrow?: boolean;
 }
 
-/** Called with every message of a channel. Messages from one sender arrive in order while its connection lasts. */
+export interface SendOptions {
+  /**
+   * Lets a small message, such as a heartbeat, overtake the waiting messages of its own channel, even if they fill the outbox.
+   * Urgent messages keep their order among themselves. A transport may ignore this option. Default: false.
+   */
+  readonly urgent?: boolean;
+}
+
+/** What a transport has measured between this node and one peer, for all channels and both lanes together. */
+export interface LinkStatus {
+  /**
+   * The time since anything arrived from the peer: a message, a piece of one, or an acknowledgement. Infinity if nothing has.
+   * It shows that the peer's process runs, not that a certain protocol does. It grows while neither node uses the link.
+   */
+  readonly silentMs: number;
+  /** The shortest round trip of the last few seconds in which the link was open. Undefined until the peer has answered. */
+  readonly roundTripMs: number | undefined;
+  /** The rate toward the peer while messages waited for the link. Undefined if the link has not been the limit lately. */
+  readonly bytesPerSecond: number | undefined;
+  /** The bytes for the peer that wait in an outbox or are in flight. The last few KiB may be acknowledged a second late. */
+  readonly queuedBytes: number;
+  /** The bytes that the peer has acknowledged, including pieces of messages. It only grows, until `disconnect`. */
+  readonly deliveredBytes: number;
+  /** The bytes of messages that have arrived from the peer, including pieces. It only grows, until `disconnect`. */
+  readonly receivedBytes: number;
+}
+
+/**
+ * Called with every message of a channel. Messages from one sender arrive in order while its connection lasts, except that
+ * urgent ones may arrive earlier. There is no order between channels.
+ */
 export type Receiver<Message> = (from: NodeId, message: Message) => void;
 
 /** Sends and receives the messages of one protocol. */
@@ -32,7 +63,7 @@ export interface Channel<Message> extends Disposable {
    * Sends a message, which arrives at most once. Never blocks, and never throws because of the peer. Returns `false` if the
    * message was dropped here (unknown peer, full outbox); `true` does not mean that it will arrive.
    */
-  send(to: NodeId, message: Message): boolean;
+  send(to: NodeId, message: Message, options?: SendOptions): boolean;
   /** Sets the only receiver of this channel. Without a receiver, messages are dropped and counted. */
   receive(receiver: Receiver<Message>): void;
   /** Resolves as soon as the outbox for `to` has room. */
@@ -63,10 +94,15 @@ export interface Transport extends AsyncDisposable {
   discover(address: string, wait?: Wait): Promise<NodeId>;
   /**
    * Calls `listener` each time a peer's address refuses a connection, as it does when the peer's process has ended. This is
-   * only a hint: it may be wrong or late, and a failed machine or a partition causes none. Returns a function that removes the
-   * listener.
+   * only a hint: it may be wrong or late, and a failed machine or a partition causes none. Neither does a peer whose links
+   * were closed because they were unused, until this node sends to it again. Returns a function that removes the listener.
    */
   onUnreachable?(listener: (peer: NodeId) => void): () => void;
+  /**
+   * Returns the current measurements for a peer, or undefined for an unknown peer and for this node. It sends nothing and opens
+   * no connection. It allocates its result, so call it for each timer or batch, not for each message.
+   */
+  link?(peer: NodeId): LinkStatus | undefined;
   /** Removes a peer: closes its connections and drops the messages in its outbox. */
   disconnect(peer: NodeId): void;
   /** Opens a channel. Throws `ChannelInUseError` if the name is in use on this transport. */

@@ -20,6 +20,8 @@ export {
   type Cancel,
   type Channel,
   type ChannelOptions,
+  type LinkStatus,
+  type SendOptions,
   type Clock,
   type Codec,
   isNodeId,

@@ -31,12 +31,12 @@ export function withLinkFaults(host: Host, faults: LinkFaults): Host {
     let isClosed = false;
     return {
       name: channel.name,
-      send(to, message) {
+      send(to, message, how) {
         if (faults.isCut(to)) return true;
         const ms = faults.delayMs(to);
-        if (ms === 0) return channel.send(to, message);
+        if (ms === 0) return channel.send(to, message, how);
         const encoded = new Encoded(codec.encode(message).finish());
-        clock.wake(clock.now() + ms, () => isClosed || channel.send(to, encoded));
+        clock.wake(clock.now() + ms, () => isClosed || channel.send(to, encoded, how));
         return true;
       },
       receive: (receiver) => channel.receive(receiver as Parameters<typeof channel.receive>[0]),

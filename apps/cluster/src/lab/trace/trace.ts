@@ -65,11 +65,11 @@ export class Trace {
     const { id } = this.#host;
     return {
       name: channel.name,
-      send: (to, message) => {
-        if (!this.#isOn()) return channel.send(to, { stamp: undefined, message });
+      send: (to, message, how) => {
+        if (!this.#isOn()) return channel.send(to, { stamp: undefined, message }, how);
         const stamp = this.#clock.send();
         this.#record(message, `${id} ${stamp.get(id)}`, id, to);
-        return channel.send(to, { stamp, message });
+        return channel.send(to, { stamp, message }, how);
       },
       receive: (receiver) =>
         channel.receive((from, { stamp, message }) => {
