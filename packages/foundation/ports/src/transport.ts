@@ -68,6 +68,11 @@ export interface Channel<Message> extends Disposable {
   receive(receiver: Receiver<Message>): void;
   /** Resolves as soon as the outbox for `to` has room. */
   drained(to: NodeId): Promise<void>;
+  /**
+   * Whether a living link is still busy with this channel: messages for the peer wait or have left in part, or one from the peer
+   * has arrived in part. A late answer is then no reason to ask again. Small messages in flight need not count.
+   */
+  isTransferring?(peer: NodeId): boolean;
 }
 
 /** Connects a node to its peers. Protocols must tolerate that messages are dropped, delayed, duplicated and reordered. */
