@@ -4,6 +4,7 @@ import "./every-step.cases.ts";
 import "./exceptions.cases.ts";
 import "./interrupt.cases.ts";
 import "./judged.cases.ts";
+import "./links.cases.ts";
 import "./machines.cases.ts";
 import "./network.cases.ts";
 import "./nodes.cases.ts";

@@ -3,56 +3,32 @@
  *
  * Fault model. A message on a link (one direction between two machines)
  *  - takes a random time, multiplied by the largest factor of the link's disturbances;
- *  - waits in an outbox first if the bandwidth is limited. Each lane of a link has its own bandwidth and outbox. `send` fails if
- *    the outbox would exceed `linkBytesMax`. As in the real transport, an empty outbox has room for any message;
- *  - arrives in the order of its lane, except messages that are chosen to arrive late (`reorder`), and those that are still on a
- *    slow link when it becomes faster;
+ *  - waits in the outbox of its lane while the connection opens, or if the bandwidth is limited. `send` fails if the outbox would
+ *    exceed `linkBytesMax`. As in the real transport, an empty outbox has room for any message;
+ *  - arrives in the order of its channel, except urgent messages, messages that are chosen to arrive late (`reorder`), and those
+ *    that are still on a slow link when it becomes faster;
  *  - may be lost, and may arrive twice, the second time late;
  *  - is lost if the link is cut when it is sent, or when it would arrive. Each direction is cut separately, so one-way partitions,
  *    bridges and flapping links are lists of directed pairs.
  *
- * A crash of the sender does not affect messages that are already sent. They may even reach the sender's next process. A message to
+ * A crash of the sender empties its outboxes. Messages that have left them may even reach the receiver's next process. A message to
  * a machine that is down is lost. A message to a paused machine waits. Messages are never corrupted, because TCP or CURVE would
  * detect that. Messages from a machine to itself always arrive, at the same instant, in a later event.
  */
 import type { NodeId, Random } from "@coterie/host";
+import type { LinkStatus, SendOptions } from "@coterie/transport";
 import type { Trace } from "../report/trace.ts";
-import { type Delay, drawDelay, happens } from "../time/chance.ts";
+import { drawDelay, happens } from "../time/chance.ts";
 import { hashBytes } from "../time/digest.ts";
-import { orderGapMs, type Timeline } from "../time/timeline.ts";
+import type { Timeline } from "../time/timeline.ts";
 import { anyIncarnation, type Fate, type Machine } from "../world/machine.ts";
+import { Link } from "./link.ts";
+import type { NetworkModel } from "./model.ts";
+import { latecomerFactor, type Uplink, Wire } from "./wire.ts";
 
-/** How a network treats messages. Probabilities are per message, from 0 to 1. */
-export interface NetworkModel {
-  /** Latency. Default: 0.2 ms plus 0.3 ms on average. */
-  readonly delay: Delay;
-  /** Probability that a message is lost. Default 0. */
-  readonly loss: number;
-  /** Probability that a message arrives twice. Default 0. */
-  readonly duplicate: number;
-  /** Probability that a message arrives out of order. Default 0. */
-  readonly reorder: number;
-  /** Bandwidth of each lane of a link, in bytes per ms. 0: no limit. Default 0. */
-  readonly bytesPerMs: number;
-  /** Bytes that may wait on a link before `send` fails. Default 8 MiB. */
-  readonly linkBytesMax: number;
-}
-
-export const calmNetwork: NetworkModel = {
-  delay: { minMs: 0.2, meanMs: 0.3 },
-  loss: 0,
-  duplicate: 0,
-  reorder: 0,
-  bytesPerMs: 0,
-  linkBytesMax: 8 << 20,
-};
-
-/** A message that is delivered out of order takes this many times the usual latency on average. */
-const latecomerFactor = 8;
+export { calmNetwork, type NetworkModel } from "./model.ts";
 
 export type Lane = "control" | "bulk";
-
-const lanes: readonly Lane[] = ["control", "bulk"];
 
 /** A directed pair of machines. */
 export type Pair = readonly [from: NodeId, to: NodeId];
@@ -62,23 +38,6 @@ export interface Disturbance {
   readonly pairs: readonly Pair[];
   /** Multiplies the delays. Infinity cuts the links. */
   readonly factor: number;
-}
-
-interface Wire {
-  /** When the last queued byte will have been sent. */
-  free: number;
-  /** When the last message that is delivered in order will arrive. */
-  lastArrival: number;
-}
-
-interface Link {
-  readonly random: Random;
-  readonly control: Wire;
-  readonly bulk: Wire;
-  readonly disturbances: Set<Disturbance>;
-  model: NetworkModel;
-  /** The largest factor of the link's disturbances, or 1 if there are none. */
-  factor: number;
 }
 
 /** Counts the messages of a world by their fate. */
@@ -102,6 +61,7 @@ export class Network {
   readonly #machines = new Map<NodeId, Machine>();
   /** By the indices of both machines. Created on first use, because most pairs of a large world exchange no messages. */
   readonly #links: (Link | undefined)[][] = [];
+  readonly #uplinks: Uplink[] = [];
   #messages = 0;
   #onArrival: ((message: number) => Fate) | undefined;
 
@@ -117,23 +77,27 @@ export class Network {
     for (const machine of machines) {
       this.#machines.set(machine.id, machine);
       this.#links[machine.index] = [];
+      this.#uplinks[machine.index] = { freeAt: 0, connections: 0 };
     }
   }
 
   #between(from: Machine, to: Machine): Link {
-    const links = this.#links[from.index]!;
-    const made = links[to.index];
+    const made = this.#links[from.index]![to.index];
     if (made !== undefined) return made;
-    const link: Link = {
-      random: this.#random.fork(`${from.id}>${to.id}`),
-      control: { free: 0, lastArrival: 0 },
-      bulk: { free: 0, lastArrival: 0 },
-      disturbances: new Set(),
-      model: this.#models(from.id, to.id),
-      factor: 1,
-    };
-    links[to.index] = link;
+    const [there, back] = [this.#wire(from, to), this.#wire(to, from)];
+    const link = new Link(this.#timeline, there, back);
+    this.#links[to.index]![from.index] = link.reverse;
+    this.#links[from.index]![to.index] = link;
     return link;
+  }
+
+  #wire(from: Machine, to: Machine): Wire {
+    return new Wire(
+      from,
+      this.#models(from.id, to.id),
+      this.#uplinks[from.index]!,
+      this.#random.fork(`${from.id}>${to.id}`),
+    );
   }
 
   #link([from, to]: Pair): Link | undefined {
@@ -143,35 +107,41 @@ export class Network {
 
   /** Begins a disturbance; `lift` ends it. */
   disturb(disturbance: Disturbance): void {
-    for (const pair of disturbance.pairs) {
-      const link = this.#link(pair);
-      link?.disturbances.add(disturbance);
-      if (link) reckon(link);
-    }
+    for (const pair of disturbance.pairs)
+      this.#link(pair)?.change((wire) => wire.disturbances.add(disturbance));
   }
 
   lift(disturbance: Disturbance): void {
-    for (const pair of disturbance.pairs) {
-      const link = this.#link(pair);
-      if (link?.disturbances.delete(disturbance)) reckon(link);
-    }
+    for (const pair of disturbance.pairs)
+      this.#link(pair)?.change((wire) => wire.disturbances.delete(disturbance));
   }
 
   /** Ends all disturbances of the links between these machines, and gives the links another model. */
   mend(machines: readonly NodeId[], model: NetworkModel): void {
-    for (const from of machines) for (const to of machines) this.#link([from, to])?.disturbances.clear();
+    for (const from of machines) for (const to of machines) this.#link([from, to])?.wire.disturbances.clear();
     this.remodel(machines, model);
   }
 
   /** Gives the links between these machines another model. Their disturbances stay. */
   remodel(machines: readonly NodeId[], model: NetworkModel): void {
     for (const from of machines)
-      for (const to of machines) {
-        const link = this.#link([from, to]);
-        if (link === undefined) continue;
-        link.model = model;
-        reckon(link);
-      }
+      for (const to of machines) this.#link([from, to])?.change((wire) => Object.assign(wire, { model }));
+  }
+
+  /** Call this before a machine pauses or resumes. */
+  catchUp(machine: Machine): void {
+    for (const link of Object.values(this.#links[machine.index]!)) link?.catchUp();
+  }
+
+  /** Empties a machine's outboxes, and forgets what it has measured: for one peer, or for all. */
+  disconnect(machine: Machine, peer?: Machine): void {
+    const links = this.#links[machine.index]!;
+    for (const link of peer ? [links[peer.index]] : Object.values(links)) link?.reset();
+  }
+
+  /** What the transport of `from` has measured. */
+  status(from: Machine, to: Machine): LinkStatus {
+    return this.#between(from, to).status();
   }
 
   /**
@@ -192,6 +162,7 @@ export class Network {
     deliver: () => void,
     fate: Fate = 0,
     channel?: string,
+    options?: SendOptions,
   ): boolean {
     const { now } = this.#timeline;
     this.counts.sent++;
@@ -202,27 +173,26 @@ export class Network {
       return true;
     }
     const link = this.#between(from, to);
-    const waiting = this.waitingBytes(from, to, lane);
-    if (waiting > 0 && waiting + bytes.length > link.model.linkBytesMax) {
+    const { wire } = link;
+    const connection = link.use(lane);
+    if (!connection.hasRoom(bytes.length, channel ?? "", options)) {
       this.counts.refused++;
       this.#trace?.lost(id, from.id, to.id, "refused");
       return false;
     }
-    if (
-      fate === "fails" ||
-      link.factor === Number.POSITIVE_INFINITY ||
-      happens(link.random, link.model.loss)
-    ) {
+    if (fate === "fails" || wire.isCut || happens(wire.random, wire.model.loss)) {
       this.#lose(id, from, to);
       return true;
     }
-    const arrival = arrivalOf(link, link[lane], now, bytes.length, fate);
-    this.#arrange(arrival, id, from, to, link, bytes, deliver);
-    if (happens(link.random, link.model.duplicate)) {
+    const depart = (arrival: number | undefined): void => {
+      if (arrival === undefined) return this.#lose(id, from, to);
+      this.#arrange(arrival, id, from, to, link, bytes, deliver);
+      if (!happens(wire.random, wire.model.duplicate)) return;
       this.counts.duplicated++;
-      const late = drawDelay(link.random, link.model.delay) * latecomerFactor;
+      const late = drawDelay(wire.random, wire.model.delay) * latecomerFactor;
       this.#arrange(arrival + late, id, from, to, link, bytes, deliver);
-    }
+    };
+    connection.send({ bytes: bytes.length, lateMs: fate, depart }, channel ?? "", options);
     return true;
   }
 
@@ -237,12 +207,13 @@ export class Network {
   ): void {
     const salt = (hashBytes(bytes) ^ (from.index << 16)) | 1;
     this.#timeline.schedule(at, "message", to, anyIncarnation, salt, () => {
-      if (link?.factor === Number.POSITIVE_INFINITY) return this.#lose(id, from, to);
+      if (link?.wire.isCut) return this.#lose(id, from, to);
       const fate = this.#onArrival?.(id) ?? 0;
       if (fate === "fails") return this.#lose(id, from, to);
       if (fate > 0) return this.#arrange(this.#timeline.now + fate, id, from, to, link, bytes, deliver);
       this.counts.delivered++;
       this.#trace?.delivered(id, from.id, to.id);
+      link?.wire.arrived(this.#timeline.now, 0);
       deliver();
     });
   }
@@ -255,40 +226,19 @@ export class Network {
   /** Draws the time for a packet and its answer. Infinity if the link is cut in either direction. */
   roundTripMs(from: Machine, to: Machine, random: Random): number {
     const links = [this.#between(from, to), this.#between(to, from)];
-    return links.reduce((sum, { model, factor }) => sum + drawDelay(random, model.delay) * factor, 0);
+    return links.reduce(
+      (sum, { wire: { model, factor } }) => sum + drawDelay(random, model.delay) * factor,
+      0,
+    );
   }
 
   /** Number of bytes that are waiting in the outbox. */
   waitingBytes(from: Machine, to: Machine, lane: Lane): number {
-    const link = this.#between(from, to);
-    const waitMs = link[lane].free - this.#timeline.now;
-    return waitMs > 0 ? waitMs * link.model.bytesPerMs : 0;
+    return this.#between(from, to).lanes[lane]?.waitingBytes ?? 0;
   }
 
-  /** When a full outbox will be half empty. Returns the current time if it is at most half full. */
+  /** The earliest time at which a full outbox can be half empty. Returns the current time if it is at most half full. */
   roomAt(from: Machine, to: Machine, lane: Lane): number {
-    const { model } = this.#between(from, to);
-    const surplus = this.waitingBytes(from, to, lane) - model.linkBytesMax / 2;
-    return this.#timeline.now + (surplus > 0 ? surplus / model.bytesPerMs : 0);
+    return this.#between(from, to).lanes[lane]?.roomAt ?? this.#timeline.now;
   }
-}
-
-/** Applies the largest factor of the link's disturbances. When one ends, new messages may overtake delayed ones. */
-function reckon(link: Link): void {
-  const before = link.factor;
-  link.factor = 1;
-  for (const { factor } of link.disturbances) link.factor = Math.max(link.factor, factor);
-  if (link.factor < before) for (const lane of lanes) link[lane].lastArrival = 0;
-}
-
-/** Queues a message and returns when it will arrive. */
-function arrivalOf(link: Link, wire: Wire, now: number, length: number, lateMs: number): number {
-  const { model, random } = link;
-  const leaves = model.bytesPerMs > 0 ? Math.max(now, wire.free) + length / model.bytesPerMs : now;
-  wire.free = leaves;
-  const arrival = leaves + lateMs + drawDelay(random, model.delay) * link.factor;
-  if (happens(random, model.reorder))
-    return arrival + drawDelay(random, model.delay) * latecomerFactor * link.factor;
-  wire.lastArrival = Math.max(arrival, wire.lastArrival + orderGapMs);
-  return wire.lastArrival;
 }

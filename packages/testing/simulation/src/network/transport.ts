@@ -7,8 +7,10 @@ import {
   FastWriter,
   InvalidNodeIdError,
   isNodeId,
+  type LinkStatus,
   NobodyAnsweredError,
   type Receiver,
+  type SendOptions,
   type Transport,
   TransportClosedError,
   type Wait,
@@ -44,6 +46,11 @@ type Counts = typeof noCounts;
 const scheme = "sim://";
 /** How long to wait before asking again which node listens at an address. The question or its answer may have been lost. */
 const askEveryMs = 500;
+
+/** The questions of one call of `discover`. A late answer to an earlier question ends the wait for the latest one. */
+interface Search {
+  end?: (found: NodeId) => void;
+}
 
 /** The `Transport` of one process over the simulated network. All machines of the world are connected from the start. */
 export class SimulatedTransport implements Transport {
@@ -95,18 +102,24 @@ export class SimulatedTransport implements Transport {
     const { timeline } = this.#parts;
     const until = timeline.now + timeoutMs;
     warnOfRealAddress(address);
+    const search: Search = {};
     while (!this.isClosed) {
       signal?.throwIfAborted();
       const leftMs = until - timeline.now;
       if (leftMs <= 0) throw new NobodyAnsweredError(address, timeoutMs);
-      const found = await this.#ask(address, Math.min(leftMs, askEveryMs), signal);
+      const found = await this.#ask(address, Math.min(leftMs, askEveryMs), signal, search);
       if (found !== undefined) return found;
     }
     throw new TransportClosedError(this.id);
   }
 
   /** Asks once which node listens at an address. The question and its answer can be lost like any message. */
-  #ask(address: string, forMs: number, signal: AbortSignal | undefined): Promise<NodeId | undefined> {
+  #ask(
+    address: string,
+    forMs: number,
+    signal: AbortSignal | undefined,
+    search: Search,
+  ): Promise<NodeId | undefined> {
     const { timeline, network, machine } = this.#parts;
     const asked = this.#machine;
     return new Promise<NodeId | undefined>((resolve) => {
@@ -115,6 +128,7 @@ export class SimulatedTransport implements Transport {
         signal?.removeEventListener("abort", giveUp);
         resolve(found);
       };
+      search.end = end;
       const giveUp = (): void => end();
       timeline.schedule(timeline.now + forMs, "timer", asked, this.#incarnation, 0, giveUp);
       signal?.addEventListener("abort", giveUp, { once: true });
@@ -127,7 +141,7 @@ export class SimulatedTransport implements Transport {
         const transport = target.host?.transport;
         if (transport === undefined || transport.isClosed) return;
         network.carry(target, asked, "control", bytes, text, () => {
-          if (this.#alive) end(target.id);
+          if (this.#alive) search.end?.(target.id);
         });
       });
     });
@@ -135,6 +149,14 @@ export class SimulatedTransport implements Transport {
 
   disconnect(peer: NodeId): void {
     this.#forgotten.add(peer);
+    const target = this.#parts.machine(peer);
+    if (target && this.#alive) this.#parts.network.disconnect(this.#machine, target);
+  }
+
+  link(peer: NodeId): LinkStatus | undefined {
+    const target = this.#parts.machine(peer);
+    if (target === undefined || peer === this.id || this.#forgotten.has(peer)) return undefined;
+    return this.#parts.network.status(this.#machine, target);
   }
 
   open<Message>(name: string, codec: Codec<Message>, options?: ChannelOptions): Channel<Message> {
@@ -153,7 +175,12 @@ export class SimulatedTransport implements Transport {
     return { ...this.counts };
   }
 
-  send<Message>(channel: SimulatedChannel<Message>, to: NodeId, message: Message): boolean {
+  send<Message>(
+    channel: SimulatedChannel<Message>,
+    to: NodeId,
+    message: Message,
+    options?: SendOptions,
+  ): boolean {
     if (this.isClosed || !this.#alive) return false;
     const target = this.#parts.machine(to);
     if (target === undefined || this.#forgotten.has(to)) {
@@ -171,7 +198,17 @@ export class SimulatedTransport implements Transport {
         : this.#machine.step(this.#incarnation, "message", () => `send ${name} ${typeOf(message)}`);
     if (!this.#alive) return false;
     const deliver = (): void => target.host?.transport.arrive(from, name, bytes);
-    const taken = network.carry(this.#machine, target, channel.lane, bytes, text, deliver, fate, name);
+    const taken = network.carry(
+      this.#machine,
+      target,
+      channel.lane,
+      bytes,
+      text,
+      deliver,
+      fate,
+      name,
+      options,
+    );
     if (taken) this.counts.recordsSent++;
     else this.counts.droppedOutboxFull++;
     return taken;
@@ -203,11 +240,13 @@ export class SimulatedTransport implements Transport {
     const { timeline, network } = this.#parts;
     const target = this.#parts.machine(to);
     if (target === undefined || target === this.#machine) return;
-    const at = network.roomAt(this.#machine, target, lane);
-    if (at <= timeline.now) return;
-    await new Promise<void>((resolve) => {
-      timeline.schedule(at, "world", this.#machine, this.#incarnation, 0, resolve);
-    });
+    for (;;) {
+      const at = network.roomAt(this.#machine, target, lane);
+      if (at <= timeline.now) return;
+      await new Promise<void>((resolve) => {
+        timeline.schedule(at, "world", this.#machine, this.#incarnation, 0, resolve);
+      });
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -259,8 +298,8 @@ class SimulatedChannel<Message> implements Channel<Message> {
     this.#transport = transport;
   }
 
-  send(to: NodeId, message: Message): boolean {
-    return !this.#closed && this.#transport.send(this, to, message);
+  send(to: NodeId, message: Message, options?: SendOptions): boolean {
+    return !this.#closed && this.#transport.send(this, to, message, options);
   }
 
   receive(receiver: Receiver<Message>): void {

@@ -252,6 +252,7 @@ export class World<Node> {
   start(id: NodeId): void {
     const machine = this.#machine(id);
     if (machine.up) return;
+    this.network.disconnect(machine);
     machine.incarnation++;
     machine.up = true;
     machine.running = undefined;
@@ -280,6 +281,7 @@ export class World<Node> {
   crash(id: NodeId, kind: CrashKind = "power"): void {
     const machine = this.#machine(id);
     if (!machine.up) return;
+    this.network.disconnect(machine);
     machine.up = false;
     machine.held = undefined;
     machine.running = undefined;
@@ -317,6 +319,7 @@ export class World<Node> {
   pause(id: NodeId): void {
     const machine = this.#machine(id);
     if (!machine.up || machine.held) return;
+    this.network.catchUp(machine);
     machine.held = [];
     machine.pausedAt = this.now;
     this.trace?.add({ what: "paused", node: id });
@@ -327,6 +330,7 @@ export class World<Node> {
     const machine = this.#machine(id);
     const { held } = machine;
     if (!held) return;
+    this.network.catchUp(machine);
     machine.held = undefined;
     if (stopped) machine.clock.stoodStill(this.now - machine.pausedAt);
     held.forEach((event, i) => {

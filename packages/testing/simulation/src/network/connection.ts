@@ -1,0 +1,265 @@
+import type { SendOptions } from "@coterie/transport";
+import { drawDelay, happens } from "../time/chance.ts";
+import { orderGapMs, type Timeline } from "../time/timeline.ts";
+import type { Event, Machine } from "../world/machine.ts";
+import { Outbox, type Parcel } from "./outbox.ts";
+import { Window } from "./window.ts";
+import { latecomerFactor, type Wire } from "./wire.ts";
+
+const askEveryMs = 1_000;
+const silenceMs = 10_000;
+/** Unused connections close after `idleMs`, unless their machine has only a few. */
+const idleMs = 10_000;
+const keptMax = 16;
+const dialingMs = 60_000;
+/** TCP repeats a lost packet after this time. */
+const repeatMs = 200;
+/** Of the heartbeats that nobody has looked at, only so many are computed. */
+const heartbeatsMax = 3;
+const never = Number.POSITIVE_INFINITY;
+
+/**
+ * Sends to one peer on one lane, as the real transport does: it keeps a window of bytes in flight, and asks the peer to acknowledge
+ * them. Pieces, questions and answers are no events. `catchUp` computes what has become of them, so a connection needs an event of
+ * its own only while messages wait. Without a limit on the bandwidth, no message waits for the window.
+ */
+export class Connection {
+  window: Window = new Window();
+  deliveredBytes = 0;
+  readonly #timeline: Timeline;
+  readonly #there: Wire;
+  readonly #back: Wire;
+  /** Undefined while no message waits. */
+  #outbox: Outbox | undefined;
+  readonly #pieces: { readonly at: number; readonly bytes: number }[] = [];
+  readonly #answers: { readonly askedAt: number; at: number }[] = [];
+  /** `opening` ends with the first answer. */
+  #phase: "closed" | "opening" | "up" = "closed";
+  /** The peer's process that has admitted the connection. */
+  #incarnation = 0;
+  #usedAt = 0;
+  #askAt = never;
+  /** When the last queued byte will have been sent. */
+  #leavesAt = 0;
+  /** When the last message that is delivered in order will arrive. */
+  #lastArrival = 0;
+  #wake: Event | undefined;
+
+  constructor(timeline: Timeline, there: Wire, back: Wire) {
+    this.#timeline = timeline;
+    this.#there = there;
+    this.#back = back;
+    there.uplink.connections++;
+  }
+
+  get queuedBytes(): number {
+    return (this.#outbox?.bytes ?? 0) + this.window.bytes;
+  }
+
+  /** The bytes that have not left the machine. */
+  get waitingBytes(): number {
+    const waitMs = this.#leavesAt - this.#timeline.now;
+    const { bytesPerMs } = this.#there;
+    const queued = waitMs > 0 && bytesPerMs < never ? Math.min(this.window.bytes, waitMs * bytesPerMs) : 0;
+    return (this.#outbox?.bytes ?? 0) + queued;
+  }
+
+  get roomAt(): number {
+    const { now } = this.#timeline;
+    const surplus = this.waitingBytes - this.#there.model.linkBytesMax / 2;
+    return surplus < 1
+      ? now
+      : Math.max(now + surplus / this.#there.bytesPerMs, this.#wake?.at ?? 0) + orderGapMs;
+  }
+
+  hasRoom(bytes: number, channel: string, options: SendOptions | undefined): boolean {
+    if (!options?.urgent && this.#outbox?.has(channel) === false && bytes <= this.window.pieceBytes)
+      return true;
+    const waiting = options?.urgent ? (this.#outbox?.urgentBytes ?? 0) : this.waitingBytes;
+    return waiting === 0 || waiting + bytes <= this.#there.model.linkBytesMax;
+  }
+
+  /** Keeps the connection open, or opens it. */
+  use(): void {
+    const { now } = this.#timeline;
+    this.#usedAt = now;
+    if (this.#phase === "closed" || (this.#phase === "up" && !this.#back.sender.leads(this.#incarnation)))
+      this.#open(now);
+  }
+
+  send(parcel: Parcel, channel: string, options: SendOptions | undefined): void {
+    if (this.#outbox === undefined && this.#isReady && parcel.bytes <= this.#pieceBytes)
+      return this.#transmit(parcel.bytes, parcel);
+    this.#outbox ??= new Outbox();
+    this.#outbox.add(parcel, channel, options?.urgent === true);
+    this.#pump();
+  }
+
+  /** Lets later messages overtake those that are on their way. */
+  forgetOrder(): void {
+    const { now } = this.#timeline;
+    this.#lastArrival = 0;
+    const at = Math.max(now, this.#leavesAt) + this.#there.drawLatency() + this.#back.drawLatency();
+    if (this.#phase === "up") for (const answer of this.#answers) answer.at = Math.min(answer.at, at);
+    this.#planWake();
+  }
+
+  reset(): void {
+    while (this.#outbox?.isEmpty === false) this.#outbox.take(never).last?.depart(undefined);
+    this.#outbox = undefined;
+    this.#close();
+    this.#planWake();
+    this.window = new Window();
+    this.deliveredBytes = 0;
+  }
+
+  // --- Sending -----------------------------------------------------------------------------------------------------
+
+  get #isReady(): boolean {
+    if (this.#phase !== "up" && this.#there.model.openingRoundTrips) return false;
+    return this.#there.bytesPerMs === never || this.window.open;
+  }
+
+  get #pieceBytes(): number {
+    return this.#there.bytesPerMs === never ? never : this.window.pieceBytes;
+  }
+
+  #pump(): void {
+    while (this.#outbox && this.#isReady) {
+      const { bytes, last } = this.#outbox.take(this.#pieceBytes);
+      if (this.#outbox.isEmpty) this.#outbox = undefined;
+      this.#transmit(bytes, last);
+    }
+    if (this.#outbox && this.#answers.length === 0) this.#ask(this.#timeline.now);
+    this.#planWake();
+  }
+
+  /** Waiting messages can only go on after an answer. */
+  #planWake(): void {
+    const at = this.#outbox && (this.#answers[0]?.at ?? this.#timeline.now);
+    if (this.#wake && at !== undefined && this.#wake.at <= at) return;
+    if (this.#wake) this.#timeline.callOff(this.#wake);
+    this.#wake = undefined;
+    if (at === undefined) return;
+    const { sender } = this.#there;
+    this.#wake = this.#timeline.schedule(at, "world", sender, sender.incarnation, 0, () => {
+      this.#wake = undefined;
+      this.catchUp();
+      this.use();
+      this.#pump();
+    });
+  }
+
+  #transmit(bytes: number, last: Parcel | undefined): void {
+    const { now } = this.#timeline;
+    const wire = this.#there;
+    const { model, random, factor } = wire;
+    this.#leavesAt = wire.queue(now, bytes);
+    this.window.sent(bytes, now, wire.bytesPerMs < never);
+    if (wire.isCut) last?.depart(undefined);
+    else {
+      let at = this.#leavesAt + (last?.lateMs ?? 0) + drawDelay(random, model.delay) * factor;
+      const isLate = last !== undefined && happens(random, model.reorder);
+      if (!isLate) at = this.#lastArrival = Math.max(at, this.#lastArrival + orderGapMs);
+      this.#expect(at, bytes);
+      last?.depart(isLate ? at + drawDelay(random, model.delay) * latecomerFactor * factor : at);
+    }
+    if (this.window.questionDue) this.#ask(now);
+  }
+
+  #expect(at: number, bytes: number): void {
+    const pieces = this.#pieces;
+    if (pieces.length === 0 || pieces.at(-1)!.at <= at) pieces.push({ at, bytes });
+    else pieces.splice(pieces.findLastIndex((piece) => piece.at <= at) + 1, 0, { at, bytes });
+  }
+
+  // --- Questions and answers ---------------------------------------------------------------------------------------
+
+  /** Computes what has happened since the last call. Neither the wires nor the processes may have changed in between. */
+  catchUp(): void {
+    const { now } = this.#timeline;
+    for (;;) {
+      const answerAt = this.#answers[0]?.at ?? never;
+      if (Math.min(answerAt, this.#askAt) > now) break;
+      if (answerAt <= this.#askAt) this.#takeAnswer(answerAt);
+      else this.#beat(this.#askAt);
+    }
+    while (this.#pieces.length > 0 && this.#pieces[0]!.at <= now) {
+      const { at, bytes } = this.#pieces.shift()!;
+      if (!this.#there.isCut) this.#there.arrived(at, bytes);
+    }
+  }
+
+  #open(at: number): void {
+    this.#close();
+    this.#phase = "opening";
+    let helloAt = at;
+    for (let i = 1; i < (this.#there.model.openingRoundTrips ?? 0); i++)
+      for (const wire of [this.#there, this.#back])
+        helloAt += wire.waitMs(this.#timeline.now) + wire.drawLatency();
+    this.#ask(helloAt);
+    this.#askAt = helloAt + askEveryMs;
+  }
+
+  #close(): void {
+    this.#phase = "closed";
+    this.#answers.length = 0;
+    this.#askAt = never;
+    this.window.broken();
+  }
+
+  #beat(at: number): void {
+    const closesAt =
+      this.#outbox || this.#there.uplink.connections <= keptMax ? never : this.#usedAt + idleMs;
+    if (at >= closesAt) return this.#close();
+    const unseen = Math.floor((Math.min(this.#timeline.now, closesAt) - at) / askEveryMs);
+    this.#askAt = at + askEveryMs * Math.max(1, unseen - heartbeatsMax + 1);
+    if (this.#phase === "up" && isRunning(this.#there.sender)) this.#ask(at);
+  }
+
+  /** The question waits behind the bytes on its wire, and so does the answer. */
+  #ask(askedAt: number): void {
+    const { now } = this.#timeline;
+    const leavesAt = Math.max(this.#leavesAt, askedAt + this.#there.waitMs(now));
+    const arrivesAt = Math.max(this.#lastArrival, leavesAt + this.#there.drawLatency());
+    this.window.asked(askedAt);
+    if (this.#isPassable) this.#expect(arrivesAt, 0);
+    this.#answers.push({ askedAt, at: arrivesAt + this.#back.waitMs(now) + this.#back.drawLatency() });
+  }
+
+  /** TCP needs both directions. */
+  get #isPassable(): boolean {
+    return !this.#there.isCut && !this.#back.isCut && this.#there.model.loss < 1 && this.#back.model.loss < 1;
+  }
+
+  #takeAnswer(at: number): void {
+    const answers = this.#answers;
+    const peer = this.#back.sender;
+    if (!isRunning(this.#there.sender)) answers[0]!.at = this.#timeline.now + orderGapMs;
+    else if (this.#phase === "up" && !peer.leads(this.#incarnation)) this.#retry(at);
+    else if (this.#isPassable && isRunning(peer)) this.#accept(at);
+    else if (this.#phase === "opening" || at - answers[0]!.askedAt >= silenceMs) this.#retry(at);
+    else answers[0]!.at = at + repeatMs;
+  }
+
+  #retry(at: number): void {
+    if (!this.#outbox && at >= this.#usedAt + dialingMs) this.#close();
+    else this.#open(at + repeatMs);
+  }
+
+  #accept(at: number): void {
+    const answers = this.#answers;
+    const before = this.window.bytes;
+    answers.shift();
+    if (answers[0]) answers[0].at = Math.max(answers[0].at, at);
+    this.window.answered(at);
+    this.deliveredBytes += before - this.window.bytes;
+    this.#back.arrived(at, 0);
+    this.#phase = "up";
+    this.#incarnation = this.#back.sender.incarnation;
+  }
+}
+
+function isRunning({ up, held, host }: Machine): boolean {
+  return up && held === undefined && !host.transport.isClosed;
+}
