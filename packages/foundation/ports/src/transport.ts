@@ -29,6 +29,11 @@ export interface SendOptions {
    * Urgent messages keep their order among themselves. A transport may ignore this option. Default: false.
    */
   readonly urgent?: boolean;
+  /**
+   * Names one of several independent series of messages in a channel. Streams take turns as channels do, and each keeps its own
+   * order. Urgent messages belong to no stream. A transport may ignore this option. Default: the channel's own stream.
+   */
+  readonly stream?: string;
 }
 
 /** What a transport has measured between this node and one peer, for all channels and both lanes together. */
@@ -38,6 +43,8 @@ export interface LinkStatus {
    * It shows that the peer's process runs, not that a certain protocol does. It grows while neither node uses the link.
    */
   readonly silentMs: number;
+  /** Whether the control lane is opening a connection, and the attempt before it, if any, has not failed. */
+  readonly isOpening?: boolean;
   /** The shortest round trip of the last few seconds in which the link was open. Undefined until the peer has answered. */
   readonly roundTripMs: number | undefined;
   /** The rate toward the peer while messages waited for the link. Undefined if the link has not been the limit lately. */
@@ -51,8 +58,8 @@ export interface LinkStatus {
 }
 
 /**
- * Called with every message of a channel. Messages from one sender arrive in order while its connection lasts, except that
- * urgent ones may arrive earlier. There is no order between channels.
+ * Called with every message of a channel. Messages from one sender arrive in order while its connection lasts. There is no
+ * order between channels, between streams, or between urgent and other messages.
  */
 export type Receiver<Message> = (from: NodeId, message: Message) => void;
 
