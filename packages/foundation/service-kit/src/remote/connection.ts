@@ -39,6 +39,8 @@ export interface Call {
   readonly timeoutMs: number;
   /** Aborted when the client gives up or the connection ends. It is created on demand, so leave it alone in quick methods. */
   readonly signal: AbortSignal;
+  /** Like `signal.aborted`, but creates no signal. */
+  readonly isAborted?: boolean;
 }
 
 /** A method gets whatever the client has sent, and must check it. It may run twice for one call, also on two nodes at once. */
