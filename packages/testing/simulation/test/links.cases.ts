@@ -50,13 +50,14 @@ test("the lanes of a link share its bandwidth, and the links of a node share its
   }
 });
 
-test("a message waits for its own channel, unless it is urgent", async (t) => {
+test("a message waits for its own channel and stream, unless it is urgent", async (t) => {
   const { world, send, time } = await senders({ bytesPerMs: 250, linkBytesMax: 1_000_000 });
   await send("one", 2_000_000);
   await world.runFor(1_000);
   t.false(await send("one", 1));
   between(t, await time("two", 2), 15, 200);
   between(t, await time("one", 3, "n2", { urgent: true }), 15, 200);
+  between(t, await time("one", 5, "n2", { stream: "other" }), 15, 200);
   await world.call("n1", ({ one }) => one.drained("n2"));
   between(t, await time("one", 4), 1_700, 2_300);
 });
@@ -80,6 +81,18 @@ test("both ends of a link see the progress of a large message", async (t) => {
   between(t, link().queuedBytes + link().deliveredBytes, 1_000_000, 1_000_010);
   between(t, link("n2", "n1").receivedBytes, link().deliveredBytes, 500_000);
   between(t, link("n2", "n1").silentMs, 0, 100);
+  const [sender, receiver] = [world.node("n1")!, world.node("n2")!];
+  const busy = (name: "one" | "two") => [
+    sender[name].isTransferring!("n2"),
+    receiver[name].isTransferring!("n1"),
+  ];
+  t.deepEqual([...busy("one"), ...busy("two")], [true, true, false, false]);
+  const heal = world.partition(["n1"], ["n2"]);
+  await world.runFor(8_000);
+  t.deepEqual(busy("one"), [false, false]);
+  heal();
+  await world.runFor(5_000);
+  t.deepEqual(busy("one"), [false, false]);
 });
 
 test("an open link hears its peer without any event, but not through a fault", async (t) => {

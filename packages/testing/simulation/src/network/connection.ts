@@ -1,8 +1,7 @@
-import type { SendOptions } from "@coterie/transport";
 import { drawDelay, happens } from "../time/chance.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";
 import type { Event, Machine } from "../world/machine.ts";
-import { Outbox, type Parcel } from "./outbox.ts";
+import { Outbox, type Parcel, smallBytes } from "./outbox.ts";
 import { Window } from "./window.ts";
 import { latecomerFactor, type Wire } from "./wire.ts";
 
@@ -33,6 +32,10 @@ export class Connection {
   #outbox: Outbox | undefined;
   readonly #pieces: { readonly at: number; readonly bytes: number }[] = [];
   readonly #answers: { readonly askedAt: number; at: number }[] = [];
+  /** The messages that travel in pieces, and when their first and last pieces arrive. */
+  #splits: { readonly parcel: Parcel; readonly firstAt: number; lastAt: number }[] = [];
+  /** Whether the last attempt to open the connection has failed. */
+  #hasFailed = false;
   /** `opening` ends with the first answer. */
   #phase: "closed" | "opening" | "up" = "closed";
   /** The peer's process that has admitted the connection. */
@@ -72,11 +75,29 @@ export class Connection {
       : Math.max(now + surplus / this.#there.bytesPerMs, this.#wake?.at ?? 0) + orderGapMs;
   }
 
-  hasRoom(bytes: number, channel: string, options: SendOptions | undefined): boolean {
-    if (!options?.urgent && this.#outbox?.has(channel) === false && bytes <= this.window.pieceBytes)
-      return true;
-    const waiting = options?.urgent ? (this.#outbox?.urgentBytes ?? 0) : this.waitingBytes;
+  get isOpening(): boolean {
+    return this.#phase === "opening" && !this.#hasFailed;
+  }
+
+  hasRoom(bytes: number, queue: Parcel["queue"]): boolean {
+    const own = this.#outbox?.bytesOf(queue);
+    if (own !== undefined && own + bytes <= smallBytes) return true;
+    const waiting = queue === undefined ? (own ?? 0) : this.waitingBytes;
     return waiting === 0 || waiting + bytes <= this.#there.model.linkBytesMax;
+  }
+
+  /** Whether messages of a channel wait, or pieces of one are in flight. */
+  isSending(channel: string): boolean {
+    return (
+      this.#outbox?.has(channel) === true || this.#splits.some((split) => split.parcel.channel === channel)
+    );
+  }
+
+  /** Whether the peer has a part of a message of this channel. */
+  isArriving(channel: string): boolean {
+    return this.#splits.some(
+      ({ parcel, firstAt }) => parcel.channel === channel && firstAt <= this.#timeline.now,
+    );
   }
 
   /** Keeps the connection open, or opens it. */
@@ -87,11 +108,14 @@ export class Connection {
       this.#open(now);
   }
 
-  send(parcel: Parcel, channel: string, options: SendOptions | undefined): void {
-    if (this.#outbox === undefined && this.#isReady && parcel.bytes <= this.#pieceBytes)
-      return this.#transmit(parcel.bytes, parcel);
+  send(parcel: Parcel): void {
+    const { bytes } = parcel;
+    if (this.#outbox === undefined && this.#isReady && bytes <= this.#pieceBytes) {
+      parcel.bytes = 0;
+      return this.#transmit(bytes, parcel);
+    }
     this.#outbox ??= new Outbox();
-    this.#outbox.add(parcel, channel, options?.urgent === true);
+    this.#outbox.add(parcel);
     this.#pump();
   }
 
@@ -105,7 +129,8 @@ export class Connection {
   }
 
   reset(): void {
-    while (this.#outbox?.isEmpty === false) this.#outbox.take(never).last?.depart(undefined);
+    while (this.#outbox?.isEmpty === false) this.#outbox.take(never).parcel.depart(undefined);
+    this.#splits = [];
     this.#outbox = undefined;
     this.#close();
     this.#planWake();
@@ -126,9 +151,9 @@ export class Connection {
 
   #pump(): void {
     while (this.#outbox && this.#isReady) {
-      const { bytes, last } = this.#outbox.take(this.#pieceBytes);
+      const { bytes, parcel } = this.#outbox.take(this.#pieceBytes);
       if (this.#outbox.isEmpty) this.#outbox = undefined;
-      this.#transmit(bytes, last);
+      this.#transmit(bytes, parcel);
     }
     if (this.#outbox && this.#answers.length === 0) this.#ask(this.#timeline.now);
     this.#planWake();
@@ -150,7 +175,8 @@ export class Connection {
     });
   }
 
-  #transmit(bytes: number, last: Parcel | undefined): void {
+  #transmit(bytes: number, parcel: Parcel): void {
+    const last = parcel.bytes === 0 ? parcel : undefined;
     const { now } = this.#timeline;
     const wire = this.#there;
     const { model, random, factor } = wire;
@@ -164,6 +190,9 @@ export class Connection {
       this.#expect(at, bytes);
       last?.depart(isLate ? at + drawDelay(random, model.delay) * latecomerFactor * factor : at);
     }
+    const split = this.#splits.find((one) => one.parcel === parcel);
+    if (split && last) split.lastAt = this.#lastArrival;
+    else if (!split && !last) this.#splits.push({ parcel, firstAt: this.#lastArrival, lastAt: never });
     if (this.window.questionDue) this.#ask(now);
   }
 
@@ -184,6 +213,7 @@ export class Connection {
       if (answerAt <= this.#askAt) this.#takeAnswer(answerAt);
       else this.#beat(this.#askAt);
     }
+    if (this.#splits.length > 0) this.#splits = this.#splits.filter(({ lastAt }) => lastAt > now);
     while (this.#pieces.length > 0 && this.#pieces[0]!.at <= now) {
       const { at, bytes } = this.#pieces.shift()!;
       if (!this.#there.isCut) this.#there.arrived(at, bytes);
@@ -243,6 +273,7 @@ export class Connection {
   }
 
   #retry(at: number): void {
+    this.#hasFailed = this.#phase === "opening";
     if (!this.#outbox && at >= this.#usedAt + dialingMs) this.#close();
     else this.#open(at + repeatMs);
   }
@@ -256,6 +287,7 @@ export class Connection {
     this.deliveredBytes += before - this.window.bytes;
     this.#back.arrived(at, 0);
     this.#phase = "up";
+    this.#hasFailed = false;
     this.#incarnation = this.#back.sender.incarnation;
   }
 }

@@ -55,6 +55,15 @@ export class Link {
     this.reverse.wire.arrivedBytes = 0;
   }
 
+  isTransferring(channel: string): boolean {
+    const { silentMs, roundTripMs = 0 } = this.status();
+    if (silentMs > 3_000 + 2 * roundTripMs) return false;
+    return (
+      this.#connections.some((one) => one.isSending(channel)) ||
+      this.reverse.#connections.some((one) => one.isArriving(channel))
+    );
+  }
+
   status(): LinkStatus {
     this.catchUp();
     const { now } = this.#timeline;
@@ -77,6 +86,7 @@ export class Link {
       queuedBytes,
       deliveredBytes,
       receivedBytes: arrivedBytes,
+      isOpening: this.lanes.control?.isOpening ?? false,
     };
   }
 }

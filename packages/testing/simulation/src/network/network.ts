@@ -139,6 +139,10 @@ export class Network {
     for (const link of peer ? [links[peer.index]] : Object.values(links)) link?.reset();
   }
 
+  isTransferring(from: Machine, to: Machine, channel: string): boolean {
+    return this.#links[from.index]![to.index]?.isTransferring(channel) ?? false;
+  }
+
   /** What the transport of `from` has measured. */
   status(from: Machine, to: Machine): LinkStatus {
     return this.#between(from, to).status();
@@ -175,7 +179,8 @@ export class Network {
     const link = this.#between(from, to);
     const { wire } = link;
     const connection = link.use(lane);
-    if (!connection.hasRoom(bytes.length, channel ?? "", options)) {
+    const queue = options?.urgent ? undefined : `${channel} ${options?.stream ?? ""}`;
+    if (!connection.hasRoom(bytes.length, queue)) {
       this.counts.refused++;
       this.#trace?.lost(id, from.id, to.id, "refused");
       return false;
@@ -192,7 +197,7 @@ export class Network {
       const late = drawDelay(wire.random, wire.model.delay) * latecomerFactor;
       this.#arrange(arrival + late, id, from, to, link, bytes, deliver);
     };
-    connection.send({ bytes: bytes.length, lateMs: fate, depart }, channel ?? "", options);
+    connection.send({ bytes: bytes.length, channel: channel ?? "", queue, lateMs: fate, depart });
     return true;
   }
 

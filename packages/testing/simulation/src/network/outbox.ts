@@ -2,54 +2,74 @@
 export interface Parcel {
   /** The bytes that have not left yet. */
   bytes: number;
+  readonly channel: string;
+  /** The channel and the stream. Undefined for an urgent message. */
+  readonly queue: string | undefined;
   /** An additional delay. */
   readonly lateMs: number;
   /** Called with the time of arrival once the last piece has left, or with undefined if the message is dropped. */
   depart(arrival: number | undefined): void;
 }
 
-/** The messages that wait for one connection. Urgent ones go first, and the other queues take turns, piece by piece. */
+interface Queue {
+  readonly parcels: Parcel[];
+  bytes: number;
+  /** The bytes that the queue has sent in its turn. */
+  turnBytes: number;
+}
+
+/** A queue is small up to this size. */
+export const smallBytes = 4_096;
+
+/** The messages that wait for one connection. Urgent messages and small queues go first. The others take turns, piece by piece. */
 export class Outbox {
   bytes = 0;
-  urgentBytes = 0;
-  readonly #urgent: Parcel[] = [];
   /** In the order of their turns. */
-  readonly #queues = new Map<string, Parcel[]>();
-  /** The bytes that the first queue has sent in its turn. */
-  #turnBytes = 0;
+  readonly #queues = new Map<Parcel["queue"], Queue>();
 
   get isEmpty(): boolean {
-    return this.#urgent.length === 0 && this.#queues.size === 0;
+    return this.#queues.size === 0;
   }
 
-  has(name: string): boolean {
-    return this.#queues.has(name);
+  get hasSmall(): boolean {
+    return this.#small !== undefined;
   }
 
-  add(parcel: Parcel, name: string, isUrgent: boolean): void {
+  get #small(): Queue | undefined {
+    return this.#queues.get(undefined) ?? [...this.#queues.values()].find(({ bytes }) => bytes <= smallBytes);
+  }
+
+  bytesOf(queue: Parcel["queue"]): number {
+    return this.#queues.get(queue)?.bytes ?? 0;
+  }
+
+  has(channel: string): boolean {
+    return [...this.#queues.values()].some(({ parcels }) => parcels[0]!.channel === channel);
+  }
+
+  add(parcel: Parcel): void {
+    const queue = this.#queues.get(parcel.queue) ?? { parcels: [], bytes: 0, turnBytes: 0 };
+    this.#queues.set(parcel.queue, queue);
+    queue.parcels.push(parcel);
+    queue.bytes += parcel.bytes;
     this.bytes += parcel.bytes;
-    if (isUrgent) this.urgentBytes += parcel.bytes;
-    const queue = isUrgent ? this.#urgent : this.#queues.get(name);
-    if (queue) queue.push(parcel);
-    else this.#queues.set(name, [parcel]);
   }
 
-  /** Takes the next piece from an outbox that is not empty. `last` is the message that the piece completes. */
-  take(bytesMax: number): { readonly bytes: number; readonly last: Parcel | undefined } {
-    const [name, queue] =
-      this.#urgent.length > 0 ? [undefined, this.#urgent] : this.#queues.entries().next().value!;
-    const parcel = queue[0]!;
+  /** Takes the next piece from an outbox that is not empty. */
+  take(bytesMax: number): { readonly bytes: number; readonly parcel: Parcel } {
+    const queue = this.#small ?? this.#queues.values().next().value!;
+    const parcel = queue.parcels[0]!;
     const bytes = Math.min(parcel.bytes, bytesMax);
     parcel.bytes -= bytes;
+    queue.bytes -= bytes;
+    queue.turnBytes += bytes;
     this.bytes -= bytes;
-    const last = parcel.bytes === 0 ? queue.shift() : undefined;
-    if (name === undefined) this.urgentBytes -= bytes;
-    else if (queue.length > 0 && this.#turnBytes + bytes < bytesMax) this.#turnBytes += bytes;
-    else {
-      this.#turnBytes = 0;
-      this.#queues.delete(name);
-      if (queue.length > 0) this.#queues.set(name, queue);
+    if (parcel.bytes === 0) queue.parcels.shift();
+    if (queue.parcels.length === 0 || queue.turnBytes >= bytesMax) {
+      queue.turnBytes = 0;
+      this.#queues.delete(parcel.queue);
+      if (queue.parcels.length > 0) this.#queues.set(parcel.queue, queue);
     }
-    return { bytes, last };
+    return { bytes, parcel };
   }
 }

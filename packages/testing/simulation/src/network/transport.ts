@@ -236,6 +236,11 @@ export class SimulatedTransport implements Transport {
     channel.arrive(from, bytes, this.counts);
   }
 
+  isTransferring(peer: NodeId, channel: string): boolean {
+    const target = this.#parts.machine(peer);
+    return target !== undefined && this.#parts.network.isTransferring(this.#machine, target, channel);
+  }
+
   async drained(to: NodeId, lane: Lane): Promise<void> {
     const { timeline, network } = this.#parts;
     const target = this.#parts.machine(to);
@@ -304,6 +309,10 @@ class SimulatedChannel<Message> implements Channel<Message> {
 
   receive(receiver: Receiver<Message>): void {
     this.#receiver = receiver;
+  }
+
+  isTransferring(peer: NodeId): boolean {
+    return this.#transport.isTransferring(peer, this.name);
   }
 
   drained(to: NodeId): Promise<void> {
