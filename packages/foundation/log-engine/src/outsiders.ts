@@ -44,7 +44,7 @@ export function ofMembers<Message>(
   const told = new Set<NodeId>();
   return {
     name: channel.name,
-    send: (to, message) => channel.send(to, message),
+    send: (to, message, options) => channel.send(to, message, options),
     drained: (to) => channel.drained(to),
     receive: (receiver) =>
       channel.receive((from, message) => {

@@ -377,6 +377,8 @@ test("a leader whose snapshot is damaged sends a new one", async (t) => {
   group.cut.add("c");
   await group.write(["needle", "x"]);
   await spoil(group.a.host.disk, "raft/g/snapshots", "needle");
+  // The first transfer has read the file before it was damaged.
+  await group.result(group.clock.sleep(12_000));
   group.cut.clear();
   t.is(await group.result(group.c.node.read(null)), "needlex");
   t.like(group.a.host.health.metrics(), { damageFound: 1, repairs: 1 });

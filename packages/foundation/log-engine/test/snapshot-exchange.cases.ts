@@ -44,7 +44,7 @@ class Leader {
           if (isDamaged) throw Object.assign(new Error("damaged"), { code: "SNAPSHOT_CORRUPT" });
           return { bytes: 0, crc32: 0 };
         };
-        Object.assign(store, { isWriting: false, latest: { meta, sum, read: () => [] } });
+        Object.assign(store, { isWriting: false, latest: { meta, sum, read: async function* () {} } });
         this.isCopying = false;
       };
       return { commit };

@@ -21,6 +21,7 @@ export {
 } from "./core/replication-state.ts";
 export { mayVoteFor } from "./core/restored-folder.ts";
 export { giveWay } from "./core/suspicion.ts";
+export { isOverdue } from "./core/timeouts.ts";
 export {
   AppendRequest,
   AppendResponse,

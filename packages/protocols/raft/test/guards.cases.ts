@@ -93,13 +93,22 @@ test("a leader without room gets one request per timeout, and the rest once it a
   t.is(wait(), Number.POSITIVE_INFINITY);
 });
 
-test("the timeout of a large request doubles, and that of a small one follows the round trips", (t) => {
+test("a large request is sent again only when the answer to an empty one shows that it was lost", (t) => {
+  const { flush, answer, wait } = forwarder();
+  flush(5_000);
+  t.deepEqual([wait(), flush(), wait(), flush()], [200, [""], 400, [""]]);
+  answer(1, 2);
+  t.deepEqual(flush(), ["1"]);
+  answer(1, 3);
+  t.deepEqual(flush(), [], "this question was sent before the repetition");
+});
+
+test("the timeout of a request doubles until a round trip is known, and then follows the round trips", (t) => {
   const waits = (size) => {
     const { flush, wait } = forwarder();
     flush(size);
     return Array.from({ length: 6 }, () => [wait(), flush()][0]);
   };
-  t.deepEqual(waits(5_000), [200, 400, 800, 1_600, 3_200, 3_200]);
   t.deepEqual(waits(10), [200, 400, 800, 1_000, 1_000, 1_000]);
   const { s, flush, answer, wait } = forwarder();
   for (const [i, tripMs] of [40, 120, 40].entries()) {

@@ -42,7 +42,7 @@ function leader(voters = named("abc")) {
   };
   const membership = new Membership({
     ...{ errors, clock, core, touch() {}, connect: (id) => connected.push(id) },
-    ...{ heartbeatIntervalMs: 10, electionTimeoutMs: 100, timeoutMs: 1_000 },
+    ...{ heartbeatIntervalMs: 10, timeoutFor: () => 100, timeoutMs: 1_000 },
   });
   const commit = (ms = 0) => {
     const { index, configuration } = inspection.members;

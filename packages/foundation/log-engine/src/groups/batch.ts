@@ -8,15 +8,17 @@ export interface Batch<Message> {
   /** The sender's epoch, which increases with every start of its process. */
   epoch: number;
   messages: { group: string; message: Message | undefined }[];
+  /** Set once in each heartbeat interval. Earlier releases do not set it. */
+  beat?: true;
 }
 
 /*
  * Batches are encoded like the protocol's own messages. In protobuf:
  *
- *   message Batch { uint64 epoch = 1; repeated GroupMessage messages = 2; }
+ *   message Batch { uint64 epoch = 1; repeated GroupMessage messages = 2; bool beat = 3; }
  *   message GroupMessage { string group = 1; Message message = 2; }
  */
-const [first, second, firstText] = [0x08, 0x12, 0x0a];
+const [first, second, third, firstText] = [0x08, 0x12, 0x18, 0x0a];
 
 export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Message>> {
   return {
@@ -28,6 +30,7 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
         if (message !== undefined) messages.encode(message, writer.uint32(second).fork()).join();
         writer.join();
       }
+      if (batch.beat) writer.uint32(third).bool(true);
       return writer;
     },
     decode(input, length) {
@@ -36,7 +39,8 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
       fields(reader, length, (tag) => {
         if (tag === first) batch.epoch = counter(reader.uint64());
         else if (tag === second) batch.messages.push(one(reader, messages));
-        else return false;
+        else if (tag !== third) return false;
+        else if (reader.bool()) batch.beat = true;
         return true;
       });
       return batch;

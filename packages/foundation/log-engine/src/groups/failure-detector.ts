@@ -1,4 +1,5 @@
 import type { Core, Effect, NodeId } from "@coterie/host";
+import type { Links } from "../links.ts";
 
 /** A heartbeat between two hosts, with the sender's epoch. */
 export interface HostHeartbeat {
@@ -18,6 +19,8 @@ export interface FailureDetectorOptions {
   readonly intervalMs: number;
   /** A peer counts as lost after this long without a message. */
   readonly timeoutMs: number;
+  /** Lengthens the timeout on slow links. */
+  readonly links?: Links;
 }
 
 interface Peer {
@@ -37,6 +40,7 @@ export class FailureDetector implements Core<HostHeartbeat, never, PeerChange> {
   readonly #options: FailureDetectorOptions;
   readonly #peers: Map<NodeId, Peer> = new Map();
   #nextAt = Number.POSITIVE_INFINITY;
+  #advancedAt = Number.NEGATIVE_INFINITY;
   #outbox: Effect<HostHeartbeat, never, PeerChange>[] = [];
 
   constructor(options: FailureDetectorOptions) {
@@ -65,15 +69,23 @@ export class FailureDetector implements Core<HostHeartbeat, never, PeerChange> {
 
   get deadline(): number {
     let deadline = this.#nextAt;
-    for (const { heardAt, isAlive } of this.#peers.values())
-      if (isAlive) deadline = Math.min(deadline, heardAt + this.#options.timeoutMs);
+    for (const { heardAt, isAlive } of this.#peers.values()) {
+      const dueAt = heardAt + this.#options.timeoutMs;
+      // A peer that got more time is checked again with each heartbeat.
+      if (isAlive && dueAt > this.#advancedAt) deadline = Math.min(deadline, dueAt);
+    }
     return deadline;
   }
 
   advance(now: number): void {
-    const { intervalMs, timeoutMs, epoch } = this.#options;
+    const { intervalMs, timeoutMs, epoch, links } = this.#options;
+    this.#advancedAt = now;
     for (const [id, peer] of this.#peers) {
-      if (peer.isAlive && now >= peer.heardAt + timeoutMs) this.#change(id, peer, false);
+      const isDue = now >= peer.heardAt + timeoutMs;
+      // The difference of two times may be rounded down.
+      const waitedMs = Math.max(now - peer.heardAt, isDue ? timeoutMs : 0);
+      if (peer.isAlive && (links?.isOverdue("heartbeat", id, waitedMs, timeoutMs, now) ?? isDue))
+        this.#change(id, peer, false);
       if (now >= this.#nextAt) this.#outbox.push({ type: "send", to: id, message: { epoch } });
     }
     if (now >= this.#nextAt) this.#nextAt = nextInstant(now, intervalMs);

@@ -3,6 +3,7 @@ import type { Disk } from "@coterie/storage";
 import type { Channel, ChannelOptions, Codec } from "@coterie/transport";
 import { GroupError, StateMachineError } from "../errors.ts";
 import type { SnapshotMessage } from "../gen/log.ts";
+import { shareLinks } from "../links.ts";
 import type { SharedChannel } from "./shared-channel.ts";
 
 /** What the groups of a host share. */
@@ -40,6 +41,7 @@ export function groupHost(shared: Shared, group: string): GroupHost {
     },
     async [Symbol.asyncDispose]() {},
   });
+  shareLinks(transport, shared.host.transport);
   const wrapped = withHost(shared.host, {
     clock,
     disk,

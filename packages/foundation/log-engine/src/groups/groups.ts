@@ -7,6 +7,7 @@ import { SnapshotMessage } from "../gen/log.ts";
 import { emptyFolder } from "../journal/empty-folder.ts";
 import { segmentBytesFor } from "../journal/group-journal.ts";
 import { removeRequiredVersion } from "../journal/required-version.ts";
+import { linksOf } from "../links.ts";
 import type { Pause, StateCopy } from "../node/apply-pause.ts";
 import type { Protocol } from "../protocol.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
@@ -143,10 +144,12 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
     this.#journal = journal;
     this.#disk = new GroupDisk(host.disk, groupsFolder(parts.protocol));
     this.#timer = new SharedTimer(clock);
-    this.#detector = new FailureDetector({ epoch, intervalMs, timeoutMs });
+    const links = linksOf(host.transport);
+    this.#detector = new FailureDetector({ epoch, intervalMs, timeoutMs, links });
     this.#control = new SharedChannel({
       errors,
       channel: channels.control,
+      beatArrived: (from) => links.beatArrived(from, clock.now()),
       epoch,
       weigh: parts.weigh,
       unknown,

@@ -1,4 +1,6 @@
 import type { Channel, NodeId } from "@coterie/host";
+import type { SendOptions } from "@coterie/transport";
+import { urgent } from "../links.ts";
 import type { LogErrors } from "../protocol.ts";
 import type { Batch } from "./batch.ts";
 
@@ -6,17 +8,33 @@ import type { Batch } from "./batch.ts";
 const batchBytesMax = 262_144;
 /** The overhead of a message. */
 const overheadBytes = 64;
+/** On a host with more groups, one batch for all is much cheaper. There, a group gets a stream with its first large message. */
+const fewGroups = 32;
+const largeBytes = 8_192;
 const resolved: Promise<void> = Promise.resolve();
 
 export interface SharedChannelParts<Message> {
   readonly errors: LogErrors;
   readonly channel: Channel<Batch<Message>>;
+  /** Called for each heartbeat of another host. */
+  readonly beatArrived?: (from: NodeId) => void;
   /** This host's epoch, which every batch contains. */
   readonly epoch: number;
   /** The size of a message's payload. */
   readonly weigh: (message: Message) => number;
   /** Called for each message for a group that is not open here. */
   readonly unknown: (from: NodeId, group: string) => void;
+}
+
+interface Waiting<Message> {
+  readonly batch: Batch<Message>;
+  bytes: number;
+}
+
+/** Messages that arrive in order, with the batch of this turn for each peer. */
+interface Queue<Message> {
+  readonly options?: SendOptions;
+  readonly waiting: Map<NodeId, Waiting<Message>>;
 }
 
 interface Counters {
@@ -31,12 +49,17 @@ interface Counters {
 /**
  * One channel for all groups on a transport lane. All messages that groups send to a peer in one turn of the event loop are
  * sent as one batch. The messages of an incoming batch are delivered in one turn, so that the responses are also sent together.
+ *
+ * Urgent messages form a batch of their own. So does the data of a group with its own stream, which delays no other group.
  */
 export class SharedChannel<Message> implements Disposable {
   readonly #parts: SharedChannelParts<Message>;
   readonly #receivers: Map<string, ((from: NodeId, message: Message) => void) | null> = new Map();
   #onHeartbeat: (from: NodeId, heartbeat: { readonly epoch: number }) => void = () => {};
-  #outgoing: Map<NodeId, { batch: Batch<Message>; bytes: number }> = new Map();
+  readonly #urgent: Queue<Message> = { options: urgent, waiting: new Map() };
+  readonly #common: Queue<Message> = { waiting: new Map() };
+  /** The queues that have got a batch in this turn. */
+  #due: Queue<Message>[] = [];
   readonly #counters: Counters = {
     batchesSent: 0,
     messagesSent: 0,
@@ -55,9 +78,17 @@ export class SharedChannel<Message> implements Disposable {
     if (this.#receivers.has(group))
       throw new this.#parts.errors.OptionError(`Group ${group} is open already.`);
     this.#receivers.set(group, null);
+    // A group keeps its stream, because a change may reorder its messages.
+    let own: Queue<Message> | undefined;
     return {
       name: group,
-      send: (to, message) => this.#send(to, group, message),
+      send: (to, message, options) => {
+        if (options?.urgent) return this.#send(this.#urgent, to, group, message, 0);
+        const bytes = this.#parts.weigh(message);
+        if (bytes >= largeBytes || this.#receivers.size <= fewGroups)
+          own ??= { options: { stream: group }, waiting: new Map() };
+        return this.#send(own ?? this.#common, to, group, message, bytes);
+      },
       receive: (receiver) => void this.#receivers.set(group, receiver),
       drained: (to) => this.#parts.channel.drained(to),
       [Symbol.dispose]: () => void this.#receivers.delete(group),
@@ -66,12 +97,15 @@ export class SharedChannel<Message> implements Disposable {
 
   /**
    * A channel for heartbeats between hosts. Every batch contains the sender's epoch and so counts as a heartbeat. A separate
-   * message is only needed if no group sends anything to the peer in the same turn.
+   * message is only needed if no group sends anything urgent to the peer in the same turn.
    */
   heartbeats(): Channel<{ readonly epoch: number }> {
     return {
       name: "heartbeats",
-      send: (to) => this.#batchFor(to) !== undefined,
+      send: (to) => {
+        this.#batchFor(this.#urgent, to).batch.beat = true;
+        return true;
+      },
       receive: (receiver) => {
         this.#onHeartbeat = receiver;
       },
@@ -80,39 +114,39 @@ export class SharedChannel<Message> implements Disposable {
     };
   }
 
-  #batchFor(to: NodeId): { batch: Batch<Message>; bytes: number } {
+  #batchFor(queue: Queue<Message>, to: NodeId): Waiting<Message> {
+    let waiting = queue.waiting.get(to);
+    if (waiting !== undefined) return waiting;
     // `queueMicrotask` would also create an async resource, which takes several times as long.
-    if (this.#outgoing.size === 0) void resolved.then(() => this.#flush());
-    let waiting = this.#outgoing.get(to);
-    if (waiting === undefined) {
-      waiting = { batch: { epoch: this.#parts.epoch, messages: [] }, bytes: 0 };
-      this.#outgoing.set(to, waiting);
-    }
+    if (this.#due.length === 0) void resolved.then(() => this.#flush());
+    if (queue.waiting.size === 0) this.#due.push(queue);
+    waiting = { batch: { epoch: this.#parts.epoch, messages: [] }, bytes: 0 };
+    queue.waiting.set(to, waiting);
     return waiting;
   }
 
-  #send(to: NodeId, group: string, message: Message): boolean {
-    const waiting = this.#batchFor(to);
+  #send(queue: Queue<Message>, to: NodeId, group: string, message: Message, bytes: number): boolean {
+    const waiting = this.#batchFor(queue, to);
     waiting.batch.messages.push({ group, message });
-    waiting.bytes += this.#parts.weigh(message) + overheadBytes;
-    if (waiting.bytes < batchBytesMax) return true;
-    this.#outgoing.delete(to);
-    return this.#sendBatch(to, waiting.batch);
+    waiting.bytes += bytes + overheadBytes;
+    return waiting.bytes < batchBytesMax || this.#sendBatch(queue, to, waiting.batch);
   }
 
   #flush(): void {
-    const outgoing = this.#outgoing;
-    this.#outgoing = new Map();
-    for (const [to, { batch }] of outgoing) this.#sendBatch(to, batch);
+    const due = this.#due;
+    this.#due = [];
+    for (const queue of due) for (const [to, { batch }] of queue.waiting) this.#sendBatch(queue, to, batch);
   }
 
-  #sendBatch(to: NodeId, batch: Batch<Message>): boolean {
+  #sendBatch({ options, waiting }: Queue<Message>, to: NodeId, batch: Batch<Message>): boolean {
+    waiting.delete(to);
     this.#counters.batchesSent++;
     this.#counters.messagesSent += batch.messages.length;
-    return this.#parts.channel.send(to, batch);
+    return this.#parts.channel.send(to, batch, options);
   }
 
-  #receive(from: NodeId, { epoch, messages }: Batch<Message>): void {
+  #receive(from: NodeId, { epoch, messages, beat }: Batch<Message>): void {
+    if (beat) this.#parts.beatArrived?.(from);
     this.#counters.batchesReceived++;
     this.#counters.messagesReceived += messages.length;
     this.#onHeartbeat(from, { epoch });
@@ -131,7 +165,7 @@ export class SharedChannel<Message> implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#outgoing.clear();
+    this.#due = [];
     this.#parts.channel[Symbol.dispose]();
   }
 }

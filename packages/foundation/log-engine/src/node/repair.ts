@@ -4,6 +4,7 @@ import { isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StateCorruptError } from "../errors.ts";
 import { type Entry, EntryKind, type SnapshotMeta } from "../gen/log.ts";
+import { linksOf } from "../links.ts";
 import type { ReadableSnapshot } from "../snapshots/sender.ts";
 import type { Applier } from "./applier.ts";
 import type { OpenedLog } from "./open.ts";
@@ -57,7 +58,7 @@ interface Rebuild {
 
 /** The pause between two requests for a snapshot doubles from the first value to the second value. */
 const requestMs = [250, 4_000] as const;
-/** A sender repeats its chunks every second, so a longer silence means that the transfer has ended. */
+/** A sender repeats its chunks every second, so on a fast link a longer silence means that the transfer has ended. */
 const silentMs = 2_500;
 const sliceBytes = 65_536;
 /** A member that diverges more often than this in an hour stops, because its state machine is not deterministic. */
@@ -168,7 +169,10 @@ export class Repair {
   }
 
   #isReceiving({ sender }: Fault): boolean {
-    return sender !== undefined && this.#opened.host.clock.now() - sender.heardAt < silentMs;
+    if (sender === undefined) return false;
+    const { clock, transport } = this.#opened.host;
+    const now = clock.now();
+    return !linksOf(transport).isOverdue("data", sender.id, now - sender.heardAt, silentMs, now);
   }
 
   /** Called when another member's snapshot is durable here. */

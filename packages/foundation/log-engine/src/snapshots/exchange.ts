@@ -3,6 +3,7 @@ import { DiskFullError, FileNotFoundError, isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StoppedError } from "../errors.ts";
 import { type MachineWord, SnapshotMessage, type SnapshotMeta } from "../gen/log.ts";
+import { linksOf, urgent } from "../links.ts";
 import type { OpenedLog } from "../node/open.ts";
 import { inTurns } from "../node/pauses.ts";
 import type { Repair } from "../node/repair.ts";
@@ -86,7 +87,7 @@ export class Snapshots {
     send: (to, message) => {
       const { name } = this.#opened.protocol;
       this.#host.reach(`${name}:before-snapshot-send`);
-      const sent = this.#channel.send(to, message);
+      const sent = this.#channel.send(to, message, message.body?.$case === "ack" ? urgent : undefined);
       this.#host.reach(`${name}:after-snapshot-send`);
       return sent;
     },
@@ -149,17 +150,17 @@ export class Snapshots {
     return protocol.trustsMembers ? replica.fileFormat : undefined;
   }
 
-  /** Sends a report about this member's state machine. Like snapshots, the report is not urgent. */
+  /** Sends a report about this member's state machine. A command may be waiting for it. */
   report(to: NodeId, value: MachineWord): void {
     const fileFormat = this.#fileFormat;
-    this.#channel.send(to, { term: this.#term(), body: { $case: "machine", value }, fileFormat });
+    this.#channel.send(to, { term: this.#term(), body: { $case: "machine", value }, fileFormat }, urgent);
   }
 
   /** Asks a member for a snapshot that includes `index`. */
   request(from: NodeId, index: number): void {
     this.#asked.add(from);
     const fileFormat = this.#fileFormat;
-    this.#channel.send(from, { term: this.#term(), body: undefined, requested: index, fileFormat });
+    this.#channel.send(from, { term: this.#term(), body: undefined, requested: index, fileFormat }, urgent);
   }
 
   /** Sends a snapshot that includes `index` to a member that has asked for it. */
@@ -293,7 +294,11 @@ export class Snapshots {
   }
 
   #begin(to: NodeId, snapshot: ReadableSnapshot): void {
-    const options = { windowBytes, retryMs, retriesMax, rateLimit: this.#rateLimit };
+    const links = linksOf(this.#host.transport);
+    // A member that repairs its state has the later entries in its own log.
+    const isOutdated = (): boolean =>
+      !this.#floors.has(to) && snapshot.meta.index < this.#parts.core.inspection.log.base.index;
+    const options = { windowBytes, retryMs, retriesMax, rateLimit: this.#rateLimit, links, isOutdated };
     const sender = new SnapshotSender(
       this.#host.clock,
       this.#transferChannel,

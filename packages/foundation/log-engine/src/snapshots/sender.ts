@@ -1,5 +1,7 @@
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/host";
 import type { SnapshotAck, SnapshotMessage, SnapshotMeta, SnapshotSum } from "../gen/log.ts";
+import type { Links } from "../links.ts";
+import { SnapshotCursor } from "./cursor.ts";
 
 /** A durable snapshot that can be read. */
 export interface ReadableSnapshot {
@@ -22,6 +24,10 @@ export interface SenderOptions {
   readonly retriesMax: number;
   /** The rate limit that all transfers of the group share. */
   readonly rateLimit: RateLimit;
+  /** On a slow link, shrinks the window and the chunks, and lengthens `retryMs`. */
+  readonly links?: Links;
+  /** Whether the snapshot has become useless while the follower did not respond. Asked before the first data is sent. */
+  readonly isOutdated?: () => boolean;
 }
 
 /** Limits the rate at which bytes are sent. */
@@ -43,6 +49,8 @@ export class RateLimit {
 }
 
 const nothing = new Uint8Array();
+/** Chunks begin with this size and grow with the acknowledged bytes, because the rate of an idle link is unknown. */
+const firstChunkBytes = 32_768;
 
 /**
  * Sends one snapshot to one follower, in passes. Each pass begins with an empty chunk, which asks the follower for its offset.
@@ -99,11 +107,18 @@ export class SnapshotSender {
         this.#channel.send(this.#to, { term: term(), body: { $case: "chunk", value } });
       else this.#channel.send(this.#to, { term: term(), body: undefined, fileChunk: value });
     };
-    while (this.#ended === null) {
-      this.#restart = false;
-      await this.#sendFrom(snapshot, chunk);
+    const cursor = new SnapshotCursor((offset) => snapshot.read(offset));
+    try {
+      // Opens the file, which may be deleted before the follower responds.
+      await cursor.read(0, 0);
+      while (this.#ended === null) {
+        this.#restart = false;
+        await this.#sendFrom(cursor, chunk);
+      }
+      return this.#ended;
+    } finally {
+      await cursor.close();
     }
-    return this.#ended;
   }
 
   /** Why a responsive follower has not installed the snapshot; null if it has, or if it does not respond. */
@@ -112,31 +127,35 @@ export class SnapshotSender {
   }
 
   async #sendFrom(
-    snapshot: ReadableSnapshot,
+    cursor: SnapshotCursor,
     chunk: (offset: number, data: Uint8Array, last: boolean) => void,
   ): Promise<void> {
     if (!this.#isAsking) this.#pass++;
     this.#isAsking = true;
     chunk(this.#acknowledged, nothing, false);
     while (this.#isAsking && this.#goesOn()) await this.#answer();
-    if (!this.#goesOn()) return;
-    let offset = this.#acknowledged;
-    let held: Uint8Array | undefined;
+    const { links, windowBytes, isOutdated } = this.#options;
+    if (this.#goesOn() && this.#pass === 1 && isOutdated?.()) return this.stop();
+    const begin = this.#acknowledged;
     // A read beyond the end would look like damage.
-    for await (const data of snapshot.read(Math.min(offset, this.#bytes))) {
-      if (held !== undefined) {
-        await this.#waitForRate(held.length);
-        if (!this.#goesOn()) return;
-        chunk(offset, held, false);
-        offset += held.length;
+    for (let offset = Math.min(begin, this.#bytes); this.#goesOn(); ) {
+      const now = this.#clock.now();
+      if (offset - this.#acknowledged >= (links?.windowBytes(this.#to, windowBytes, now) ?? windowBytes)) {
+        await this.#answer();
+        continue;
       }
-      held = data;
-      while (offset - this.#acknowledged >= this.#options.windowBytes && this.#goesOn()) await this.#answer();
+      cursor.release(Math.min(offset, this.#acknowledged));
+      const bytesMax = Math.max(firstChunkBytes, this.#acknowledged - begin);
+      const { data, last } = await cursor.read(
+        offset,
+        links?.messageBytes(this.#to, bytesMax, now) ?? bytesMax,
+      );
+      await this.#waitForRate(data.length);
       if (!this.#goesOn()) return;
+      chunk(offset, data, last);
+      if (last) break;
+      offset += data.length;
     }
-    await this.#waitForRate(held?.length ?? 0);
-    if (!this.#goesOn()) return;
-    chunk(offset, held ?? nothing, true);
     while (this.#goesOn()) await this.#answer();
   }
 
@@ -164,10 +183,14 @@ export class SnapshotSender {
 
   /** Waits for an acknowledgement. Begins another pass if none arrives. */
   async #answer(): Promise<void> {
-    if (!(await this.#isOver(this.#clock.now() + this.#options.retryMs))) return;
-    this.#retries++;
+    const { links, retryMs, retriesMax } = this.#options;
+    const now = this.#clock.now();
+    if (!(await this.#isOver(now + retryMs + 2 * (links?.roundTripMs(this.#to, now) ?? 0)))) return;
+    // A new pass repeats nothing that is on its way, because its empty chunk stays behind the data.
     this.#restart = true;
-    if (this.#retries <= this.#options.retriesMax) return;
+    if (++this.#retries <= retriesMax) return;
+    const waitedMs = (this.#retries - retriesMax) * retryMs;
+    if (links?.isOverdue("data", this.#to, waitedMs, retryMs, this.#clock.now()) === false) return;
     if (!this.#isAsking)
       this.#refusal =
         "it answers, but no data arrives there. Does a transport drop messages of that size? See recordBytesMax and outboxBytesMax";

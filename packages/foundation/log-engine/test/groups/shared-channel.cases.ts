@@ -43,9 +43,10 @@ test("each peer receives each group's messages once and in order, however large 
   for (const to of ["a", "b"]) {
     const batches = sent.filter((batch) => batch.to === to);
     const messages = batches.flatMap((batch) => batch.messages);
+    const byGroup = (lines) => lines.toSorted((one, other) => one[0].localeCompare(other[0]));
     t.deepEqual(
-      messages.map(({ group, message }) => `${group} ${message.number}`),
-      expected[to],
+      byGroup(messages.map(({ group, message }) => `${group} ${message.number}`)),
+      byGroup(expected[to]),
     );
     t.true(batches.length > 1 && batches.length < 10 && batches.every(({ epoch }) => epoch === 7));
   }

@@ -1,4 +1,5 @@
 import type { ReplicationState } from "./replication-state.ts";
+import { electionMs, isOverdue, timeoutFor } from "./timeouts.ts";
 
 /**
  * Draws a new random election timeout each time the timer restarts, so that candidates seldom compete (§5.2). A member with a
@@ -6,9 +7,20 @@ import type { ReplicationState } from "./replication-state.ts";
  * a low priority delays a campaign but never prevents it.
  */
 export function restartElectionTimer(s: ReplicationState): void {
-  const { electionTimeoutMs } = s.options;
+  const ms = electionMs(s);
   const standBack = Math.min(s.members.prioritiesAbove(s.id) + turnsBefore(s), 2) / 2;
-  s.electionDeadline = s.now + electionTimeoutMs * (1 + s.random.float() * randomRange(s) + standBack);
+  s.electionDeadline = s.now + ms * (1 + s.random.float() * randomRange(s) + standBack);
+  if (s.leader !== null) s.electionDeadline += timeoutFor(s, s.leader) - ms;
+}
+
+/** Called when a follower's timer has expired. Returns true if it waits on, because the heartbeats may be behind data. */
+export function waitsForLeader(s: ReplicationState): boolean {
+  const { leader, options } = s;
+  if (leader === null || options.links === undefined) return false;
+  if (s.suspicion !== undefined || s.quiescence.lost.has(leader)) return false;
+  if (isOverdue(s, "heartbeat", leader, s.leaderContact)) return false;
+  s.electionDeadline = s.now + (electionMs(s) * (1 + s.random.float())) / 4;
+  return true;
 }
 
 // When a host fails, thousands of groups may lose their leaders at once. Even if candidates competed in only 1 % of the groups,

@@ -11,6 +11,7 @@ import {
   reportFor,
   tryToConfirmRestored,
 } from "./restored-folder.ts";
+import { longestTimeout } from "./timeouts.ts";
 
 // Members introduce their folders to each other, and a member with a new folder is confirmed. See disk-identity.ts.
 
@@ -140,8 +141,9 @@ export function tryToConfirm(s: ReplicationState): void {
   const voters = votersExcept(s.members, s.id);
   const welcomes = voters.filter((id) => identity.asked.get(id)?.answer === "welcome");
   const isKnownToAll = welcomes.length === voters.length && s.members.voters.length > 0;
-  const mayConfirm =
-    isKnownToAll || (s.now >= identity.patientUntil && lostDiskSeenBy(identity).length === 0);
+  // A distant voter replies only once a connection has opened in each direction.
+  const patientUntil = identity.patientUntil + 2 * (longestTimeout(s) - s.options.electionTimeoutMs);
+  const mayConfirm = isKnownToAll || (s.now >= patientUntil && lostDiskSeenBy(identity).length === 0);
   const votes = new Map([s.id, ...welcomes].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
   const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);

@@ -12,7 +12,7 @@ import type {
 import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
 import { applyCommitted } from "./applying.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
-import { restartElectionTimer } from "./election-timeout.ts";
+import { restartElectionTimer, waitsForLeader } from "./election-timeout.ts";
 import { hasOtherFirstMembers, mustStop } from "./first-members.ts";
 import { askForMarks, greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
@@ -44,6 +44,7 @@ import type { LeaderBody, LeaderEffect, LeaderMessage } from "./replication-stat
 import { isFromBeforeRestore } from "./restored-folder.ts";
 import { compactLog, dropEntries, installSnapshot, snapshotSent } from "./snapshots.ts";
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./suspicion.ts";
+import { timeoutFor } from "./timeouts.ts";
 
 /**
  * The pure core of a log with one leader at a time. Raft, Multi-Paxos and Zab add the leader election. Each input changes the
@@ -167,7 +168,7 @@ export abstract class LeaderCore<
     if (now >= earlyCampaignAt(s)) campaignEarly(s, () => this.elect());
     if (now < s.electionDeadline) return;
     if (s.role === "leader") checkQuorum(s);
-    else this.elect();
+    else if (!waitsForLeader(s)) this.elect();
   }
 
   receive(from: NodeId, message: LeaderMessage<Body>, now: number): void {
@@ -372,7 +373,7 @@ export abstract class LeaderCore<
     const progress = s.progress.get(id);
     if (progress === undefined) return undefined;
     const follows = progress.state === "replicate" && progress.match > 0;
-    const isHeard = mayBeAlive(s, id) || s.now - progress.lastContact < s.options.electionTimeoutMs;
+    const isHeard = mayBeAlive(s, id) || s.now - progress.lastContact < timeoutFor(s, id);
     return follows && isHeard && !progress.isUnconfirmed
       ? Math.max(0, s.commit - progress.match)
       : Number.POSITIVE_INFINITY;

@@ -1,11 +1,11 @@
 import type { NodeId } from "@coterie/host";
-import type { LogErrors } from "@coterie/log-engine";
+import type { Links, LogErrors } from "@coterie/log-engine";
 
 /** Options that a group may set. Durations are in milliseconds, sizes in bytes. */
 export interface TuningOptions {
   /**
    * A follower starts an election after 1 to 1.5 times this long without a message from a leader. A leader steps down after
-   * this long without responses from a majority. Default: 1,000.
+   * this long without responses from a majority. Both wait longer on slow links. Default: 1,000.
    */
   readonly electionTimeoutMs?: number;
   /** How often the leader sends heartbeats. Must be at most half of `electionTimeoutMs`. Default: 100. */
@@ -52,6 +52,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly scalesCatchUp?: boolean;
   /** Whether a leader takes a lease only while it gets lease reads. Without a lease, followers can act on hints at once. */
   readonly leasesOnDemand?: boolean;
+  /** The measurements of the network. Without them, all timeouts and windows are fixed. */
+  readonly links?: Links | undefined;
   /** This node votes and acknowledges, but holds no commands. */
   readonly isWitness: boolean;
   /**

@@ -6,6 +6,7 @@ import { sendHeartbeats } from "./heartbeats.ts";
 import { transferToPreferred } from "./leadership-transfer.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
 import type { ReplicationState } from "./replication-state.ts";
+import { isOverdue } from "./timeouts.ts";
 
 // How a member becomes a follower or a leader. Each protocol has its own way to become a candidate.
 
@@ -109,10 +110,13 @@ export function appendOwn(
 
 /** A leader steps down if no quorum responds, so that its clients look for another leader (thesis §6.2). */
 export function checkQuorum(s: ReplicationState): void {
-  const heard = reachedByQuorum(s.members, (voter) =>
-    voter === s.id ? s.now : (s.progress.get(voter)?.lastContact ?? Number.NEGATIVE_INFINITY),
-  );
-  if (heard <= s.now - s.options.electionTimeoutMs) return becomeFollower(s, s.term, null);
+  const heard = reachedByQuorum(s.members, (voter) => {
+    const heardAt = s.progress.get(voter)?.lastContact ?? Number.NEGATIVE_INFINITY;
+    return Number(
+      voter === s.id || !isOverdue(s, "response", voter, Math.max(heardAt, s.quiescence.wokeAt!)),
+    );
+  });
+  if (!(heard > 0)) return becomeFollower(s, s.term, null);
   s.electionDeadline = s.now + s.options.electionTimeoutMs / 2;
   transferToPreferred(s);
 }

@@ -10,6 +10,7 @@ import {
   ReplicationState,
   storedVoteIn,
 } from "./replication-state.ts";
+import { noteEndOfTerm } from "./timeouts.ts";
 
 /** A member's state and its outgoing messages, with the protocol's own message types. */
 export class MemberState<Body extends { $case: string; value: unknown }, Own> extends ReplicationState {
@@ -56,6 +57,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
       `second vote in term ${term}: ${vote} after ${this.vote}`,
     );
     this.log.demand(Number.isSafeInteger(term), `term ${term} is not a safe integer`);
+    if (term > this.term) noteEndOfTerm(this);
     this.term = term;
     this.vote = vote;
     this.persistence.stateChanged();

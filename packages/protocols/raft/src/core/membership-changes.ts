@@ -5,6 +5,7 @@ import { appendOwn, becomeFollower } from "./leadership.ts";
 import { askToCampaign, successor } from "./leadership-transfer.ts";
 import { mayBeAlive } from "./quiescence.ts";
 import type { ReplicationState } from "./replication-state.ts";
+import { timeoutFor } from "./timeouts.ts";
 
 /** Why a change was refused. */
 export type ChangeRefusal =
@@ -200,7 +201,7 @@ export function reachOf(
     s.progress.has(id) ? s.progress.get(id)!.answeredAt : s.probed.get(id);
   const answers = (id: NodeId): boolean => {
     const at = answeredAt(id);
-    return at !== undefined && (mayBeAlive(s, id) || s.now - at < s.options.electionTimeoutMs);
+    return at !== undefined && (mayBeAlive(s, id) || s.now - at < timeoutFor(s, id));
   };
   // A node that joins is not listed: the voters accept its new folder without a further change.
   const unconfirmed = members.voters.filter(

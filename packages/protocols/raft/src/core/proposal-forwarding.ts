@@ -21,17 +21,16 @@ export interface Forwarder {
 
 /** How many times the response timeout can double. */
 const doublingsMax = 4;
-/** Requests up to this size can be repeated without filling a link, so their timeout does not grow. */
-const smallBytes = 4_096;
+/** Requests up to this size can be repeated without filling a link. */
+const smallBytes = 1_024;
 
 /**
  * Forwards a follower's proposals to the leader of one term, in order and in windows. Every request has its own number, even if
  * it is a repetition. A response names its request, and says nothing about commands that were sent later.
  *
- * Without a response, only the first request is sent again. Later requests follow once a response shows that they were lost.
- * While the round trip time is unknown, or if the request is large, the timeout doubles each time, so that copies do not fill
- * up a slow link. Otherwise the timeout stays constant and below an election timeout, because a client's lease may depend on
- * the next command.
+ * Without a response, a request may still be on its way. So the follower repeats only a small first request, and otherwise asks
+ * with an empty request, which stays behind the others. It sends commands again once a response shows that they were lost. The
+ * timeout does not grow once the round trip is known, because a client's lease may depend on the next command.
  */
 export class Forwarding {
   readonly term: number;
@@ -48,6 +47,10 @@ export class Forwarding {
   /** How often the first request was repeated since the leader's last response. */
   #silences = 0;
   #requests = 0;
+  /** The number of the last request that had commands. */
+  #lastFilled = 0;
+  /** The round trip that the transport has measured. */
+  #linkMs = 0;
   /** The request whose response is used to measure the round trip time. */
   #timed: { readonly request: number; readonly at: number } | null = null;
   /** A smoothed value that rises faster than it falls. 0 before the first response. */
@@ -74,30 +77,30 @@ export class Forwarding {
 
   flush(s: Forwarder, leader: NodeId): void {
     if (this.isEmpty) return;
+    const { links, inFlightBytesMax, messageBytesMax } = s.options;
+    this.#linkMs = links?.roundTripMs(leader, s.now) ?? 0;
     const isOut = this.#sent > 0 || this.#refused;
     if (isOut && s.now >= this.#resendAt) {
       this.#silences = Math.min(this.#silences + 1, doublingsMax);
-      this.#send(s, leader, 0, this.#firstRequest());
+      this.#send(s, leader, 0, this.#sent === 0 || this.#isFirstSmall() ? this.#firstRequest() : []);
       this.#expectAnswer(s);
     }
     // While the leader has no room, only one request at a time is sent.
     if (this.#refused) return;
     // Half of the window, so that acknowledgements still fit on the link.
-    const windowBytes = s.options.inFlightBytesMax / 2;
+    const windowBytes = links?.windowBytes(leader, inFlightBytesMax / 2, s.now) ?? inFlightBytesMax / 2;
+    const messageBytes = links?.messageBytes(leader, messageBytesMax, s.now) ?? messageBytesMax;
     while (this.#sent < this.#unacknowledged.length && this.#sentBytes < windowBytes) {
       if (this.#sent === 0) this.#expectAnswer(s);
-      const commands = fitting(this.#unacknowledged, this.#sent, s.options.messageBytesMax);
+      const commands = fitting(this.#unacknowledged, this.#sent, messageBytes);
       this.#send(s, leader, this.#sent, commands);
     }
   }
 
   #expectAnswer({ now, options }: Forwarder): void {
     const waitMs = 2 * (options.heartbeatIntervalMs + this.#roundTripMs);
-    const isCheap = this.#isFirstSmall();
-    const patience = isCheap && this.#roundTripMs > 0 ? 1 : 2 ** this.#silences;
-    // A follower hears from its leader at least this often, so a longer round trip is an exception.
-    const mostMs = isCheap ? options.electionTimeoutMs : Number.POSITIVE_INFINITY;
-    this.#resendAt = now + Math.min(waitMs * patience, mostMs);
+    const patience = this.#roundTripMs > 0 ? 1 : 2 ** this.#silences;
+    this.#resendAt = now + Math.max(Math.min(waitMs * patience, options.electionTimeoutMs), 2 * this.#linkMs);
   }
 
   /** Whether the first request is small. Stops counting early, because many commands may be waiting. */
@@ -121,6 +124,7 @@ export class Forwarding {
   /** Sends one request with these commands. `at` is the position of the first among the unacknowledged commands. */
   #send(s: Forwarder, leader: NodeId, at: number, commands: readonly Forwarded[]): void {
     const request = ++this.#requests;
+    if (commands.length > 0) this.#lastFilled = request;
     for (const command of commands) command.request = request;
     for (const command of commands.slice(this.#sent - at)) this.#sentBytes += sizeOf(command);
     this.#sent = Math.max(this.#sent, at + commands.length);
@@ -149,7 +153,7 @@ export class Forwarding {
       this.#sentBytes = 0;
     }
     if (!passedOver && count === 0) return;
-    this.#refused = count === 0;
+    this.#refused = count === 0 && request <= this.#lastFilled;
     this.#silences = 0;
     this.#expectAnswer(s);
   }

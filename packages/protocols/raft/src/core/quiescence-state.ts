@@ -9,6 +9,8 @@ export class Quiescence {
   readonly lost: Set<NodeId> = new Set();
   /** On a leader: when the leader became idle. */
   idleSince: number = Number.NEGATIVE_INFINITY;
+  /** On a leader: when it last woke up. It has expected no responses before. */
+  wokeAt?: number = Number.NEGATIVE_INFINITY;
   /** On a leader: the first heartbeat round that told the followers to rest, or null. */
   restsFrom: number | null = null;
   /** On a leader: the followers that have since confirmed that they rest. */

@@ -4,6 +4,7 @@ import type { HeartbeatResponse } from "../gen/leader.ts";
 import { restartElectionTimer } from "./election-timeout.ts";
 import { holdsEverything, nextHeartbeat, sendHeartbeats } from "./heartbeats.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
+import { electionMs, timeoutFor } from "./timeouts.ts";
 
 // An idle group goes quiet. Its leader tells the followers to rest. Once all of them have confirmed, no member sends heartbeats
 // or expects any. The host still checks whether its peers' processes are alive, with one heartbeat for all its groups.
@@ -31,6 +32,7 @@ function wake(s: ReplicationState, by: NodeId): void {
   s.quiescence.end(s.now);
   if (s.role === "leader") {
     s.electionDeadline = s.now + s.options.electionTimeoutMs;
+    s.quiescence.wokeAt = s.now;
     return sendHeartbeats(s);
   }
   restartElectionTimer(s);
@@ -76,7 +78,7 @@ function isSuspected({ suspicion, term }: ReplicationState, id: NodeId): boolean
 function leaderLost(s: ReplicationState): void {
   s.quiescence.end(s.now);
   restartElectionTimer(s);
-  s.electionDeadline -= s.options.electionTimeoutMs;
+  s.electionDeadline -= s.leader === null ? electionMs(s) : timeoutFor(s, s.leader);
   s.leaderContact = Math.min(s.leaderContact, s.now - s.options.electionTimeoutMs);
 }
 

@@ -5,6 +5,7 @@ import { isUnconfirmed } from "./disk-identity.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
 import { noteActivity } from "./quiescence.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
+import { roundTripTo } from "./timeouts.ts";
 
 // Linearizable reads without the log (ReadIndex, thesis §6.4):
 //
@@ -30,7 +31,9 @@ export function flushReads(s: ReplicationState): void {
     if (at > s.now) continue;
     if (leader !== null) s.send(leader, { $case: "readRequest", value: { ticket } });
     if (leader === null || at > Number.NEGATIVE_INFINITY) unanswered = Math.max(unanswered, ticket);
-    reads.asked.set(ticket, s.now + s.options.heartbeatIntervalMs * 2);
+    // A read takes one round trip to the leader, and one from there to a quorum.
+    const roundTripMs = leader === null ? 0 : roundTripTo(s, leader);
+    reads.asked.set(ticket, s.now + 2 * (s.options.heartbeatIntervalMs + roundTripMs));
   }
   if (unanswered === 0) return;
   const value = { ticket: unanswered, survey: true };

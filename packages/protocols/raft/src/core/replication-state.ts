@@ -208,6 +208,9 @@ export abstract class ReplicationState {
   /** On an unconfirmed member: how far append requests have shown its log to agree with the leader of this term. */
   verified?: { readonly term: number; readonly index: number } | undefined = undefined;
 
+  /** How many terms in a row have ended without a commit, and when the last one ended. See timeouts.ts. */
+  failedTerms?: { readonly count: number; readonly at: number } | undefined = undefined;
+
   // Candidates.
   /** The voters' responses. */
   readonly votes: Map<NodeId, boolean> = new Map();

@@ -15,6 +15,9 @@ import { sendSnapshot } from "./snapshots.ts";
 
 // The leader's side.
 
+/** A request in the state `probe` may be rejected or repeated, so it must be cheap. */
+const probeBytesMax = 1_024;
+
 /**
  * The last entry to send to a member. A witness cannot pass an entry on, so it receives only entries that its acknowledgement
  * would commit. Then every majority that includes the witness has a full member with the entry's content.
@@ -42,8 +45,9 @@ export function replicate(s: ReplicationState): void {
     if (progress.state === "probe") {
       if (!progress.probing && progress.match < last) progress.probing = sendEntries(s, peer, progress, last);
     } else if (progress.state === "replicate") {
-      const { inFlightMessagesMax, inFlightBytesMax } = s.options;
-      while (progress.next <= last && progress.hasRoom(inFlightMessagesMax, inFlightBytesMax))
+      const { inFlightMessagesMax, inFlightBytesMax, links } = s.options;
+      const windowBytes = links?.windowBytes(peer, inFlightBytesMax, s.now) ?? inFlightBytesMax;
+      while (progress.next <= last && progress.hasRoom(inFlightMessagesMax, windowBytes))
         if (!sendEntries(s, peer, progress, last)) break;
       if (progress.commitSent >= commitToTell(s, progress)) continue;
       if (mayHoldBack && progress.commitSent >= progress.awaited) isHeldBack = true;
@@ -70,7 +74,7 @@ function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last
     sendSnapshot(s, peer, progress);
     return false;
   }
-  const held = entriesFor(s, progress, last);
+  const held = entriesFor(s, peer, progress, last);
   if (held === undefined) return false;
   const entries = s.members.isWitness(peer) ? held.map(withheld) : held;
   const value = {
@@ -92,10 +96,18 @@ function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last
 }
 
 /** The entries that a follower needs next. Undefined while they are being read from disk, which a probe does not wait for. */
-function entriesFor(s: ReplicationState, progress: Progress, last: number): Entry[] | undefined {
-  const { messageBytesMax } = s.options;
-  if (progress.state === "probe") return s.log.slice(progress.next, last, messageBytesMax) ?? [];
-  return progress.reader.read(s, progress.next, last, messageBytesMax);
+function entriesFor(
+  s: ReplicationState,
+  peer: NodeId,
+  progress: Progress,
+  last: number,
+): Entry[] | undefined {
+  const { messageBytesMax, links } = s.options;
+  const { next, state, reader } = progress;
+  if (state !== "probe")
+    return reader.read(s, next, last, links?.messageBytes(peer, messageBytesMax, s.now) ?? messageBytesMax);
+  const entries = s.log.slice(next, last, Math.min(messageBytesMax, probeBytesMax)) ?? [];
+  return entries.some(({ data }) => data.length > probeBytesMax) ? [] : entries;
 }
 
 /** Sends an empty request at the point where the logs should agree. A follower that lacks entries rejects the request. */
@@ -157,7 +169,7 @@ export function onHeartbeatResponse(s: ReplicationState, from: NodeId, response:
   restAnswered(s, from, response);
   s.freshness.received(s, from, response);
   // The follower has responded to a heartbeat that was sent after the last request, so that request or its response may be
-  // lost. An earlier heartbeat proves nothing, and repeating the request for each heartbeat would fill a slow link with copies.
+  // lost. But the heartbeat may also have overtaken it. So the leader only sends a probe, which stays behind the request.
   if (response.round <= progress.askedAfter) return;
   progress.probing = false;
   if (progress.state === "replicate" && progress.match < lastIndexFor(s, from)) sendProbe(s, from, progress);

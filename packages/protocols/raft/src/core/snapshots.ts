@@ -2,6 +2,7 @@ import type { NodeId } from "@coterie/host";
 import { Members, type SnapshotMeta } from "@coterie/log-engine";
 import type { Progress } from "./progress.ts";
 import type { ReplicationState } from "./replication-state.ts";
+import { isOverdue, timeoutFor } from "./timeouts.ts";
 
 // The core's part of snapshots (§7). The node takes snapshots, sends them in chunks and stores them: see src/snapshots in
 // @coterie/log-engine.
@@ -72,11 +73,18 @@ export function dropEntries(s: ReplicationState, index: number): void {
   s.persistence.compacted = s.log.base;
 }
 
+/** A transfer fails after this many timeouts without a response. */
+const transferTimeouts = 10;
+
 /** The index after which a responsive follower still needs entries. */
 function neededAfter(s: ReplicationState): number {
   let index = s.log.lastIndex;
-  for (const { match, snapshotIndex, lastContact } of s.progress.values())
-    if (s.now - lastContact < s.options.electionTimeoutMs)
+  for (const [peer, { match, snapshotIndex, lastContact }] of s.progress) {
+    // A transfer outlasts a short outage, and would be in vain without the entries that follow the snapshot.
+    const awaitsSnapshot =
+      snapshotIndex > match && s.now - lastContact < transferTimeouts * timeoutFor(s, peer);
+    if (awaitsSnapshot || !isOverdue(s, "response", peer, lastContact))
       index = Math.min(index, Math.max(match, snapshotIndex));
+  }
   return index;
 }

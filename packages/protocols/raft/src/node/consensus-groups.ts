@@ -16,9 +16,10 @@ import {
 } from "@coterie/log-engine";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import { checkHeartbeats } from "../core/leader-options.ts";
-import type { LeaderBody, LeaderMessage } from "../core/replication-state.ts";
+import type { LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
 import { openConsensus } from "./member.ts";
+import { weighMessage } from "./urgent-messages.ts";
 
 /** Many groups on one host. */
 export interface ConsensusGroups
@@ -172,17 +173,3 @@ async function refuseOwnJournal(
 }
 
 type AnyOptions = ConsensusOptions<never, unknown, never, unknown>;
-
-/** The overhead of an entry or a proposal, in bytes. */
-const overheadBytes = 48;
-
-/** Roughly the size of a message's payload. */
-function weighMessage(message: LeaderMessage<MessageBody>): number {
-  const body = message.body as LeaderBody | undefined;
-  let parts: readonly { readonly data: Uint8Array }[] = [];
-  if (body?.$case === "appendRequest") parts = body.value.entries;
-  else if (body?.$case === "proposeRequest") parts = body.value.proposals;
-  let bytes = 0;
-  for (const { data } of parts) bytes += data.length + overheadBytes;
-  return bytes;
-}

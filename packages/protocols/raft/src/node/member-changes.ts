@@ -29,7 +29,8 @@ export interface MembershipParts {
   /** Connects to a member's address. Throws if the address is invalid. */
   readonly connect: (id: NodeId, address: string) => void;
   readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
+  /** The election timeout, or more for a distant peer. */
+  readonly timeoutFor: (peer: NodeId) => number;
   /** The default timeout of a call. */
   readonly timeoutMs: number;
 }
@@ -123,7 +124,7 @@ export class Membership {
     wanted: WantedMembers,
     { signal, timeoutMs = this.#parts.timeoutMs }: Wait,
   ): Promise<void> {
-    const { clock, core, touch, heartbeatIntervalMs, electionTimeoutMs } = this.#parts;
+    const { clock, core, touch, heartbeatIntervalMs, timeoutFor } = this.#parts;
     const { commitQuorum = this.current.commitQuorum } = wanted;
     const began = clock.now();
     const members = { voters: wanted.voters, ...(commitQuorum ? { commitQuorum } : {}) };
@@ -132,7 +133,10 @@ export class Membership {
       const reach = core.reach(members, now);
       const { isEnough, silent, never } = reach;
       if (isEnough) return;
-      const patienceMs = never.length > 0 ? timeoutMs / 2 : Math.min(timeoutMs / 2, 2 * electionTimeoutMs);
+      const patienceMs =
+        never.length > 0
+          ? timeoutMs / 2
+          : Math.min(timeoutMs / 2, 2 * Math.max(...[core.inspection.id, ...silent].map(timeoutFor)));
       if (now - began >= patienceMs) throw this.#refusal("unreachable", undefined, describeReach(reach));
       // Also probe nodes that only responded during an earlier change: they are not members, so nothing else contacts them.
       core.probe([...silent, ...never], now);
@@ -259,7 +263,7 @@ export class Membership {
    * gets, within one election timeout, all that was committed before (thesis §4.2.1).
    */
   async #caughtUp(id: NodeId, signal: AbortSignal | undefined, deadline: number): Promise<void> {
-    const { clock, core, heartbeatIntervalMs, electionTimeoutMs } = this.#parts;
+    const { clock, core, heartbeatIntervalMs, timeoutFor } = this.#parts;
     let round: { readonly index: number; readonly endsAt: number } | undefined;
     for (;;) {
       signal?.throwIfAborted();
@@ -269,7 +273,7 @@ export class Membership {
       const lag = core.lag(id);
       if (lag === undefined) throw this.#refusal("no-learner", id);
       if (round === undefined || clock.now() > round.endsAt)
-        round = { index: commitIndex, endsAt: clock.now() + electionTimeoutMs };
+        round = { index: commitIndex, endsAt: clock.now() + timeoutFor(id) };
       if (lag <= lagMax || commitIndex - lag >= round.index) return;
       if (clock.now() >= deadline) throw this.#refusal("behind", id);
       await sleepUntil(clock, Math.min(deadline, clock.now() + heartbeatIntervalMs), signal);

@@ -10,6 +10,7 @@ import {
   destroyLog,
   type LeaderInspection,
   LogNode,
+  linksOf,
   type Member,
   type MembersChange,
   majority,
@@ -30,8 +31,14 @@ import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } f
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { Membership } from "./member-changes.ts";
 import { MemberHealth } from "./member-health.ts";
-import { NoLeaderWarning, oldNodeWarning, restoredFolderWarning } from "./operator-warnings.ts";
+import {
+  ElectionsWarning,
+  NoLeaderWarning,
+  oldNodeWarning,
+  restoredFolderWarning,
+} from "./operator-warnings.ts";
 import { RemovalNotice } from "./removal-notice.ts";
+import { withUrgentMessages } from "./urgent-messages.ts";
 
 /** A journal that several groups share, and the function that deletes a member's records from the journal. */
 export interface SharedParts {
@@ -91,6 +98,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #membership: Membership;
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
+  readonly #electionsWarning: ElectionsWarning;
   readonly #health: MemberHealth;
   readonly #removal: RemovalNotice;
   readonly #removeMetrics: (() => void) | undefined;
@@ -116,6 +124,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       ...given(options),
       scalesCatchUp: options.catchUpBytesMax === undefined,
       leasesOnDemand: host.transport.onUnreachable !== undefined,
+      links: linksOf(host.transport),
       ...ownOptions,
     };
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
@@ -148,7 +157,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       touch: () => this.#log.touch(),
       connect: (peer, address) => host.transport.connect(peer, address),
       heartbeatIntervalMs,
-      electionTimeoutMs,
+      timeoutFor: (peer) => coreOptions.links.timeoutMs(peer, electionTimeoutMs, clock.now()),
       timeoutMs: limits.timeoutMs,
     });
     this.#health = new MemberHealth({
@@ -158,6 +167,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       inspect: () => this.inspect(),
       stepAside: () => this.#stepAside(),
     });
+    this.#electionsWarning = new ElectionsWarning(host, group);
     this.#removal = new RemovalNotice(group, () => this.inspect());
     // A host with many groups would repeat the warning for each group.
     if (host.warn && coreOptions.quiescence === null)
@@ -173,7 +183,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       if (this.#core.suspect(peer, clock.now())) this.#log.touch();
     });
     this.#log = new LogNode(
-      { ...opened, channel },
+      { ...opened, channel: withUrgentMessages(channel) },
       {
         core: this.#core,
         events: this.#events,
@@ -359,6 +369,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   #onRole({ role, term, leader }: Extract<LeaderEffect, { type: "role" }>): void {
     this.#noLeaderWarning?.hasLeader(leader !== null);
     if (role === "candidate") this.#elections++;
+    this.#electionsWarning.entered(term, this.inspect().commitIndex);
     if (role !== "leader") {
       this.#log.stopSending();
       this.#membership.leadershipLost();

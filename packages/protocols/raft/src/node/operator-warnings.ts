@@ -71,6 +71,38 @@ export class NoLeaderWarning {
   }
 }
 
+const failedTermsMax = 4;
+/** When a host has last warned of elections. Many groups have the same problem at once, so it warns once a minute. */
+const warnedAt: WeakMap<Host["clock"], number> = new WeakMap();
+
+/** Warns the operator when one term after another ends without a commit. */
+export class ElectionsWarning {
+  readonly #host: Pick<Host, "clock" | "warn">;
+  readonly #group: string;
+  #term = 0;
+  #commitIndex = -1;
+  #failed = 0;
+
+  constructor(host: Pick<Host, "clock" | "warn">, group: string) {
+    this.#host = host;
+    this.#group = group;
+  }
+
+  entered(term: number, commitIndex: number): void {
+    if (term === this.#term) return;
+    this.#failed = commitIndex === this.#commitIndex ? this.#failed + 1 : 0;
+    this.#term = term;
+    this.#commitIndex = commitIndex;
+    if (this.#failed !== failedTermsMax) return;
+    const { clock } = this.#host;
+    if (clock.now() - (warnedAt.get(clock) ?? Number.NEGATIVE_INFINITY) < 60_000) return;
+    warnedAt.set(clock, clock.now());
+    this.#host.warn?.(
+      `${failedTermsMax} elections in a row have given group "${this.#group}" no working leader, so its members now wait longer for each other. Check their disks, their load and the network between them.`,
+    );
+  }
+}
+
 /** The warning when too few voters confirm a member whose folder was restored. */
 export function restoredFolderWarning(
   group: string,

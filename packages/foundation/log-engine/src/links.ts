@@ -1,0 +1,141 @@
+import type { NodeId } from "@coterie/host";
+import type { LinkStatus, SendOptions, Transport } from "@coterie/transport";
+
+/** Lets a message overtake the data that waits in its channel. */
+export const urgent: SendOptions = { urgent: true };
+
+/** How long a measurement is used before the transport is asked again. */
+const freshMs = 50;
+/** A connection that was reset carries messages again within this many round trips. */
+const timeoutRoundTrips = 8;
+/** A longer round trip is more likely a process that was paused. */
+const roundTripMsMax = 5_000;
+/** How long the data of one sender should wait for the link, and how long one message should occupy it. */
+const queueMs = 250;
+const messageMs = 50;
+const messageBytesMin = 4_096;
+/** Data is arriving if the rate over at least `arrivalMs` is at least this high. Heartbeats alone stay below it. */
+const arrivingBytesPerMs = 16;
+const arrivalMs = 250;
+/** With fewer bytes in its queues, a link does not delay messages. */
+const backlogBytes = 16_384;
+/** For how many timeouts data explains a silence. Without heartbeats between the hosts, it may be hiding a failed group. */
+const excusedTimeouts = { certain: 30, uncertain: 5 } as const;
+const peersMax = 4_096;
+
+interface Sample {
+  readonly at: number;
+  readonly status: LinkStatus | undefined;
+}
+
+interface Peer {
+  latest: Sample;
+  /** Two earlier samples, at least `arrivalMs` apart. */
+  newer: Sample;
+  older: Sample;
+  /** When the last heartbeat of the peer's host arrived. */
+  beatAt: number | undefined;
+}
+
+/**
+ * Derives timeouts and windows from what the transport has measured. It reads no clock and sends nothing, so cores can use it. If
+ * the transport measures nothing, all methods return the configured values.
+ */
+export class Links {
+  readonly #transport: Pick<Transport, "link">;
+  readonly #peers: Map<NodeId, Peer> = new Map();
+
+  constructor(transport: Pick<Transport, "link">) {
+    this.#transport = transport;
+  }
+
+  status(peer: NodeId, now: number): LinkStatus | undefined {
+    return this.#peer(peer, now).latest.status;
+  }
+
+  /** 0 if it is unknown. */
+  roundTripMs(peer: NodeId, now: number): number {
+    return Math.min(this.status(peer, now)?.roundTripMs ?? 0, roundTripMsMax);
+  }
+
+  /** How long a healthy peer may be silent. */
+  timeoutMs(peer: NodeId, msMin: number, now: number): number {
+    return Math.max(msMin, timeoutRoundTrips * this.roundTripMs(peer, now));
+  }
+
+  /** How many unacknowledged bytes keep the link busy without a long queue. */
+  windowBytes(peer: NodeId, bytesMax: number, now: number): number {
+    const bytes = this.#bytesIn(queueMs + 2 * this.roundTripMs(peer, now), peer, now);
+    return Math.min(bytesMax, Math.max(4 * messageBytesMin, bytes));
+  }
+
+  /** How many bytes to put into one message. The peer can use none of them until all have arrived. */
+  messageBytes(peer: NodeId, bytesMax: number, now: number): number {
+    return Math.min(bytesMax, Math.max(messageBytesMin, this.#bytesIn(messageMs, peer, now)));
+  }
+
+  #bytesIn(ms: number, peer: NodeId, now: number): number {
+    return Math.ceil(((this.status(peer, now)?.bytesPerSecond ?? Number.POSITIVE_INFINITY) * ms) / 1_000);
+  }
+
+  /** Called for each heartbeat of a host with many groups. It shows that urgent messages get through. */
+  beatArrived(peer: NodeId, now: number): void {
+    this.#peer(peer, now).beatAt = now;
+  }
+
+  /**
+   * Whether to stop waiting for a message from a peer. Even an urgent message cannot overtake bytes that have left the outbox,
+   * and those take long if a link suddenly becomes slow. So the wait continues while data can explain it:
+   *
+   * - An urgent `heartbeat` may be behind data that is arriving, unless the heartbeats of the peer's host get through.
+   * - So may an urgent `response`. Its request may also be behind data that is leaving.
+   * - `data` may be behind any other data.
+   */
+  isOverdue(
+    awaited: "heartbeat" | "response" | "data",
+    peer: NodeId,
+    waitedMs: number,
+    msMin: number,
+    now: number,
+  ): boolean {
+    const timeoutMs = this.timeoutMs(peer, msMin, now);
+    if (waitedMs < timeoutMs) return false;
+    const { latest, older, beatAt } = this.#peer(peer, now);
+    const { status } = latest;
+    const mayHideFailure = awaited !== "data" && beatAt === undefined;
+    if (!status || waitedMs >= timeoutMs * excusedTimeouts[mayHideFailure ? "uncertain" : "certain"])
+      return true;
+    const silentMs = status.silentMs + now - latest.at;
+    if (awaited !== "heartbeat" && status.queuedBytes >= backlogBytes && silentMs < timeoutMs) return false;
+    if (awaited !== "data" && beatAt !== undefined && now - beatAt < msMin / 2) return true;
+    const bytes = status.receivedBytes - (older.status?.receivedBytes ?? 0);
+    return silentMs >= msMin / 2 || bytes <= arrivingBytesPerMs * (latest.at - older.at);
+  }
+
+  #peer(id: NodeId, now: number): Peer {
+    let peer = this.#peers.get(id);
+    if (peer !== undefined && now - peer.latest.at < freshMs) return peer;
+    const latest = { at: now, status: this.#transport.link?.(id) };
+    if (peer === undefined) {
+      if (this.#peers.size >= peersMax) this.#peers.clear();
+      peer = { latest, newer: latest, older: latest, beatAt: undefined };
+      this.#peers.set(id, peer);
+    }
+    peer.latest = latest;
+    if (now - peer.newer.at >= arrivalMs) [peer.older, peer.newer] = [peer.newer, latest];
+    return peer;
+  }
+}
+
+const known: WeakMap<Transport, Links> = new WeakMap();
+
+/** The links of a transport, which all its groups share. */
+export function linksOf(transport: Transport): Links {
+  if (!known.has(transport)) known.set(transport, new Links(transport));
+  return known.get(transport)!;
+}
+
+/** Lets a wrapper use the links of the transport that it wraps. */
+export function shareLinks(wrapper: Transport, transport: Transport): void {
+  known.set(wrapper, linksOf(transport));
+}
