@@ -70,6 +70,7 @@ export { inTurns } from "./node/pauses.ts";
 export { Session } from "./node/session.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
+export { Backlog, type BacklogCall, type BacklogParts, costOfCall } from "./overload/backlog.ts";
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";

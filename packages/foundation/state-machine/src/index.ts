@@ -9,6 +9,13 @@ export { type SimpleStateMachine, stateMachine } from "./simple.ts";
 export { SnapshotReader } from "./snapshot-reader.ts";
 export { batches, type SnapshotRecords, snapshotRecords, withHead } from "./snapshot-records.ts";
 export { sortedPage } from "./sorted-page.ts";
-export { type ByteCodec, bytes, json, type LogPosition, type StateMachine } from "./state-machine.ts";
+export {
+  type ByteCodec,
+  bytes,
+  json,
+  type LogPosition,
+  type StateMachine,
+  type Urgency,
+} from "./state-machine.ts";
 export { Topics } from "./topics.ts";
 export { decodeWithin, encodePooled, values } from "./values.ts";

@@ -1,4 +1,4 @@
-import type { ByteCodec, LogPosition } from "./state-machine.ts";
+import type { ByteCodec, LogPosition, Urgency } from "./state-machine.ts";
 
 /** The last applied entry of a replicated log. All earlier entries are applied, and no later entries. */
 export interface AppliedPosition extends LogPosition {
@@ -88,6 +88,7 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   /** As for a state machine in memory. */
   readonly readsVersion?: number;
   versionOf?(command: Command): number;
+  urgencyOf?(command: Command): Urgency | undefined;
   digest?(): string | number;
   query(query: Query): Answer;
   /**

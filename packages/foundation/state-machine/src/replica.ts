@@ -5,7 +5,7 @@ import { encodeNumbers } from "./session-table.ts";
 import { type SessionOptions, Sessions } from "./sessions.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import { withHead } from "./snapshot-records.ts";
-import type { ByteCodec, LogPosition, StateMachine } from "./state-machine.ts";
+import type { ByteCodec, LogPosition, StateMachine, Urgency } from "./state-machine.ts";
 import { joined } from "./values.ts";
 
 /** A state machine in memory or on disk. */
@@ -119,6 +119,10 @@ export class Replica<Command, Result, Query, Answer> {
   /** The version that a command requires. */
   versionOf(command: Uint8Array): number {
     return this.#machine.versionOf?.(this.#machine.commands.decode(command)) ?? 0;
+  }
+
+  urgencyOf(command: Uint8Array): Urgency | undefined {
+    return this.#machine.urgencyOf?.(this.#machine.commands.decode(command));
   }
 
   /** The digest of the state; undefined if the state machine has none. */

@@ -20,6 +20,12 @@ export interface LogPosition {
 }
 
 /**
+ * How an overloaded member treats a command that keeps or ends earlier work. It refuses neither kind. `first`: the command
+ * overtakes those that wait, as a renewal should. `in-order`: it keeps its place, because it may depend on an earlier command.
+ */
+export type Urgency = "first" | "in-order";
+
+/**
  * Applies the commands of a replicated log. Every replica applies the same commands in the same order, so `apply` must depend
  * only on the state, the command and its position: no clock, no randomness, no input or output. Return expected failures ("no
  * such account") as results, because an error that `apply` throws stops the node.
@@ -54,6 +60,8 @@ export interface StateMachine<Command, Result, Query = never, Answer = never> {
   readonly readsVersion?: number;
   /** The version that a state machine needs to apply this command. Default: 0. */
   versionOf?(command: Command): number;
+  /** Marks renewals and acknowledgements. Default: undefined, which means new work. */
+  urgencyOf?(command: Command): Urgency | undefined;
   /**
    * Returns a digest of the state. The digest must be equal on all members that have applied the same commands. Members compare
    * their digests every `digestEntries` entries, and a member that differs from the majority fetches the state from

@@ -80,8 +80,8 @@ export type LogEffect =
   | { readonly type: "transfer"; readonly to: NodeId; readonly stateless?: boolean }
   /** Replace the state with this durable snapshot before any other entry is applied. Then call `applied` with its index. */
   | { readonly type: "restore"; readonly meta: SnapshotMeta }
-  /** This member does not know whether these proposals were committed. */
-  | { readonly type: "outcome-unknown"; readonly ids: readonly number[] };
+  /** This member does not know whether these proposals were committed. `endsLater`: those that the core has not got yet fail too. */
+  | { readonly type: "outcome-unknown"; readonly ids: readonly number[]; readonly endsLater?: boolean };
 
 /**
  * Everything persisted up to this ticket is durable. Pass this effect back to `stored`. It contains the position of the last

@@ -81,6 +81,7 @@ export class Feed<Command, Result, Query, Answer> {
       }),
       readsVersion: inner.readsVersion ?? inner.version ?? 0,
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
+      ...(inner.urgencyOf && { urgencyOf: (command) => inner.urgencyOf!(command) }),
       ...(inner.digest && { digest: () => inner.digest!() }),
       query: (query) => inner.query(query),
       snapshot: () => inner.snapshot(),

@@ -2,6 +2,7 @@ import type { LoggedCommand, Outcome } from "@coterie/state-machine";
 import { Checks, type ProposeOptions } from "../options.ts";
 import type { Agreement } from "./agreement.ts";
 import type { Opened } from "./open.ts";
+import type { Proposer } from "./proposer.ts";
 import { Session } from "./session.ts";
 
 type OpenedMember<Command, Result> = Omit<Opened<unknown, Command, Result, never, unknown>, "channel">;
@@ -10,8 +11,7 @@ export interface CommandsParts<Result> {
   readonly agreement: Pick<Agreement, "allCan">;
   /** Adds an entry to the log, and resolves once this member has applied it. */
   readonly submit: (command: LoggedCommand, options: ProposeOptions) => Promise<Outcome<Result>>;
-  /** The error for a command that has timed out before it was submitted. */
-  readonly timedOut: (timeoutMs: number) => Error;
+  readonly proposer: Pick<Proposer<Result>, "busy" | "timedOut">;
 }
 
 /** Turns the commands and sessions of a member's callers into entries, and the outcomes of these entries into results. */
@@ -68,8 +68,8 @@ export class Commands<Command, Result> {
   async openSession(options: ProposeOptions): Promise<Session<Command, Result>> {
     const outcome = await this.#parts.submit({ kind: "open" }, options);
     if (outcome.type !== "session") throw new TypeError(`opening a session was answered by ${outcome.type}`);
-    const { host, limits, protocol, replica } = this.#opened;
-    const { BusyError } = protocol.errors;
+    const { host, limits, replica } = this.#opened;
+    const { proposer } = this.#parts;
     return new Session(outcome.session, {
       encode: (command) => this.#opened.options.stateMachine.commands.encode(command),
       propose: (command, proposeOptions) => this.#propose(command, proposeOptions),
@@ -77,8 +77,9 @@ export class Commands<Command, Result> {
       clock: host.clock,
       limits,
       answersMax: replica.answersMax,
-      busy: (what) => new BusyError(what),
-      timedOut: this.#parts.timedOut,
+      busy: (what) => proposer.busy(what),
+      urgencyOf: (command) => replica.urgencyOf(command),
+      timedOut: (timeoutMs) => proposer.timedOut(timeoutMs, false),
     });
   }
 }

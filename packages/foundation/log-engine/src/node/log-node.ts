@@ -113,7 +113,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       ended: this.#onRepaired,
       failed: (error) => this.fail(error),
     });
-    this.#proposer = new Proposer(opened, core);
+    this.#proposer = new Proposer(opened, core, {
+      touch,
+      urgencyOf: (command) => replica.urgencyOf(command),
+    });
     this.#readers = new Readers(opened, { core, applier: this.#applier, touch });
     this.#snapshots = new Snapshots(opened, {
       core,
@@ -146,7 +149,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#commands = new Commands<Command, Result>(opened, {
       agreement: this.#agreement,
       submit: (command, given) => this.#submit(command, given),
-      timedOut: (timeoutMs) => this.#proposer.timedOut(timeoutMs, false),
+      proposer: this.#proposer,
     });
     this.#policy = new SnapshotPolicy(opened, {
       core,
@@ -209,7 +212,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       case "restore":
         return this.#restore();
       case "outcome-unknown":
-        return this.#proposer.unknown(effect.ids);
+        return this.#proposer.unknown(effect.ids, effect.endsLater);
       default:
         return perform(effect as never);
     }
@@ -275,6 +278,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#slice = none;
     if (this.#repair.isActive) return this.#repair.replaced(snapshot);
     this.#counters.restored++;
+    this.#proposer.restored();
     let unread: { readonly error: unknown } | undefined;
     const read = async function* (): AsyncIterable<Uint8Array> {
       try {
@@ -310,6 +314,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       this.#agreement.askEarly();
     } else if (entry.origin === this.#opened.host.id)
       this.#proposer.answer(entry.id, outcome as Outcome<Result>);
+    else this.#proposer.passed(entry.data.length);
     if (!isRepeated && entry.index % this.#opened.limits.digestEntries === 0)
       this.#agreement.applied(entry.index);
   };
@@ -319,6 +324,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     if (this.#repair.isActive) return this.#repair.applied();
     if (index >= this.#passedIndex) this.#slice = none;
     this.#ordering.core.applied(index);
+    this.#proposer.advance();
     this.touch();
     this.#policy.applied();
     this.#pausing.done();
@@ -382,7 +388,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     // The result of a command is lost if the repair skips the command.
     if (this.#repair.isActive)
       return this.#afterRepair("A proposal", options).then((left) => this.#submit(command, left));
-    const outcome = this.#proposer.submit(data, options);
+    const outcome = this.#proposer.submit(data, options, command);
     this.touch();
     return outcome;
   }
@@ -444,7 +450,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
 
   metrics(): Readonly<Record<string, number>> {
     const { commitIndex, appliedIndex, lastIndex, snapshotIndex } = this.status();
-    const { waiting, bytes, total } = this.#proposer.metrics;
+    const { waiting, bytes, total, refused } = this.#proposer.metrics;
     return {
       commit_index: commitIndex,
       applied_index: appliedIndex,
@@ -455,6 +461,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       pending_bytes: bytes,
       pending_reads: this.#readers.size,
       proposals_total: total,
+      proposals_refused_total: refused,
       reads_total: this.#counters.reads,
       restored_total: this.#counters.restored,
       ...syncMetrics(this.#opened.durable),

@@ -1,55 +1,122 @@
-import { type Clock, type Wait, type WaitFailures, Waiting } from "@coterie/host";
-import type { Outcome } from "@coterie/state-machine";
+import { type Cancel, type Clock, type WaitFailures, Waiting } from "@coterie/host";
+import type { LoggedCommand, Outcome, Urgency } from "@coterie/state-machine";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
-import { Checks } from "../options.ts";
+import { Checks, type ProposeOptions } from "../options.ts";
+import { Backlog, type BacklogCall, costOfCall } from "../overload/backlog.ts";
+import { type Flight, SendWindow } from "../overload/send-window.ts";
 import type { OpenedLog } from "./open.ts";
 import { WriteTimer } from "./write-times.ts";
 
-/** Callers that are waiting until their command is applied on this member. Limits their number and their commands' size. */
+/** How often a member looks for lost commands that block its window. */
+const sweepMs = 100;
+/** A window goes to the core in this many parts. As one message, it would keep only one link or disk busy at a time. */
+const windowParts = 8;
+
+interface Proposal extends BacklogCall {
+  readonly number: number;
+  readonly data: Uint8Array;
+  readonly caller: ProposeOptions["caller"];
+  /** The core's id, once the core has the command. */
+  id: number | undefined;
+  /** Undefined until the command is sent, and if it has passed the window by. */
+  flight: Flight | undefined;
+}
+
+/** The parts of a member that its proposer calls. */
+export interface ProposerParts {
+  /** Called after the core has got commands that had waited. */
+  readonly touch: () => void;
+  readonly urgencyOf: (command: Uint8Array) => Urgency | undefined;
+}
+
+/**
+ * Callers that are waiting until their command is applied on this member. The core gets only a window of commands. The others
+ * wait in a backlog, where they can still be dropped, refused or overtaken.
+ */
 export class Proposer<Result> {
-  readonly timer: WriteTimer;
+  readonly timer: WriteTimer = new WriteTimer();
   readonly #clock: Clock;
   readonly #core: AnyOrderingCore;
   readonly #opened: OpenedLog;
+  readonly #parts: ProposerParts | undefined;
   readonly #checks: Checks;
   readonly #waiting: Waiting<Outcome<Result>>;
-  readonly #failures: WaitFailures = {
-    timedOut: (id, timeoutMs) => {
-      this.timer.end(id);
-      const mayCommit = this.#core.forgetProposal(id);
-      return this.timedOut(timeoutMs, mayCommit);
-    },
-    aborted: (id) => {
-      this.timer.end(id);
-      this.#core.forgetProposal(id);
-    },
-  };
+  readonly #window: SendWindow = new SendWindow();
+  readonly #backlog: Backlog<Proposal>;
+  /** By the core's id. */
+  readonly #sent: Map<number, Proposal> = new Map();
+  /** Sent commands whose callers have given up. They keep their room in the window until they are applied or seem lost. */
+  readonly #abandoned: Map<Proposal, { readonly term: number; readonly at: number }> = new Map();
+  #cancelSweep: Cancel | undefined;
+  #cancelPart: Cancel | undefined;
+  /** The cost of the waiting commands that the core has got in this step. */
+  #partCost = 0;
   #total = 0;
+  #refused = 0;
 
-  constructor(opened: OpenedLog, core: AnyOrderingCore) {
+  constructor(opened: OpenedLog, core: AnyOrderingCore, parts?: ProposerParts) {
     this.#opened = opened;
     this.#core = core;
+    this.#parts = parts;
     this.#clock = opened.host.clock;
     this.#checks = new Checks(opened.protocol.errors);
     this.#waiting = new Waiting(this.#clock);
-    this.timer = new WriteTimer(this.#clock);
+    this.#backlog = new Backlog(this.#clock, {
+      running: () => this.#window.cost,
+      baseMs: () => this.#window.baseMs,
+      fits: ({ cost }) => !this.#isPartFull && this.#window.fits(cost),
+      start: (proposal) => {
+        if (proposal.caller?.isAborted) return this.#skip(proposal);
+        this.#send(proposal, this.#clock.now());
+        this.#partCost += proposal.cost;
+        parts?.touch();
+      },
+      refuse: ({ number }, reason) => this.#waiting.refuse(number, this.busy(reason)),
+    });
   }
 
-  get metrics(): { readonly waiting: number; readonly bytes: number; readonly total: number } {
-    return { waiting: this.#waiting.size, bytes: this.#waiting.bytes, total: this.#total };
+  get metrics(): Readonly<Record<"waiting" | "bytes" | "total" | "refused", number>> {
+    const { size, bytes } = this.#waiting;
+    return { waiting: size, bytes, total: this.#total, refused: this.#refused };
   }
 
-  /** Throws `OptionError`, `CommandTooLargeError` and `BusyError`. Rejects with `TimeoutError` or the signal's reason. */
-  submit(data: Uint8Array, wait: Wait): Promise<Outcome<Result>> {
-    this.#checks.wait(wait);
-    this.#admit(data.length);
-    wait.signal?.throwIfAborted();
-    const now = this.#clock.now();
-    const id = this.#core.propose(data, now);
-    this.timer.begin(id, now);
+  /**
+   * `data` is the encoded `command`. Throws `OptionError`, `CommandTooLargeError` and `BusyError`. Rejects with `BusyError`,
+   * `TimeoutError` or the signal's reason.
+   */
+  submit(data: Uint8Array, options: ProposeOptions, command?: LoggedCommand): Promise<Outcome<Result>> {
+    this.#checks.wait(options);
+    const { timeoutMs = this.#opened.limits.timeoutMs } = options;
+    const cost = costOfCall(data.length);
+    const mayGo = this.#backlog.size === 0 && this.#window.fits(cost);
+    const lack = this.#lack(data.length, 1);
+    const urgency = mayGo && this.#backlog.isClear && !lack ? undefined : this.#urgencyOf(command);
+    if (lack && (!urgency || this.#lack(data.length, 2))) throw this.busy(lack);
+    options.signal?.throwIfAborted();
+    const proposal: Proposal = {
+      number: this.#total + 1,
+      data,
+      caller: urgency ? undefined : options.caller,
+      cost,
+      since: this.#clock.now(),
+      timeoutMs: urgency ? Number.POSITIVE_INFINITY : timeoutMs,
+      id: undefined,
+      flight: undefined,
+    };
+    const refusal = this.#backlog.refusalOf(proposal);
+    if (refusal) return refusal.then((reason) => Promise.reject(this.busy(reason)));
     this.#total++;
-    const { timeoutMs = this.#opened.limits.timeoutMs } = wait;
-    return this.#waiting.wait(id, wait, timeoutMs, this.#failures, data.length);
+    if (mayGo) this.#send(proposal, proposal.since);
+    else if (urgency === "first") this.#propose(proposal, proposal.since);
+    else {
+      this.#backlog.add(proposal);
+      this.#sweepLater();
+    }
+    const failures: WaitFailures = {
+      timedOut: () => this.timedOut(timeoutMs, this.#abandon(proposal)),
+      aborted: () => this.#abandon(proposal),
+    };
+    return this.#waiting.wait(proposal.number, options, timeoutMs, failures, data.length);
   }
 
   timedOut(timeoutMs: number, mayCommit: boolean): Error {
@@ -59,29 +126,133 @@ export class Proposer<Result> {
     return new protocol.errors.TimeoutError("A proposal", timeoutMs, leader, mayCommit, syncMs);
   }
 
-  #admit(length: number): void {
-    const { errors } = this.#opened.protocol;
+  /** Counts a refusal, and returns its error. */
+  busy(reason: string): Error {
+    this.#refused++;
+    return new this.#opened.protocol.errors.BusyError(reason);
+  }
+
+  /** Why there is no memory for a command, if the limits are multiplied by `factor`. Throws `CommandTooLargeError`. */
+  #lack(length: number, factor: number): string | undefined {
     const { commandBytesMax, pendingMax, pendingBytesMax } = this.#opened.limits;
-    if (length > commandBytesMax) throw new errors.CommandTooLargeError(length, commandBytesMax);
-    if (this.#waiting.size >= pendingMax)
-      throw new errors.BusyError(`${pendingMax} commands wait to be committed.`);
-    const { bytes } = this.#waiting;
-    if (bytes + length > pendingBytesMax) throw new errors.BusyError(`${bytes} bytes wait to be committed.`);
+    const { size, bytes } = this.#waiting;
+    if (length > commandBytesMax)
+      throw new this.#opened.protocol.errors.CommandTooLargeError(length, commandBytesMax);
+    if (size >= factor * pendingMax) return `${size} commands wait to be committed.`;
+    return bytes + length > factor * pendingBytesMax ? `${bytes} bytes wait to be committed.` : undefined;
+  }
+
+  #urgencyOf(logged: LoggedCommand | undefined): Urgency | undefined {
+    if (logged === undefined) return undefined;
+    // A client needs a session even for its acknowledgements.
+    if (logged.kind === "open") return "first";
+    return logged.kind === "close" ? "in-order" : this.#parts?.urgencyOf(logged.command);
+  }
+
+  #send(proposal: Proposal, now: number): void {
+    this.#propose(proposal, now);
+    proposal.flight = this.#window.send(proposal.cost, now);
+  }
+
+  #propose(proposal: Proposal, now: number): void {
+    proposal.id = this.#core.propose(proposal.data, now);
+    this.#sent.set(proposal.id, proposal);
+  }
+
+  /** Returns whether the command may still be committed. */
+  #abandon(proposal: Proposal): boolean {
+    const now = this.#clock.now();
+    this.timer.add(now - proposal.since);
+    this.#backlog.abandoned(proposal, now);
+    const mayCommit = !this.#backlog.delete(proposal) && this.#core.forgetProposal(proposal.id!);
+    if (mayCommit && proposal.flight)
+      this.#abandoned.set(proposal, { term: this.#core.inspection.term, at: now });
+    else this.#drop(proposal);
+    // The next callers may be about to give up too, so their commands do not start now.
+    this.#sweepLater(true);
+    return mayCommit;
+  }
+
+  #skip(proposal: Proposal): void {
+    const now = this.#clock.now();
+    this.#backlog.abandoned(proposal, now);
+    this.#waiting.refuse(proposal.number, this.timedOut(now - proposal.since, false));
+  }
+
+  #drop(proposal: Proposal): void {
+    this.#abandoned.delete(proposal);
+    if (this.#sent.delete(proposal.id!) && proposal.flight) this.#window.drop(proposal.flight);
+  }
+
+  #sweepLater(isDue: boolean = this.#abandoned.size > 0): void {
+    if (!isDue || this.#backlog.size === 0) return;
+    this.#cancelSweep ??= this.#clock.wake(this.#clock.now() + sweepMs, () => {
+      this.#cancelSweep = undefined;
+      this.advance();
+      this.#sweepLater();
+    });
+  }
+
+  /** Gives the core the waiting commands that fit. Call this after a slice of entries, so that they share a message. */
+  advance(): void {
+    for (const [proposal, { term, at }] of this.#abandoned) {
+      const isRecent = this.#clock.now() - at < this.#opened.limits.timeoutMs;
+      if (isRecent && term === this.#core.inspection.term) break;
+      this.#drop(proposal);
+    }
+    this.#partCost = 0;
+    this.#backlog.advance();
+    if (!this.#isPartFull || this.#backlog.size === 0) return;
+    this.#cancelPart ??= this.#clock.wake(this.#clock.now() + 1, () => {
+      this.#cancelPart = undefined;
+      this.advance();
+    });
+  }
+
+  get #isPartFull(): boolean {
+    return this.#partCost > this.#window.size / windowParts;
+  }
+
+  /** Called when a command of another member is applied. */
+  passed(bytes: number): void {
+    this.#window.passed(costOfCall(bytes));
   }
 
   answer(id: number, outcome: Outcome<Result>): void {
-    this.timer.end(id);
-    this.#waiting.answer(id, outcome);
+    const proposal = this.#sent.get(id);
+    if (proposal === undefined) return;
+    const now = this.#clock.now();
+    this.#sent.delete(id);
+    if (proposal.flight) {
+      this.#window.complete(proposal.flight, now);
+      this.#backlog.completed(proposal.cost, proposal.flight.sentAt, now);
+    } else this.#window.passed(proposal.cost);
+    if (this.#abandoned.size > 0 && this.#abandoned.delete(proposal)) return;
+    this.timer.add(now - proposal.since);
+    this.#waiting.answer(proposal.number, outcome);
   }
 
-  unknown(ids: readonly number[]): void {
-    for (const id of ids) {
-      this.timer.end(id);
-      this.#waiting.refuse(id, new this.#opened.protocol.errors.OutcomeUnknownError());
+  /** `endsLater`: the commands that wait behind these must not take effect either. */
+  unknown(ids: readonly number[], endsLater = false): void {
+    const sent = ids.flatMap((id) => this.#sent.get(id) ?? []);
+    for (const proposal of endsLater ? [...sent, ...this.#backlog.calls] : sent) {
+      if (!this.#abandoned.has(proposal)) this.timer.add(this.#clock.now() - proposal.since);
+      this.#backlog.delete(proposal);
+      this.#drop(proposal);
+      this.#waiting.refuse(proposal.number, new this.#opened.protocol.errors.OutcomeUnknownError());
     }
+    this.advance();
+  }
+
+  /** Called when a snapshot has replaced entries, which may have included abandoned commands. */
+  restored(): void {
+    for (const proposal of this.#abandoned.keys()) this.#drop(proposal);
   }
 
   refuseAll(error: () => Error): void {
+    this.#cancelSweep?.();
+    this.#cancelPart?.();
+    for (const proposal of this.#backlog.calls) this.#backlog.delete(proposal);
     this.#waiting.refuseAll(error);
   }
 }

@@ -1,7 +1,8 @@
-import { type Clock, Waiting } from "@coterie/host";
-import { SessionExpiredError } from "@coterie/state-machine";
+import { BusyError, type Clock, Waiting } from "@coterie/host";
+import { SessionExpiredError, type Urgency } from "@coterie/state-machine";
 import { OutcomeUnknownError } from "../errors.ts";
 import type { Limits, ProposeOptions } from "../options.ts";
+import { Backlog, type BacklogCall, costOfCall } from "../overload/backlog.ts";
 
 interface SessionParts<Command, Result> {
   /** Encodes a command. Throws what the state machine's codec throws. */
@@ -12,9 +13,15 @@ interface SessionParts<Command, Result> {
   readonly limits: Pick<Limits, "timeoutMs" | "pendingMax" | "pendingBytesMax">;
   /** How many results every member keeps for a session. */
   readonly answersMax: number;
+  /** An urgent command is not refused for lack of time. */
+  readonly urgencyOf?: (command: Uint8Array) => Urgency | undefined;
   readonly busy: (what: string) => Error;
   /** The error for a command that was not proposed in time. */
   readonly timedOut: (timeoutMs: number) => Error;
+}
+
+interface Held extends BacklogCall {
+  readonly sequence: number;
 }
 
 /**
@@ -35,12 +42,26 @@ export class Session<Command, Result> {
   readonly #unanswered: Map<number, number> = new Map();
   /** Commands that are too far ahead of the oldest incomplete command, in order. */
   readonly #held: Set<number> = new Set();
+  /** The commands after `#answered` that the log has refused. They have no result, so they take no room. */
+  readonly #refused: Set<number> = new Set();
+  readonly #backlog: Backlog<Held>;
   readonly #waiting: Waiting<void>;
+  /** The cost of the commands that are proposed. */
+  #running = 0;
 
   constructor(id: number, parts: SessionParts<Command, Result>) {
     this.id = id;
     this.#parts = parts;
     this.#waiting = new Waiting(parts.clock);
+    this.#backlog = new Backlog(parts.clock, {
+      running: () => this.#running,
+      fits: ({ sequence }) => this.#mayGo(sequence),
+      start: ({ sequence }) => {
+        this.#held.delete(sequence);
+        this.#waiting.answer(sequence, undefined);
+      },
+      refuse: ({ sequence }, reason) => this.#waiting.refuse(sequence, parts.busy(reason)),
+    });
   }
 
   /**
@@ -50,7 +71,11 @@ export class Session<Command, Result> {
   async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
     // A command that cannot be encoded gets no number, because the number would hold back later commands.
     const encoded = this.#parts.encode(command);
-    if (this.#mayGo(this.#sequence + 1)) {
+    const mayGo = this.#backlog.size === 0 && this.#mayGo(this.#sequence + 1);
+    const call = mayGo && this.#backlog.isClear ? undefined : this.#nextCall(encoded, options);
+    const refusal = call && this.#backlog.refusalOf(call);
+    if (refusal) throw this.#parts.busy(await refusal);
+    if (mayGo) {
       this.#unanswered.set(++this.#sequence, 0);
       return this.#propose(this.#sequence, encoded, options);
     }
@@ -58,14 +83,22 @@ export class Session<Command, Result> {
     this.#admit(encoded.length);
     const sequence = ++this.#sequence;
     this.#unanswered.set(sequence, 1);
-    const timeoutMs = await this.#hold(sequence, encoded.length, options);
+    const timeoutMs = await this.#hold(call!, encoded.length, options);
     this.#unanswered.set(sequence, 0);
     return this.#propose(sequence, encoded, { ...options, timeoutMs });
   }
 
+  #nextCall(command: Uint8Array, options: ProposeOptions): Held {
+    const { clock, limits, urgencyOf } = this.#parts;
+    const timeoutMs = urgencyOf?.(command)
+      ? Number.POSITIVE_INFINITY
+      : (options.timeoutMs ?? limits.timeoutMs);
+    return { sequence: this.#sequence + 1, cost: costOfCall(command.length), since: clock.now(), timeoutMs };
+  }
+
   /** Whether members have room for the command's result in addition to all results that may still be requested. */
   #mayGo(sequence: number): boolean {
-    while (sequence - this.#answered > (this.#parts.answersMax + 1) / 2) {
+    while (sequence - this.#answered - this.#refused.size > (this.#parts.answersMax + 1) / 2) {
       const [oldest] = this.#unanswered;
       if (oldest === undefined || oldest[1] > 0) return false;
       this.#settle(oldest[0]);
@@ -80,28 +113,24 @@ export class Session<Command, Result> {
   }
 
   /** Resolves with the remaining time once the command may be proposed. */
-  async #hold(sequence: number, bytes: number, options: ProposeOptions): Promise<number> {
+  async #hold(call: Held, bytes: number, options: ProposeOptions): Promise<number> {
     const { clock, limits, timedOut } = this.#parts;
     const { timeoutMs = limits.timeoutMs } = options;
     const deadline = clock.now() + timeoutMs;
     const without = { timedOut: () => timedOut(timeoutMs) };
+    const { sequence } = call;
     this.#held.add(sequence);
+    this.#backlog.add(call);
     try {
       await this.#waiting.wait(sequence, options, timeoutMs, without, bytes);
     } catch (error) {
+      if (this.#backlog.delete(call)) this.#backlog.abandoned(call, clock.now());
       this.#held.delete(sequence);
       this.#settle(sequence);
+      this.#backlog.advance();
       throw error;
     }
     return Math.max(0, deadline - clock.now());
-  }
-
-  #letGo(): void {
-    for (const sequence of this.#held) {
-      if (!this.#mayGo(sequence)) return;
-      this.#held.delete(sequence);
-      this.#waiting.answer(sequence, undefined);
-    }
   }
 
   /** The number of the latest command, for `retry`. */
@@ -112,16 +141,25 @@ export class Session<Command, Result> {
   /** Proposes a command again with its old number. The command takes effect only if it has not already taken effect. */
   async retry(sequence: number, command: Command, options: ProposeOptions = {}): Promise<Result> {
     if (this.#held.has(sequence)) throw this.#parts.busy(`Command ${sequence} waits for an earlier one.`);
+    this.#refused.delete(sequence);
     return this.#propose(sequence, this.#parts.encode(command), options);
   }
 
   async #propose(sequence: number, command: Uint8Array, options: ProposeOptions): Promise<Result> {
+    const cost = costOfCall(command.length);
+    const startedAt = this.#parts.clock.now();
+    let hasSucceeded = false;
     this.#join(sequence, 1);
+    this.#running += cost;
     try {
-      return await this.#answer(sequence, command, options);
+      const result = await this.#answer(sequence, command, options);
+      hasSucceeded = true;
+      return result;
     } finally {
       this.#join(sequence, -1);
-      this.#letGo();
+      this.#running -= cost;
+      if (hasSucceeded) this.#backlog.completed(cost, startedAt, this.#parts.clock.now());
+      this.#backlog.advance();
     }
   }
 
@@ -154,6 +192,8 @@ export class Session<Command, Result> {
         if ((error as { mayCommit?: boolean }).mayCommit !== false) throw error;
         // This attempt had no effect, but an earlier one may have had.
         if (unknown) throw unknown;
+        const isFirstRefusal = error instanceof BusyError && this.#unanswered.get(sequence) === 1;
+        if (isFirstRefusal && this.#refused.size < limits.pendingMax) this.#refused.add(sequence);
         // The command has certainly not taken effect. Its number must not hold back later commands.
         this.#settle(sequence);
         throw error;
@@ -165,6 +205,7 @@ export class Session<Command, Result> {
     this.#unanswered.delete(sequence);
     // The first entry is the oldest.
     const oldest = this.#unanswered.keys().next().value ?? this.#sequence + 1;
+    while (this.#refused.size > 0 && this.#answered < oldest - 1) this.#refused.delete(++this.#answered);
     this.#answered = oldest - 1;
   }
 

@@ -1,33 +1,18 @@
-import type { Clock } from "@coterie/host";
 import type { WriteTimes } from "../replicated-log.ts";
 
 const bounds: readonly number[] = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 /** Measures how long the proposals of one member take. */
 export class WriteTimer {
-  readonly #clock: Clock;
-  readonly #began: Map<number, number> = new Map();
   readonly #counts: number[] = Array.from({ length: bounds.length + 1 }, () => 0);
   #sum = 0;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
 
   get times(): WriteTimes {
     return { bounds, counts: [...this.#counts], sum: this.#sum };
   }
 
-  begin(id: number, now: number): void {
-    this.#began.set(id, now);
-  }
-
-  /** Must be called when the caller no longer waits, for whatever reason. */
-  end(id: number): void {
-    const began = this.#began.get(id);
-    if (began === undefined) return;
-    this.#began.delete(id);
-    const seconds = (this.#clock.now() - began) / 1_000;
+  add(ms: number): void {
+    const seconds = ms / 1_000;
     let at = 0;
     while (at < bounds.length && seconds > bounds[at]!) at++;
     this.#counts[at]!++;

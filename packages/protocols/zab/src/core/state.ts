@@ -35,6 +35,7 @@ export class State extends MemberState<Body, never> {
    */
   override proposalsUnknown(term: number): void {
     const ids = this.proposals.takeUnknown(term);
-    if (ids.length > 0) this.ask({ type: "outcome-unknown", ids: [...ids, ...this.proposals.takeWaiting()] });
+    if (ids.length > 0)
+      this.ask({ type: "outcome-unknown", ids: [...ids, ...this.proposals.takeWaiting()], endsLater: true });
   }
 }

@@ -1,0 +1,211 @@
+import { type Clock, sleep } from "@coterie/host";
+import { DrainRate } from "./drain-rate.ts";
+
+/** The work for a call of this size. The constant stands for the time that even an empty command takes. */
+export const costOfCall = (bytes: number): number => bytes + 256;
+
+/** A refusal takes this long, so that a caller who retries in a loop cannot block the event loop. */
+const refusalMs = 10;
+const reviewMs = 250;
+/** Overload begins once the calls that were refused or given up amount to this much time of work. */
+const missedMsMax = 500;
+/** Overload ends when no call was refused or given up for this long. */
+const calmMs = 1_000;
+/** During overload, a new call may wait for this long, and a call that already waits for `keptMs`. */
+const shortMs = 400;
+const keptMs = 2_000;
+/** Without a window, calls also queue after their start. During overload, they may do so for this long. */
+const unseenMs = 1_000;
+
+export interface BacklogCall {
+  readonly cost: number;
+  readonly since: number;
+  /** Infinite if the call must not be refused. */
+  readonly timeoutMs: number;
+}
+
+export interface BacklogParts<Call> {
+  /** The cost of the calls that have started and not ended. */
+  readonly running: () => number;
+  /** The latency without a queue, if a `SendWindow` limits the running calls. */
+  readonly baseMs?: () => number;
+  readonly fits: (call: Call) => boolean;
+  readonly start: (call: Call) => void;
+  /** Rejects a waiting call with `BusyError`. */
+  readonly refuse: (call: Call, reason: string) => void;
+}
+
+/**
+ * Calls that wait for their start, in order. The backlog refuses those that would miss their deadlines at the measured rate.
+ * So a single burst may use all of its time. But if calls keep failing, a long line only delays the recovery. The backlog then
+ * counts as overloaded and keeps the line short, except for callers who are more patient than those that have failed.
+ */
+export class Backlog<Call extends BacklogCall> {
+  readonly #clock: Clock;
+  readonly #parts: BacklogParts<Call>;
+  readonly #rate: DrainRate = new DrainRate();
+  readonly #line: Set<Call> = new Set();
+  /** Stays behind `#first`. A new iterator would have to skip all deleted calls. */
+  #rest: Iterator<Call, undefined> | undefined;
+  #first: Call | undefined;
+  #cost = 0;
+  #reviewedAt = Number.NEGATIVE_INFINITY;
+  #missedAt = Number.NEGATIVE_INFINITY;
+  #missedCost = 0;
+  /** The longest timeout among the calls that have failed. */
+  #missedTimeoutMs = 0;
+  /** When a caller has last given up, and after how long. A signal does not tell its deadline in advance. */
+  #abandonedAt = Number.NEGATIVE_INFINITY;
+  #patienceMs = Number.POSITIVE_INFINITY;
+  /** The shortest latency since the last time that no call ran. */
+  #fastestMs = 0;
+  #pause: Promise<void> | undefined;
+
+  constructor(clock: Clock, parts: BacklogParts<Call>) {
+    this.#clock = clock;
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#line.size;
+  }
+
+  /** Whether no call waits, and none would be refused. */
+  get isClear(): boolean {
+    return this.#line.size === 0 && !this.#rate.isMeasuring;
+  }
+
+  get calls(): Iterable<Call> {
+    return this.#line;
+  }
+
+  /** Undefined if the new call may start or wait. Otherwise resolves with the reason for its refusal. */
+  refusalOf(call: Call): Promise<string> | undefined {
+    const now = call.since;
+    if (this.#isCalm(now)) this.#rate.reset();
+    this.#rate.resume(now);
+    const { perMs } = this.#rate;
+    if (perMs === undefined) return undefined;
+    const aheadMs = (this.#parts.running() + this.#cost) / perMs;
+    const isAdmitted = this.#isOverloadedFor(call, now)
+      ? aheadMs <= this.#safeMs(call) && this.#cost / perMs <= Math.min(shortMs, this.#patienceMs / 5)
+      : aheadMs <= call.timeoutMs;
+    if (isAdmitted || aheadMs === 0) return undefined;
+    // A refusal that overload itself has caused must not extend it to more patient callers.
+    this.#miss(call.cost, aheadMs > call.timeoutMs ? call.timeoutMs : 0, now);
+    this.#pause ??= sleep(this.#clock, refusalMs).then(() => {
+      this.#pause = undefined;
+    });
+    return this.#pause.then(() => reasonOf(aheadMs));
+  }
+
+  /** The rate is optimistic, so a call that barely fits would often be wasted work. */
+  #safeMs({ timeoutMs }: Call): number {
+    const ms = 0.6 * timeoutMs + 0.4 * Math.min(this.#baseMs, timeoutMs);
+    return this.#parts.baseMs ? ms : Math.min(ms, unseenMs + 2 * this.#baseMs);
+  }
+
+  add(call: Call): void {
+    this.#line.add(call);
+    this.#cost += call.cost;
+  }
+
+  /** Returns whether the call was waiting. */
+  delete(call: Call): boolean {
+    if (!this.#line.delete(call)) return false;
+    this.#cost -= call.cost;
+    if (call === this.#first) this.#first = undefined;
+    if (this.#line.size === 0) this.#rest = undefined;
+    return true;
+  }
+
+  /** Call this when the caller of a waiting or running call has given up. */
+  abandoned({ cost, since, timeoutMs }: Call, now: number): void {
+    if (this.#rate.perMs === undefined || timeoutMs === Number.POSITIVE_INFINITY) return;
+    this.#miss(cost, timeoutMs, now);
+    this.#abandonedAt = now;
+    this.#patienceMs = now - since;
+  }
+
+  /** Call this when a call has succeeded, and no longer counts as running. */
+  completed(cost: number, startedAt: number, now: number): void {
+    const isIdle = this.#parts.running() === 0;
+    if (isIdle || now - startedAt < this.#fastestMs) this.#fastestMs = now - startedAt;
+    if (this.#isCalm(now)) return this.#rate.reset();
+    this.#rate.add(cost, now, this.#baseMs);
+    if (this.#line.size === 0 && isIdle) this.#rate.pause(now);
+  }
+
+  /** Starts the calls that fit, and refuses those that have become hopeless. */
+  advance(): void {
+    if (this.#line.size === 0) return;
+    const { fits, start, running } = this.#parts;
+    const now = this.#clock.now();
+    const { perMs } = this.#rate;
+    if (perMs !== undefined && now - this.#reviewedAt >= reviewMs) this.#review(perMs, now);
+    while (this.#line.size > 0) {
+      this.#rest ??= this.#line.values();
+      this.#first ??= this.#rest.next().value!;
+      const call = this.#first;
+      if (!fits(call)) return;
+      this.delete(call);
+      if (perMs === undefined || this.#isInTime(call, running() / perMs, now)) start(call);
+      else {
+        this.#miss(call.cost, call.timeoutMs, now);
+        this.#parts.refuse(call, reasonOf(now - call.since + running() / perMs));
+      }
+    }
+  }
+
+  #isInTime(call: Call, runningMs: number, now: number): boolean {
+    const waitedMs = now - call.since;
+    if (!this.#isOverloadedFor(call, now)) return waitedMs + runningMs <= call.timeoutMs;
+    const patienceMs = now - this.#abandonedAt <= calmMs ? this.#patienceMs : call.timeoutMs;
+    return waitedMs + 1.5 * runningMs <= Math.min(call.timeoutMs, patienceMs);
+  }
+
+  /** O(waiting calls). The rate may still improve, so a call stays unless it needs twice the time that it has left. */
+  #review(perMs: number, now: number): void {
+    this.#reviewedAt = now;
+    const runningMs = this.#parts.running() / perMs;
+    let lineMs = 0;
+    for (const call of this.#line) {
+      const isHopeless = runningMs + lineMs > 2 * (call.since + call.timeoutMs - now);
+      if (isHopeless || (lineMs > keptMs && this.#isOverloadedFor(call, now))) {
+        this.delete(call);
+        this.#parts.refuse(call, reasonOf(now - call.since + runningMs + lineMs));
+      } else lineMs += call.cost / perMs;
+    }
+  }
+
+  get #baseMs(): number {
+    return this.#parts.baseMs?.() ?? this.#fastestMs;
+  }
+
+  #isMissing(now: number): boolean {
+    return now - this.#missedAt <= calmMs + this.#baseMs;
+  }
+
+  #isCalm(now: number): boolean {
+    return this.#line.size === 0 && !this.#isMissing(now);
+  }
+
+  #isOverloadedFor({ timeoutMs }: Call, now: number): boolean {
+    const isOverloaded = this.#isMissing(now) && this.#missedCost > missedMsMax * this.#rate.perMs!;
+    return isOverloaded && timeoutMs <= 1.5 * this.#missedTimeoutMs;
+  }
+
+  #miss(cost: number, timeoutMs: number, now: number): void {
+    if (!this.#isMissing(now)) {
+      this.#missedCost = this.#missedTimeoutMs = 0;
+      this.#patienceMs = Number.POSITIVE_INFINITY;
+    }
+    this.#missedAt = now;
+    this.#missedCost += cost;
+    this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs);
+  }
+}
+
+function reasonOf(aheadMs: number): string {
+  return `Writes arrive faster than the group can complete them: those before this one need about ${Math.round(aheadMs)} ms. It had no effect.`;
+}
