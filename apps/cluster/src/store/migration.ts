@@ -1,4 +1,10 @@
-import { type ByteCodec, type LogPosition, SnapshotReader, type StateMachine } from "@coterie/state-machine";
+import {
+  type ByteCodec,
+  type LogPosition,
+  SnapshotReader,
+  type StateMachine,
+  type Urgency,
+} from "@coterie/state-machine";
 import {
   type Done,
   type KeyValue,
@@ -96,6 +102,12 @@ export class StoreMigration implements StateMachine<Command | StoreCommand, Outc
   /** The state machine that currently stores the keys. */
   get machine(): Machine {
     return this.isDone ? this.#machine : this.#before;
+  }
+
+  urgencyOf(command: Command | StoreCommand): Urgency | undefined {
+    const { kind } = this.#stored(command);
+    if (kind?.$case !== "stored") return undefined;
+    return this.#store.urgencyOf?.(this.#store.commands.decode(kind.value.command));
   }
 
   versionOf(command: Command | StoreCommand): number {

@@ -9,8 +9,6 @@ import { WriteTimer } from "./write-times.ts";
 
 /** How often a member looks for lost commands that block its window. */
 const sweepMs = 100;
-/** A window goes to the core in this many parts. As one message, it would keep only one link or disk busy at a time. */
-const windowParts = 8;
 
 interface Proposal extends BacklogCall {
   readonly number: number;
@@ -48,9 +46,6 @@ export class Proposer<Result> {
   /** Sent commands whose callers have given up. They keep their room in the window until they are applied or seem lost. */
   readonly #abandoned: Map<Proposal, { readonly term: number; readonly at: number }> = new Map();
   #cancelSweep: Cancel | undefined;
-  #cancelPart: Cancel | undefined;
-  /** The cost of the waiting commands that the core has got in this step. */
-  #partCost = 0;
   #total = 0;
   #refused = 0;
 
@@ -64,11 +59,10 @@ export class Proposer<Result> {
     this.#backlog = new Backlog(this.#clock, {
       running: () => this.#window.cost,
       baseMs: () => this.#window.baseMs,
-      fits: ({ cost }) => !this.#isPartFull && this.#window.fits(cost),
+      fits: ({ cost }) => this.#window.fits(cost),
       start: (proposal) => {
         if (proposal.caller?.isAborted) return this.#skip(proposal);
         this.#send(proposal, this.#clock.now());
-        this.#partCost += proposal.cost;
         parts?.touch();
       },
       refuse: ({ number }, reason) => this.#waiting.refuse(number, this.busy(reason)),
@@ -200,17 +194,7 @@ export class Proposer<Result> {
       if (isRecent && term === this.#core.inspection.term) break;
       this.#drop(proposal);
     }
-    this.#partCost = 0;
     this.#backlog.advance();
-    if (!this.#isPartFull || this.#backlog.size === 0) return;
-    this.#cancelPart ??= this.#clock.wake(this.#clock.now() + 1, () => {
-      this.#cancelPart = undefined;
-      this.advance();
-    });
-  }
-
-  get #isPartFull(): boolean {
-    return this.#partCost > this.#window.size / windowParts;
   }
 
   /** Called when a command of another member is applied. */
@@ -251,7 +235,6 @@ export class Proposer<Result> {
 
   refuseAll(error: () => Error): void {
     this.#cancelSweep?.();
-    this.#cancelPart?.();
     for (const proposal of this.#backlog.calls) this.#backlog.delete(proposal);
     this.#waiting.refuseAll(error);
   }

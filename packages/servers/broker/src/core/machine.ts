@@ -1,4 +1,10 @@
-import { type ByteCodec, type LogPosition, type StateMachine, values } from "@coterie/state-machine";
+import {
+  type ByteCodec,
+  type LogPosition,
+  type StateMachine,
+  values,
+  type Urgency,
+} from "@coterie/state-machine";
 import { expire, processChanges } from "./delivering.ts";
 import { type Entry, entries } from "./entries.ts";
 import type { ClientOutput, Node } from "./model.ts";
@@ -29,6 +35,11 @@ export abstract class BrokerMachine {
 
   constructor(state: State) {
     this.state = state;
+  }
+
+  /** Every entry renews its node's lease. The node's proposer has a window of its own, and slows its clients down. */
+  urgencyOf(): Urgency {
+    return "first";
   }
 
   versionOf({ rules = 0 }: Entry): number {

@@ -1,4 +1,10 @@
-import { type ByteCodec, type LogPosition, type StateMachine, values } from "@coterie/state-machine";
+import {
+  type ByteCodec,
+  type LogPosition,
+  type StateMachine,
+  values,
+  type Urgency,
+} from "@coterie/state-machine";
 import { JuteReader, MarshallingError } from "../jute/reader.ts";
 import { openToAll } from "./acl.ts";
 import { code, KeeperException, op } from "./codes.ts";
@@ -42,6 +48,11 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
     this.#listener = listener;
     this.#hasTtls = hasTtls;
     this.#hasEpochs = hasEpochs;
+  }
+
+  /** No write is refused, because a client's later writes would overtake it. Its connection waits instead. */
+  urgencyOf({ type }: Command): Urgency {
+    return type === "touch" || type === "connect" ? "first" : "in-order";
   }
 
   versionOf(command: Command): number {

@@ -93,6 +93,7 @@ export const counters: Readonly<Record<string, string>> = {
   health_scrubbed_bytes: "Bytes that the background check has read.",
   raft_elections_total: "Number of times this node has become a candidate.",
   raft_restored_total: "Number of times this node has restored its state from another member's snapshot.",
+  raft_proposals_refused_total: "Commands that this node has refused with BusyError.",
   raft_proposals_total: "Commands proposed on this node.",
   raft_reads_total: "Read requests served by this node.",
   raft_groups_messages_sent_total: "Raft messages sent.",

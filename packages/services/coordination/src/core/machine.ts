@@ -10,6 +10,7 @@ import { type Claims, close, expire, keepAlive, open, type Renewal } from "./ses
 import { type Acl, type Claim, type Content, emptyState, type Request, type State } from "./state.ts";
 import { type ConditionalChange, type TransactionResult, transact } from "./transaction.ts";
 import { changeAcl, list, type Page, type Refusal, remove, type Written, write } from "./tree.ts";
+import { urgencyOf } from "./urgency.ts";
 
 /** A condition for a change: the lock `name` must be held with this token. */
 export interface Condition {
@@ -175,7 +176,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
     digest: ({ revision, bytes, files, sessions, locks }) =>
       [revision, bytes, files.size, sessions.size, locks.size].join(),
   });
-  return Object.assign(machine, { unreportedVersion: 2 });
+  return Object.assign(machine, { unreportedVersion: 2, urgencyOf });
 }
 
 /** Caches need version 1, rights version 2, revocations version 3, more than 1,024 locks of a session version 4, and `advance` version 5. */

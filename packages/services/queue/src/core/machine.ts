@@ -25,6 +25,7 @@ import type { Session } from "./sessions.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 import { State } from "./state.ts";
 import { needsSignOfLife } from "./suspects.ts";
+import { urgencyOf } from "./urgency.ts";
 
 /** The state machine of a group's queues, wherever it keeps its state. */
 export class QueuesMachine {
@@ -48,6 +49,7 @@ export class QueuesMachine {
   onRestored: () => void = () => {};
   /** Called after each command, and when the state was replaced. */
   onChange: () => void = () => {};
+  readonly urgencyOf?: typeof urgencyOf = urgencyOf;
 
   versionOf(command: Command | Operation | Addition): number {
     return "version" in command ? command.version! : 0;

@@ -1,4 +1,4 @@
-import type { ByteCodec, LogPosition, StateMachine } from "@coterie/state-machine";
+import type { ByteCodec, LogPosition, StateMachine, Urgency } from "@coterie/state-machine";
 import { type Command, isOfVersion2, type Query, type Result } from "./commands.ts";
 import { commands, results } from "./put-codec.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
@@ -42,6 +42,8 @@ export abstract class StoreMachine {
   protected get changed(): State {
     return this.state;
   }
+
+  readonly urgencyOf?: (command: Command) => Urgency | undefined = urgencyOf;
 
   prepareApply(command: Command, at: LogPosition): boolean {
     const state = this.changed;
@@ -143,4 +145,12 @@ function shardsVersion(command: Command): number {
     default:
       return 0;
   }
+}
+
+/** A revocation must not overtake a put with its lease. The store's own upkeep goes on during overload. */
+function urgencyOf(command: Command): Urgency | undefined {
+  if (command.type === "renew") return "first";
+  // A grant with a number extends a new lease to another shard.
+  const isNewWork = command.type === "transaction" || (command.type === "grant" && !command.lease);
+  return isNewWork ? undefined : "in-order";
 }
