@@ -7,9 +7,11 @@ import { decode, encode } from "./remote/frames.ts";
 import type { Gateway } from "./remote/gateway.ts";
 import { Link } from "./remote/link.ts";
 
-/** Without a frame, it ends the connection. */
-type Segment = readonly [connection: string, sequence: number, frame?: Uint8Array];
+/** Without bytes, it ends the connection. */
+type Segment = readonly [connection: string, sequence: number, bytes?: Uint8Array, isPartial?: boolean];
 
+/** A larger frame arrives bit by bit, as on a socket. */
+const segmentBytes = 32 * 1024;
 /** How long a segment may be overtaken before it counts as lost. */
 const gapMs = 100;
 
@@ -18,7 +20,8 @@ class SimulatedCarrier implements Carrier {
   readonly #ends: Ends;
   readonly #peer: NodeId;
   readonly #name: string;
-  readonly #arrived: Map<number, Uint8Array | undefined> = new Map();
+  readonly #arrived: Map<number, Segment> = new Map();
+  readonly #parts: Uint8Array[] = [];
   #listener: CarrierListener | undefined;
   #sent = 0;
   #next = 0;
@@ -40,7 +43,15 @@ class SimulatedCarrier implements Carrier {
   }
 
   send(frame: Uint8Array): void {
-    if (this.#isOpen) this.#ends.send(this.#peer, [this.#name, this.#sent++, frame]);
+    for (let at = 0, isPartial = true; isPartial && this.#isOpen; at += segmentBytes) {
+      isPartial = at + segmentBytes < frame.length;
+      this.#ends.send(this.#peer, [
+        this.#name,
+        this.#sent++,
+        frame.subarray(at, at + segmentBytes),
+        isPartial,
+      ]);
+    }
   }
 
   pause(isPaused: boolean): void {
@@ -58,9 +69,10 @@ class SimulatedCarrier implements Carrier {
     this.#listener?.closed("the connection was cut");
   }
 
-  receive([, sequence, frame]: Segment): void {
+  receive(segment: Segment): void {
+    const [, sequence] = segment;
     if (sequence < 0) return this.cut();
-    if (sequence >= this.#next) this.#arrived.set(sequence, frame);
+    if (sequence >= this.#next) this.#arrived.set(sequence, segment);
     this.#deliver();
     const { clock } = this.#ends.host;
     if (this.#arrived.has(sequence))
@@ -69,10 +81,12 @@ class SimulatedCarrier implements Carrier {
 
   #deliver(): void {
     while (!this.#isPaused && this.#isOpen && this.#arrived.has(this.#next)) {
-      const frame = this.#arrived.get(this.#next);
+      const [, , bytes, isPartial] = this.#arrived.get(this.#next)!;
       this.#arrived.delete(this.#next++);
-      if (frame) this.#listener?.frame(frame);
-      else this.cut();
+      if (bytes === undefined) return this.cut();
+      this.#parts.push(bytes);
+      if (isPartial) this.#listener?.bytes?.();
+      else this.#listener?.frame(Buffer.concat(this.#parts.splice(0)));
     }
   }
 }

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./admission.cases.ts";
+import "./changing-nodes.cases.ts";
 import "./gateway.cases.ts";
 import "./input.cases.ts";
 import "./keeper.cases.ts";
@@ -10,5 +11,6 @@ import "./overlaps.cases.ts";
 import "./remote-log.cases.ts";
 import "./row-cache.cases.ts";
 import "./sessions.cases.ts";
+import "./slow-links.cases.ts";
 import "./streams.cases.ts";
 import "./syncs.cases.ts";

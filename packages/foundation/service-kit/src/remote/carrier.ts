@@ -3,6 +3,8 @@ import type { Clock } from "@coterie/host";
 export interface CarrierListener {
   /** The listener may keep the frame. */
   frame(frame: Uint8Array): void;
+  /** Some bytes have arrived that complete no frame. */
+  bytes?(): void;
   /** Called once, unless this end has closed the carrier. */
   closed(reason: string): void;
 }

@@ -2,59 +2,31 @@ import { BusyError, type Cancel, type Host, OptionError, StoppedError, withoutCo
 import { encodePooled } from "@coterie/state-machine";
 import { DiskError } from "@coterie/storage";
 import type { Access } from "./access.ts";
+import { Arrivals } from "./arrivals.ts";
+import { type Caller, type Method, RunningCall, smallBytes } from "./call.ts";
 import type { Carrier } from "./carrier.ts";
 import { sentError } from "./errors.ts";
 import { decoded } from "./fields.ts";
 import {
   encode,
-  FrameWriter,
+  type Hello,
   kinds,
   type Message,
   messagesIn,
+  ownCall,
   protocolVersion,
   remoteLimits,
   type Welcome,
 } from "./frames.ts";
 import { Queue } from "./queue.ts";
 import type { MemoryShare, RequestMemory } from "./request-memory.ts";
-import { type GatewayLimits, Throttle } from "./throttle.ts";
+import type { Spreader } from "./spreader.ts";
+import { defaultLimits, type GatewayLimits, Throttle } from "./throttle.ts";
 import type { Turns } from "./turns.ts";
+import { type Parcel, shortBytes, Wire } from "./wire.ts";
 
+export type { Call, Caller, Method, Methods } from "./call.ts";
 export type { GatewayLimits };
-
-/** A client on one connection. Use it as the key of a `WeakMap` for whatever a service keeps per connection. */
-export interface Caller {
-  /** The same on all nodes. No client with another token can have it. */
-  readonly id: string;
-  readonly access: Access;
-  /** Aborted when the connection ends. The client may continue on another node, so its sessions must stay. */
-  readonly closed: AbortSignal;
-  /** Slows the client down for costly work: as much as this many calls do at the default rate, or this many bytes. */
-  charge(calls: number, bytes?: number): void;
-}
-
-export interface Call {
-  readonly caller: Caller;
-  /** May be infinite in a poll. */
-  readonly timeoutMs: number;
-  /** Aborted when the client gives up or the connection ends. It is created on demand, so leave it alone in quick methods. */
-  readonly signal: AbortSignal;
-  /** Like `signal.aborted`, but creates no signal. */
-  readonly isAborted?: boolean;
-}
-
-/** A method gets whatever the client has sent, and must check it. It may run twice for one call, also on two nodes at once. */
-export interface Method {
-  /** Whether the method waits for news. It must then end when the call's signal is aborted. */
-  readonly isPoll?: boolean;
-  /**
-   * May return a function, or a promise of one. The connection calls it when the client has room for more results, and treats
-   * its result like that of `run`. Put costly work and large results there: many calls of one client may get ready at once.
-   */
-  run(argument: unknown, call: Call): unknown;
-}
-
-export type Methods = Readonly<Record<string, Method>>;
 
 /** What a connection needs from its gateway. */
 export interface Served {
@@ -66,52 +38,18 @@ export interface Served {
   method(name: string): Method | undefined | Promise<Method | undefined>;
 }
 
-/** The gateway reads no more calls while this many bytes of calls run, or of results wait for the client. */
+/** The gateway begins no more calls while this many bytes of calls run, or of results wait for the client. */
 const pauseBytes = 32 * 1024 * 1024;
 /** The memory that the arguments of a client's polls may take. */
 const pollBytesMax = 64 * 1024 * 1024;
-/** Calls up to this total size, and smaller polls, run even if the node's budget is used up. So a worker keeps its leases. */
-const smallBytes = 16 * 1024;
+/** The same for urgent calls, in addition. */
+const expressBytesMax = 256 * 1024;
+/** While more than this waits to begin, the client is told to send only urgent calls. */
+const holdBytes = 512 * 1024;
 const recheckMs = 20;
-/** The client's pings are not read during a pause. It hears this often that the node is alive. */
+/** A ping may wait behind a pause or a large frame. The client then hears this often that the node is alive. */
 const signOfLifeMs = 500;
 const nothing: Uint8Array = encode(null);
-
-class RunningCall implements Call {
-  readonly caller: Caller;
-  readonly number: number;
-  timeoutMs: number;
-  /** The memory that the argument takes. */
-  bytes = 0;
-  isPoll = false;
-  isAborted = false;
-  #share: MemoryShare | undefined;
-  #controller: AbortController | undefined;
-
-  constructor(caller: Caller, number: number, timeoutMs: number) {
-    this.caller = caller;
-    this.number = number;
-    this.timeoutMs = timeoutMs;
-  }
-
-  get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
-    if (this.isAborted) this.#controller.abort();
-    return this.#controller.signal;
-  }
-
-  /** Moves the argument's memory to a share of the node's budget, or frees it. */
-  countIn(share: MemoryShare | undefined): void {
-    this.#share?.add(-this.bytes);
-    this.#share = share;
-    share?.add(this.bytes);
-  }
-
-  abort(): void {
-    this.isAborted = true;
-    this.#controller?.abort();
-  }
-}
 
 /** A gateway's end of a connection: runs the client's calls, and bounds their number, size and rate. */
 export class Connection implements Caller {
@@ -120,20 +58,35 @@ export class Connection implements Caller {
   heardAt: number;
   readonly #gateway: Served;
   readonly #carrier: Carrier;
-  readonly #writer: FrameWriter;
+  readonly #wire: Wire<Parcel>;
+  readonly #spreader: Spreader;
   readonly #onClosed: () => void;
   readonly #closing: AbortController = new AbortController();
   readonly closed: AbortSignal = this.#closing.signal;
   readonly #running: Map<number, RunningCall> = new Map();
   readonly #throttle: Throttle;
+  /** Urgent calls count for `#throttle` too, but wait only for this one. */
+  readonly #expressThrottle: Throttle;
+  /** For the messages that are no calls. */
+  readonly #readThrottle: Throttle;
   readonly #callMemory: MemoryShare;
   /** Separate, because a poll may wait for a call. */
   readonly #pollMemory: MemoryShare;
   /** What has arrived while the connection was paused. */
   readonly #frames: Queue<Uint8Array> = new Queue();
-  readonly #messages: Queue<Required<Message>> = new Queue();
+  readonly #arrivals: Arrivals = new Arrivals((call, ms) => {
+    this.#forget(call);
+    this.#refuse(call.number, kinds.busyGateway, ms);
+  });
   /** The calls whose result or next step waits until the client has room. */
   readonly #ready: Queue<readonly [RunningCall, unknown]> = new Queue();
+  readonly #readyExpress: Queue<readonly [RunningCall, unknown]> = new Queue();
+  /** Whether the client marks its urgent calls. If not, none is refused for its deadline, because it may be a renewal. */
+  #marksUrgency = false;
+  #isHolding = false;
+  #isPaused = false;
+  #resumeAt: number = Number.POSITIVE_INFINITY;
+  #expressBytes = 0;
   #polls = 0;
   #pollBytes = 0;
   #runningBytes = 0;
@@ -145,6 +98,7 @@ export class Connection implements Caller {
   constructor(
     gateway: Served,
     memory: RequestMemory,
+    spreader: Spreader,
     carrier: Carrier,
     access: Access,
     onClosed: () => void,
@@ -153,8 +107,15 @@ export class Connection implements Caller {
     this.heardAt = gateway.host.clock.now();
     this.#gateway = gateway;
     this.#carrier = carrier;
-    this.#writer = new FrameWriter((frame) => carrier.send(frame));
-    this.#throttle = new Throttle(gateway.host.clock, gateway.limits);
+    this.#spreader = spreader;
+    const { clock } = gateway.host;
+    this.#wire = new Wire(clock, carrier, {
+      bytesMax: remoteLimits.callBytesMax,
+      refuse: ({ number }, ms) => this.#refuse(number, kinds.busyConnection, ms),
+    });
+    this.#throttle = new Throttle(clock, gateway.limits);
+    this.#expressThrottle = new Throttle(clock, gateway.limits);
+    this.#readThrottle = new Throttle(clock, defaultLimits);
     this.#callMemory = memory.shareOf(`calls ${access.name}`);
     this.#pollMemory = memory.shareOf(`polls ${access.name}`);
     this.#onClosed = onClosed;
@@ -170,6 +131,11 @@ export class Connection implements Caller {
         this.#frames.add(frame);
         withoutContext(() => this.#work());
       },
+      bytes: () => {
+        if (!this.hasGreeted) return;
+        this.heardAt = this.#gateway.host.clock.now();
+        this.#showLife(this.heardAt);
+      },
       closed: () => this.close(),
     });
     this.access.ended?.addEventListener("abort", this.#onAccessEnded);
@@ -178,67 +144,136 @@ export class Connection implements Caller {
 
   charge(calls: number, bytes = 0): void {
     this.#throttle.chargeWork(calls, bytes);
+    this.#expressThrottle.chargeWork(calls, 0);
   }
 
-  /** Sends results, and then reads calls, for as long as the client has room and is within its rates. */
+  suggestMove(clientsMax: number): void {
+    this.#wire.tell({ kind: kinds.move, number: 0, value: encode(clientsMax) });
+  }
+
+  get #hasWork(): boolean {
+    return this.#frames.size + this.#arrivals.size + this.#ready.size + this.#readyExpress.size > 0;
+  }
+
+  /** Serves urgent calls, reads frames, and serves the other calls, for as long as the client has room and is within its rates. */
   #work(): void {
-    if (this.#isWorking || this.#cancelPause) return;
-    const { clock } = this.#gateway.host;
+    if (this.#isWorking) return;
+    const { host, turns } = this.#gateway;
     this.#isWorking = true;
-    let now = clock.now();
-    while (this.#ready.size + this.#messages.size + this.#frames.size > 0 && !this.closed.aborted) {
+    let now = host.clock.now();
+    while (this.#hasWork && !this.closed.aborted) {
+      const [expressAt, readAt] = [this.#expressAt(now), this.#readAt(now)];
       const isUnread = this.#carrier.bufferedBytes > pauseBytes;
       // A client that reads nothing counts as silent.
-      if (!isUnread) this.heardAt = now;
-      const isFull = isUnread || (this.#ready.size === 0 && !this.#hasRoom());
-      const resumeAt = isFull ? now + recheckMs : this.#throttle.resumeAt;
-      if (resumeAt > now) {
-        this.#pause(now, resumeAt);
+      if (!isUnread && (this.#frames.size > 0 || this.#wire.queuedBytes === 0)) this.heardAt = now;
+      const at = isUnread ? now + recheckMs : Math.min(expressAt, readAt, this.#othersAt(now));
+      if (at > now || !turns.take(this.access, this.#resume, now)) {
+        this.#pause(now, at > now ? at : Number.POSITIVE_INFINITY);
         break;
       }
-      if (!this.#gateway.turns.take(this.access, this.#resume, now)) {
-        this.#pause(now, Number.POSITIVE_INFINITY);
-        break;
-      }
-      const ready = this.#ready.take();
-      if (ready) this.#continue(...ready);
-      else this.#readNext();
-      now = this.#gateway.turns.worked(now);
+      if (expressAt <= now) this.#serve(this.#readyExpress, this.#arrivals.firstExpress, now);
+      else if (readAt <= now) this.#read(this.#frames.take()!, now);
+      else this.#serve(this.#ready, this.#arrivals.firstOther, now);
+      now = turns.worked(now);
     }
     this.#isWorking = false;
+    if (!this.closed.aborted) this.#pushBack();
+  }
+
+  #expressAt(now: number): number {
+    const next = this.#arrivals.firstExpress;
+    if (this.#readyExpress.size === 0 && !next) return Number.POSITIVE_INFINITY;
+    const hasRoom =
+      this.#readyExpress.size > 0 || this.#expressBytes < expressBytesMax || this.#hasRoom(next!);
+    return hasRoom && this.#wire.queuedSideBytes <= pauseBytes
+      ? this.#expressThrottle.resumeAt
+      : now + recheckMs;
+  }
+
+  #readAt(now: number): number {
+    if (this.#frames.size === 0) return Number.POSITIVE_INFINITY;
+    return this.#isFull ? now + recheckMs : this.#readThrottle.resumeAt;
+  }
+
+  /** A paced client stops by itself, and its receipts must still be read. */
+  get #isFull(): boolean {
+    return this.#arrivals.bytes > (this.#wire.isPaced ? pauseBytes : holdBytes);
+  }
+
+  #othersAt(now: number): number {
+    const next = this.#arrivals.firstOther;
+    if (this.#ready.size === 0 && !next) return Number.POSITIVE_INFINITY;
+    const hasRoom = this.#ready.size > 0 || this.#hasRoom(next!);
+    return hasRoom && this.#wire.queuedBytes <= pauseBytes ? this.#throttle.resumeAt : now + recheckMs;
   }
 
   /** Whether there is memory for the next call. A busy connection leaves room for the others of its token. */
-  #hasRoom(): boolean {
-    const [running, next] = [this.#runningBytes, this.#messages.first?.value.length ?? 0];
+  #hasRoom({ value }: RunningCall): boolean {
+    const [running, next] = [this.#runningBytes, value!.length];
     if (running + next <= smallBytes) return true;
     return running <= pauseBytes && this.#callMemory.hasRoom(next, running > smallBytes);
   }
 
+  /** Stops the client while too much waits here, and lets it continue afterward. */
+  #pushBack(): void {
+    const isHolding = this.#wire.isPaced && this.#arrivals.bytes > holdBytes;
+    if (isHolding !== this.#isHolding) this.#wire.tell({ kind: kinds.hold, number: Number(isHolding) });
+    this.#isHolding = isHolding;
+    if (this.#isPaused === (this.#frames.size > 0 || this.#isFull)) return;
+    this.#isPaused = !this.#isPaused;
+    this.#carrier.pause(this.#isPaused);
+  }
+
   readonly #resume = (): void => {
-    if (this.closed.aborted) return;
     this.#cancelPause?.();
-    this.#cancelPause = undefined;
+    this.#resumeAt = Number.POSITIVE_INFINITY;
     this.#work();
-    if (!this.#cancelPause) this.#carrier.pause(false);
   };
 
   #pause(now: number, until: number): void {
+    const at = Math.min(until, now + signOfLifeMs);
+    if (at >= this.#resumeAt) return;
     this.#gateway.counts.throttled++;
-    this.#carrier.pause(true);
-    this.#cancelPause = this.#gateway.host.clock.wake(Math.min(until, now + signOfLifeMs), this.#resume);
-    if (now - this.#signedAt < signOfLifeMs / 2 || this.#carrier.bufferedBytes > 0) return;
-    this.#signedAt = now;
-    this.#writer.add({ kind: kinds.result, number: 0, value: nothing });
+    this.#cancelPause?.();
+    this.#resumeAt = at;
+    this.#cancelPause = this.#gateway.host.clock.wake(at, this.#resume);
+    this.#showLife(now);
   }
 
-  #readNext(): void {
+  #showLife(now: number): void {
+    if (now - this.#signedAt < signOfLifeMs / 2 || this.#carrier.bufferedBytes > 0) return;
+    this.#signedAt = now;
+    this.#wire.tell({ kind: kinds.result, number: 0, value: nothing });
+  }
+
+  /** Continues a call that is ready, or else begins the next one. */
+  #serve(ready: Queue<readonly [RunningCall, unknown]>, next: RunningCall | undefined, now: number): void {
+    if (ready.size > 0) return this.#continue(...ready.take()!, now);
+    const call = next!;
+    const value = this.#arrivals.take(call, now);
+    this.#count(call, 1, value.length);
+    call.timeoutMs = Math.max(0, Math.round(call.deadline - now));
+    this.#continue(call, () => this.#begin(call, value), now);
+  }
+
+  #count({ isExpress }: RunningCall, calls: number, bytes: number): void {
+    this.#throttle.charge(calls, bytes);
+    if (isExpress) this.#expressThrottle.charge(calls, bytes);
+  }
+
+  #read(frame: Uint8Array, now: number): void {
     try {
-      const message = this.#messages.take();
-      if (message) return this.#onMessage(message);
-      const messages = messagesIn(this.#frames.take()!);
+      const messages = messagesIn(frame);
       if (messages.length === 0) throw new RangeError();
-      for (const one of messages) this.#messages.add(one);
+      const mustWait = this.#arrivals.size > 0;
+      for (const one of messages) {
+        const whole = this.#wire.receive(one);
+        if (whole === undefined || whole.kind === kinds.cancel) this.#readThrottle.charge(1, 0);
+        if (whole === undefined) continue;
+        // A short call must not keep a large frame in memory.
+        const isCopied = mustWait && 2 * whole.value.length < frame.length;
+        this.#onMessage(isCopied ? { ...whole, value: Buffer.from(whole.value) } : whole, now);
+      }
     } catch (error) {
       this.#gateway.counts.dropped++;
       this.close(
@@ -248,21 +283,44 @@ export class Connection implements Caller {
   }
 
   /** Throws if the client breaks the protocol. */
-  #onMessage({ kind, number, timeoutMs, value }: Required<Message>): void {
-    this.#throttle.charge(1, value.length);
-    if (kind === kinds.cancel) return this.#running.get(number)?.abort();
-    if (kind !== kinds.call || this.#running.has(number)) throw new RangeError();
+  #onMessage(message: Required<Message>, now: number): void {
+    const { kind, number, value } = message;
+    if (kind === kinds.cancel) return this.#cancel(number);
+    if (kind === kinds.move) {
+      this.#spreader.noteMove(this);
+      return this.close();
+    }
+    const isCall = kind === kinds.call || kind === kinds.urgentCall || kind === kinds.readingCall;
+    if (!isCall || this.#running.has(number) || this.#wire.isQueued(number)) throw new RangeError();
     if (!this.hasGreeted) {
       const [, hello] = decoded("The greeting", value).value as readonly unknown[];
-      return this.#answer(kinds.result, number, this.#greet(hello));
+      return this.#wire.tell({ kind: kinds.result, number, value: encode(this.#greet(hello as Hello)) });
     }
-    const call = new RunningCall(this, number, timeoutMs);
+    if (number === ownCall) return this.#pong();
+    const call = new RunningCall(this, message, now);
+    const mayRefuse = this.#marksUrgency && kind !== kinds.urgentCall;
     this.#running.set(number, call);
-    this.#continue(call, () => this.#begin(call, value));
+    this.#arrivals.add(call, mayRefuse ? call.deadline : Number.POSITIVE_INFINITY, now);
   }
 
-  #greet(hello: unknown): Welcome {
-    const { version, name } = hello as Readonly<Record<string, unknown>>;
+  #pong(): void {
+    this.#readThrottle.charge(1, 0);
+    this.#wire.tell({ kind: kinds.result, number: ownCall, value: nothing });
+  }
+
+  #cancel(number: number): void {
+    const call = this.#running.get(number);
+    call?.abort();
+    if (call && this.#arrivals.remove(call)) this.#forget(call);
+    this.#wire.withdraw(number);
+  }
+
+  #refuse(number: number, kind: Message["kind"], neededMs: number): void {
+    this.#gateway.counts.errors++;
+    this.#wire.tell({ kind, number, timeoutMs: neededMs });
+  }
+
+  #greet({ version, name, isPaced, isLocal, lost }: Hello): Welcome {
     const { host, marks } = this.#gateway;
     if (typeof name !== "string" || !/^[a-z0-9]{1,32}$/.test(name)) throw new RangeError();
     if (version !== protocolVersion)
@@ -270,7 +328,12 @@ export class Connection implements Caller {
         `Node ${host.id} runs an earlier release than this client. Upgrade the nodes first.`,
       );
     this.id = `${this.access.name}.${name}`;
-    return { id: this.id, node: host.id, cluster: marks };
+    this.#marksUrgency = isPaced === true;
+    this.#wire.isPaced = isPaced === true && !isLocal;
+    if (this.#wire.isPaced) this.#spreader.add(this);
+    if (lost !== undefined && lost !== host.id) this.#spreader.start();
+    const abilities = { knowsUrgency: true, isPaced: this.#wire.isPaced };
+    return { id: this.id, node: host.id, cluster: marks, clients: this.#spreader.size, ...abilities };
   }
 
   #begin(call: RunningCall, bytes: Uint8Array): unknown {
@@ -283,7 +346,9 @@ export class Connection implements Caller {
     call.bytes = cost;
     call.countIn(this.#callMemory);
     this.#runningBytes += cost;
-    if (this.#running.size > remoteLimits.callsMax + remoteLimits.pollsMax) throw tooMany();
+    if (call.isExpress) this.#expressBytes += cost;
+    if (this.#running.size - this.#arrivals.size > remoteLimits.callsMax + remoteLimits.pollsMax)
+      throw tooMany();
     const method = this.#gateway.method(name);
     if (!(method instanceof Promise)) return this.#run(call, name, method, argument);
     const since = host.clock.now();
@@ -311,25 +376,25 @@ export class Connection implements Caller {
       }
     } else {
       call.timeoutMs = Math.min(call.timeoutMs, remoteLimits.callMsMax);
-      if (this.#running.size - this.#polls > remoteLimits.callsMax) throw tooMany();
+      if (this.#running.size - this.#arrivals.size - this.#polls > remoteLimits.callsMax) throw tooMany();
     }
     return method.run(argument, call);
   }
 
   /** Takes a call's next step, which is a function, or sends its result. */
-  #continue(call: RunningCall, next: unknown): void {
+  #continue(call: RunningCall, next: unknown, now: number): void {
     try {
       let result = next;
       while (typeof result === "function" && !call.isAborted) result = result();
       if (result instanceof Promise) {
         const resume = (later: unknown): void => {
           if (this.closed.aborted) return;
-          this.#ready.add([call, later]);
+          (call.isExpress ? this.#readyExpress : this.#ready).add([call, later]);
           this.#work();
         };
         return void result.then(resume, (error: unknown) => this.#fail(call, error));
       }
-      if (!call.isAborted) this.#answer(kinds.result, call.number, result);
+      if (!call.isAborted) this.#answer(kinds.result, call, result, now);
       this.#forget(call);
     } catch (error) {
       this.#fail(call, error);
@@ -342,29 +407,34 @@ export class Connection implements Caller {
     this.#gateway.counts.errors++;
     // Another node can still run the call.
     if (error instanceof StoppedError || error instanceof DiskError) this.close(error);
-    else this.#answer(kinds.error, call.number, sentError(error));
+    else this.#answer(kinds.error, call, sentError(error), this.#gateway.host.clock.now());
   }
 
   #forget(call: RunningCall): void {
     const { number, isPoll, bytes } = call;
     call.countIn(undefined);
     this.#running.delete(number);
+    if (call.isExpress) this.#expressBytes -= bytes;
     this.#polls -= Number(isPoll);
     if (isPoll) this.#pollBytes -= bytes;
     else this.#runningBytes -= bytes;
   }
 
-  #answer(kind: Message["kind"], number: number, result: unknown): void {
+  #answer(kind: Message["kind"], call: RunningCall, result: unknown, now: number): void {
     const value = encodePooled(result);
-    this.#throttle.charge(0, value.length);
-    this.#writer.add({ kind, number, value });
+    const isSide = value.length <= shortBytes;
+    const lane = call.kind === kinds.urgentCall ? "urgent" : isSide ? "side" : "main";
+    const refuseAt = call.kind === kinds.readingCall ? call.deadline : Number.POSITIVE_INFINITY;
+    this.#count(call, 0, value.length);
+    this.#wire.send({ kind, number: call.number, value, lane, refuseAt }, now);
   }
 
   /** Tells the client the reason, if there is one. */
   close(reason?: Error): void {
     if (this.closed.aborted) return;
-    if (reason) this.#writer.add({ kind: kinds.error, number: 0, value: encode(sentError(reason)) });
-    this.#writer.flush();
+    if (reason) this.#wire.tell({ kind: kinds.error, number: 0, value: encode(sentError(reason)) });
+    this.#wire.flush();
+    this.#spreader.remove(this);
     this.#carrier.close();
     this.#cancelPause?.();
     this.access.ended?.removeEventListener("abort", this.#onAccessEnded);

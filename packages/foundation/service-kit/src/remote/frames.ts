@@ -5,7 +5,30 @@ import { values } from "@coterie/state-machine";
 /** A gateway serves clients of this version and of all earlier ones. */
 export const protocolVersion = 1;
 
-export const kinds = { call: 1, cancel: 2, result: 3, error: 4 } as const;
+/** The kinds above 4 are sent only if the welcome has announced them, so earlier releases never see them. */
+export const kinds = {
+  call: 1,
+  /** Also discards the pieces with this number. */
+  cancel: 2,
+  result: 3,
+  error: 4,
+  /** A call that goes before the others, as does its answer. */
+  urgentCall: 5,
+  /** A call without an effect, so a `BusyError` may replace its answer. */
+  readingCall: 6,
+  /** A part of a value, with the whole length in place of the time limit. The last part has the value's own kind. */
+  piece: 7,
+  /** Asks for a receipt. */
+  probe: 8,
+  receipt: 9,
+  /** With the number 1, the client sends only short urgent calls, until it gets the number 0. */
+  hold: 10,
+  /** Asks the client to look for a node that has at most as many clients as the value says. From a client: it has found one. */
+  move: 11,
+  /** Short forms of `BusyError`, so that refusals do not fill a slow link. They have the needed time in place of the limit. */
+  busyGateway: 12,
+  busyConnection: 13,
+} as const;
 export type Kind = (typeof kinds)[keyof typeof kinds];
 
 export const remoteLimits = {
@@ -32,6 +55,20 @@ export interface Message {
   readonly value?: Uint8Array;
 }
 
+/** The number of `hello` and of pings. */
+export const ownCall = 0xffff_ffff;
+
+export interface Hello {
+  readonly version: number;
+  readonly name: string;
+  /** Whether the client knows all kinds of messages. */
+  readonly isPaced?: boolean;
+  /** Whether the client can reach only this node, on its own machine. Such a connection needs no pacing. */
+  readonly isLocal?: boolean;
+  /** The node that the client has lost. */
+  readonly lost?: string | undefined;
+}
+
 /** The result of the call `hello`, with which every connection begins. */
 export interface Welcome {
   /** The client's name in sessions. It is the same on every node. */
@@ -39,13 +76,19 @@ export interface Welcome {
   readonly node: string;
   /** Gateways of one cluster have one of these texts in common. */
   readonly cluster: readonly string[];
+  /** Whether the node knows urgent calls and reading calls. */
+  readonly knowsUrgency?: boolean;
+  /** Whether the connection uses pieces, receipts, holds and moves. */
+  readonly isPaced?: boolean;
+  /** The node's clients that can move, including this one. */
+  readonly clients?: number;
 }
 
 const codec = values<unknown>();
 export const encode: (value: unknown) => Uint8Array = codec.encode;
 export const decode: (bytes: Uint8Array) => unknown = codec.decode;
 
-const headerBytes = 13;
+export const headerBytes = 13;
 const noLimit = 0xffff_ffff;
 /** A frame is sent when it has this size or this many messages, so that the receiver's event loop stays free. */
 const frameBytes = 256 * 1024;

@@ -6,6 +6,7 @@ import { type Caller, Connection, type GatewayLimits, type Method, type Methods 
 import { remoteLimits } from "./frames.ts";
 import { publicMarkOf } from "./public-mark.ts";
 import { RequestMemory } from "./request-memory.ts";
+import { Spreader } from "./spreader.ts";
 import { defaultLimits } from "./throttle.ts";
 import { Turns } from "./turns.ts";
 
@@ -31,6 +32,7 @@ export class Gateway implements Disposable {
   readonly limits: GatewayLimits;
   readonly turns: Turns;
   readonly #memory: RequestMemory;
+  readonly #spreader: Spreader;
   readonly counts = { calls: 0, errors: 0, throttled: 0, dropped: 0 };
   readonly #services: GatewayOptions["services"];
   readonly #methods: Map<string, Method> = new Map();
@@ -48,6 +50,7 @@ export class Gateway implements Disposable {
     this.limits = { ...defaultLimits, ...limits };
     this.turns = new Turns(host.clock);
     this.#memory = new RequestMemory(memoryBytes);
+    this.#spreader = new Spreader(host.clock);
     this.#services = services;
     this.#unmeasure = host.measure?.("gateway", () => {
       const totals = Object.entries(this.counts).map(([name, count]) => [`${name}_total`, count]);
@@ -58,6 +61,11 @@ export class Gateway implements Disposable {
   /** The budget that HTTP requests share with the connections. A new member would change the type that programs know. */
   static memoryOf(gateway: Gateway): RequestMemory {
     return gateway.#memory;
+  }
+
+  /** Lets clients move to nodes that have fewer. Call it when a node has joined or returned. */
+  static spread(gateway: Gateway): void {
+    gateway.#spreader.start();
   }
 
   /** The number of connections. */
@@ -71,7 +79,7 @@ export class Gateway implements Disposable {
 
   /** Serves a client that has proven its access. */
   accept(carrier: Carrier, access: Access): void {
-    const connection = new Connection(this, this.#memory, carrier, access, () =>
+    const connection = new Connection(this, this.#memory, this.#spreader, carrier, access, () =>
       this.#connections.delete(connection),
     );
     this.#connections.set(connection, carrier);

@@ -3,36 +3,35 @@ import {
   type Clock,
   errorText,
   OptionError,
+  Patience,
   type Random,
   StoppedError,
-  sleep,
-  type Wait,
   type WaitFailures,
   Waiting,
-  within,
   withoutContext,
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
 import type { Carrier } from "./carrier.ts";
-import {
-  AccessDeniedError,
-  ClusterChangedError,
-  type ErrorClasses,
-  receivedError,
-  type SentError,
-} from "./errors.ts";
+import { AccessDeniedError, ClusterChangedError, receivedError } from "./errors.ts";
 import {
   decode,
   encode,
-  FrameWriter,
+  type Hello,
   kinds,
-  messagesIn,
+  type Message,
   protocolVersion,
   remoteLimits,
   type Welcome,
 } from "./frames.ts";
-import { type OpenCall, OpenCalls } from "./open-calls.ts";
+import { Line, type LineOwner } from "./line.ts";
+import { Move } from "./move.ts";
+import { type CallOptions, kindOf, type OpenCall, OpenCalls } from "./open-calls.ts";
+import { errorIn, refusal } from "./refusals.ts";
+import { Search } from "./search.ts";
+import { shortBytes } from "./wire.ts";
+
+export type { CallOptions };
 
 export interface LinkOptions {
   /** Its wake-ups must not keep the process running. */
@@ -46,45 +45,20 @@ export interface LinkOptions {
   readonly keepAlive?: (isNeeded: boolean) => void;
   /** Gets the reports about a lost connection, until `Link.report` is replaced. */
   readonly warn?: (text: string) => void;
-  /** How long a gateway may be silent while a call waits. Default: 3,000. */
+  /** The time within which the link leaves a silent gateway while a call or a poll waits. Default: 3,000. */
   readonly silenceMs?: number;
-}
-
-export interface CallOptions extends Wait {
-  /** Whether the call changes something. Its errors then have `mayCommit` if a gateway may have run it. */
-  readonly isChange?: boolean;
-  /** Lets the call fail if its connection ends, because sending it again could apply it twice. */
-  readonly isOnce?: boolean;
-  /** Sends the call before those that wait for room. For renewals. */
-  readonly isUrgent?: boolean;
-  /** Whether the gateway answers only when it has news. A poll has no default time limit. */
-  readonly isPoll?: boolean;
-  /** Lets the process exit while the call waits. */
-  readonly isBackground?: boolean;
-  /** The classes of the errors that the method throws, in addition to those of a log. */
-  readonly errors?: ErrorClasses;
+  /** Whether `dial` leads to one node on this machine. The link then makes one attempt at a time, and does not pace its data. */
+  readonly isLocal?: boolean;
 }
 
 const defaultTimeoutMs = 10_000;
-const dialMs = 5_000;
-const backoffMs = { first: 20, max: 1_000 };
-/** The slowest network that a client waits for: 1 MB/s. */
-const slowBytesPerMs = 1_000;
+const answerBytesMax = 2 ** 30;
+/** The first guess of how long one megabyte takes on a slow link. */
+const megabyteMs = 4_000;
 /** A link without a connection warns after this time, and then repeats the warning. */
 const outageMs = { first: 5_000, again: 60_000 };
-/** The number of `hello` and of pings. */
-const ownCall = 0xffff_ffff;
-const ping: Uint8Array = encode(["ping", null]);
-
-interface Connection {
-  readonly carrier: Carrier;
-  readonly writer: FrameWriter;
-  readonly welcomed: PromiseWithResolvers<Welcome>;
-  isReady: boolean;
-  heardAt: number;
-  /** When the oldest unanswered ping was sent. */
-  pingedAt: number | undefined;
-}
+/** Ends the wait of a call whose deadline has moved. */
+const extended: Error = new Error("The call has more time.");
 
 /**
  * A client's one connection to a cluster. If the connection ends or falls silent, the link connects again, and sends all open
@@ -94,8 +68,11 @@ export class Link implements Disposable {
   readonly clock: Clock;
   readonly random: Random;
   readonly #options: LinkOptions;
-  readonly #hello: Uint8Array;
-  readonly #calls: OpenCalls<CallOptions> = new OpenCalls();
+  readonly #hello: Hello;
+  readonly #calls: OpenCalls = new OpenCalls((call, ms) => this.#refuse(call, refusal("window", ms)));
+  readonly #lineOwner: LineOwner;
+  readonly #search: Search;
+  readonly #move: Move;
   readonly #waiting: Waiting<unknown>;
   readonly #stop: AbortController = new AbortController();
   /** Aborted when the link is closed, or when a gateway has refused it for good. */
@@ -109,15 +86,11 @@ export class Link implements Disposable {
   readonly #counts = { calls: 0, resent: 0, connections: 0, failures: 0 };
   /** Set from the first attempt to connect again until an attempt succeeds. */
   #outage: { readonly since: number; warnedAt?: number } | undefined;
-  #connection: Connection | undefined;
+  #line: Line | undefined;
   #welcome: Welcome | undefined;
-  #isConnecting = false;
-  /** The attempts to connect since a gateway last answered a call. */
-  #attempts = 0;
+  #tripMs: number | undefined;
   #problem = "";
   #holds = 0;
-  #checkAt: number = Number.POSITIVE_INFINITY;
-  #cancelCheck: Cancel = () => {};
 
   constructor(options: LinkOptions) {
     this.clock = options.clock;
@@ -125,7 +98,41 @@ export class Link implements Disposable {
     this.#options = options;
     this.#waiting = new Waiting(options.clock);
     const name = options.name ?? [0, 0, 0].map(() => options.random.uint32().toString(36)).join("");
-    this.#hello = encode(["hello", { version: protocolVersion, name }]);
+    const { clock, random, isLocal = false, silenceMs = 3_000 } = options;
+    const onChange = (): void => this.#sendCalls();
+    this.#hello = { version: protocolVersion, name, isPaced: true, isLocal };
+    this.#lineOwner = {
+      clock,
+      // A local client has no other node to find, so it waits for the whole time.
+      silenceMs: isLocal ? 1.5 * silenceMs : silenceMs,
+      bytesMax: answerBytesMax,
+      uploadPatience: new Patience(megabyteMs),
+      isWaiting: () => (isLocal ? this.#calls.awaitsAnswer : this.#waiting.size > 0),
+      sentBytes: () => this.#calls.sentBytes,
+      sending: (call, now) => this.#onSending(call, now),
+      refuse: (call, ms) => {
+        call.sendings--;
+        this.#refuse(call, refusal("upload", ms));
+      },
+      onMessage: (message) => this.#onMessage(message),
+      onChange,
+      onEnded: (error) => (isFinal(error) ? this.stop(error) : this.#drop(errorText(error))),
+    };
+    this.#search = new Search({
+      clock,
+      random,
+      hasChoice: !isLocal,
+      isWanted: () => this.#waiting.size > 0,
+      isHeld: () => this.#holds > 0,
+      open: (signal) => this.#open(signal, this.node),
+      onFound: (line) => this.#use(line),
+      onFailed: (error) => (isFinal(error) ? this.stop(error) : this.#onFailedAttempt(error)),
+    });
+    this.#move = new Move({ clock, open: (signal) => this.#open(signal, undefined), onChange });
+  }
+
+  get #isConnected(): boolean {
+    return this.#line?.isSilent === false;
   }
 
   /** The client's name in sessions. It is known once a call has succeeded. */
@@ -150,7 +157,7 @@ export class Link implements Disposable {
 
   metrics(): Readonly<Record<string, number>> {
     const { calls, resent, connections, failures } = this.#counts;
-    const now = { connected: Number(this.#connection?.isReady === true), calls_open: this.#waiting.size };
+    const now = { connected: Number(this.#isConnected), calls_open: this.#waiting.size };
     const outage = {
       disconnected_seconds: this.#outageSeconds,
       connection_failures_total: failures,
@@ -176,7 +183,7 @@ export class Link implements Disposable {
 
   /**
    * Calls a method of the gateway, such as `store.read`. The time limit is 10 s by default. Throws the method's errors,
-   * `TimeoutError`, `StoppedError`, `AccessDeniedError`, `CommandTooLargeError`, `NotKeptError`, or the signal's reason.
+   * `TimeoutError`, `BusyError`, `StoppedError`, `AccessDeniedError`, `CommandTooLargeError`, `NotKeptError`, or the signal's reason.
    */
   async call<Result>(method: string, argument: unknown, options: CallOptions = {}): Promise<Result> {
     const { timeoutMs = options.isPoll ? Number.POSITIVE_INFINITY : defaultTimeoutMs } = options;
@@ -187,26 +194,38 @@ export class Link implements Disposable {
     const value = (options.isPoll ? encode : encodePooled)([method, argument]);
     if (value.length > remoteLimits.callBytesMax)
       throw new CommandTooLargeError(value.length, remoteLimits.callBytesMax);
-    const call = this.#calls.add(value, this.clock.now() + timeoutMs, options);
+    const now = this.clock.now();
+    const call = this.#calls.add(value, now, timeoutMs, options);
     const release = options.isBackground ? undefined : this.hold();
-    const answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
+    let answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
     this.#counts.calls++;
-    this.#sendCalls();
+    this.#calls.enqueue(call, now);
+    this.#sendCalls(now);
     try {
-      return (await answer) as Result;
+      for (;;)
+        try {
+          return (await answer) as Result;
+        } catch (error) {
+          if (error !== extended) throw error;
+          if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, mayCommit(call));
+          answer = this.#waiting.wait(call.number, options, call.deadline - this.clock.now(), this.#failures);
+        }
     } finally {
       release?.();
     }
   }
 
   readonly #failures: WaitFailures = {
-    timedOut: (number, timeoutMs) => this.timedOut(timeoutMs, this.#giveUp(number)),
+    timedOut: (number) => {
+      const { deadline, timeoutMs } = this.#calls.get(number)!;
+      return deadline > this.clock.now() ? extended : this.timedOut(timeoutMs, this.#giveUp(number));
+    },
     aborted: (number) => void this.#giveUp(number),
   };
 
   /** The log's `TimeoutError`, with what this link knows about the cause. */
   timedOut(timeoutMs: number, mayCommit: boolean): Error {
-    const why = this.#connection?.isReady
+    const why = this.#isConnected
       ? `Node ${this.node} is connected: is a majority of the voters up?`
       : `No node is connected: ${this.#problem || "the client is still connecting"}.`;
     const outcome = mayCommit ? "It may still take effect." : "It has no effect: retry it.";
@@ -218,54 +237,82 @@ export class Link implements Disposable {
   /** Returns whether the call may take effect. */
   #giveUp(number: number): boolean {
     const call = this.#calls.get(number)!;
-    if (call.isSent) this.#connection?.writer.add({ kind: kinds.cancel, number });
+    if (call.isSent && !this.#withdraw(call)) this.#line?.wire.tell({ kind: kinds.cancel, number });
     this.#calls.delete(call);
     // After the timer has dealt with the other calls that are due.
     queueMicrotask(() => this.#sendCalls());
-    return call.options.isChange === true && call.sendings > 0;
+    return mayCommit(call);
   }
 
-  #sendCalls(): void {
-    const connection = this.#connection;
-    if (!connection?.isReady) return void (this.#waiting.size > 0 && withoutContext(() => this.#connect()));
-    const now = this.clock.now();
-    for (let call = this.#calls.nextToSend(now); call; call = this.#calls.nextToSend(now)) {
-      const { number, value, deadline, options } = call;
-      if (call.sendings > 1) this.#counts.resent++;
-      const timeoutMs = Math.min(
-        Math.max(0, deadline - now),
-        options.isPoll ? Infinity : remoteLimits.callMsMax,
-      );
-      connection.writer.add({ kind: kinds.call, number, timeoutMs, value });
-    }
-    if (this.#calls.awaitsAnswer) this.#checkBy(now + this.#silenceMs / 3);
+  /** Takes a call back if it has not left completely. Returns true if so. */
+  #withdraw(call: OpenCall): boolean {
+    const isWithdrawn = this.#line?.wire.withdraw(call.number) === true;
+    if (isWithdrawn) call.sendings--;
+    return isWithdrawn;
   }
 
-  /** Connects for as long as calls wait. An idle client connects at its next call, so a restart causes no rush. */
-  async #connect(): Promise<void> {
-    if (this.#isConnecting) return;
-    this.#isConnecting = true;
-    const { clock, random } = this.#options;
-    while (this.#waiting.size > 0 && !this.#connection?.isReady && !this.stopped.aborted) {
-      if (this.#welcome) this.#outage ??= { since: clock.now() };
-      const pauseMs = Math.min(backoffMs.max, backoffMs.first * 2 ** (this.#attempts - 1));
-      try {
-        if (this.#attempts++ > 0) await sleep(clock, pauseMs * (0.5 + random.float() / 2), this.stopped);
-        await this.#open();
-      } catch (error) {
-        if (error instanceof AccessDeniedError || error instanceof OptionError) this.stop(error);
-        else this.#drop(errorText(error));
-        if (!this.stopped.aborted) this.#onFailedAttempt();
+  #refuse(call: OpenCall, error: Error): void {
+    this.#calls.delete(call);
+    this.#waiting.refuse(call.number, error);
+  }
+
+  #sendCalls(now: number = this.clock.now()): void {
+    const line = this.#line;
+    if (this.stopped.aborted) return;
+    if (line === undefined || line.isSilent) return this.#connect(now);
+    if (this.#outage) this.#onConnected();
+    const { target } = this.#move;
+    if (target && !this.#calls.awaitsAnswer) {
+      if (!target.isClosed && this.#mayLeave(line)) {
+        line.wire.tell({ kind: kinds.move, number: 0 });
+        return this.#use(this.#move.take());
       }
+      this.#move.stop();
     }
-    this.#isConnecting = false;
+    const isMoving = this.#move.target !== undefined;
+    for (
+      let call = this.#calls.nextToSend(now, isMoving);
+      call;
+      call = this.#calls.nextToSend(now, isMoving)
+    ) {
+      if (call.sendings > 1) this.#counts.resent++;
+      if (call.options.isPinned) line.isPinned = true;
+      call.kind = line.welcome.knowsUrgency ? kindOf(call.options) : kinds.call;
+      line.wire.send(call, now);
+    }
+    line.watch(now);
+  }
+
+  /** Returns the time limit for the gateway. */
+  #onSending(call: OpenCall, now: number): number {
+    const { isPoll, isUrgent, isPatient = isUrgent } = call.options;
+    if (isPatient && call.value.length > shortBytes && call.sendings === 1)
+      call.deadline = now + call.timeoutMs;
+    call.sentAt = now;
+    return Math.min(Math.max(0, call.deadline - now), isPoll ? Infinity : remoteLimits.callMsMax);
+  }
+
+  /**
+   * Looks for a node for as long as calls wait. An idle client connects at its next call, so a restart causes no rush. A silent
+   * connection stays open in the meantime, and continues if it answers first.
+   */
+  #connect(now: number): void {
+    if (this.#waiting.size === 0) return;
+    if (this.#line && !this.#outage) {
+      this.#problem = `node ${this.node} did not answer`;
+      this.#search.endBackoff();
+    }
+    if (this.#welcome) this.#outage ??= { since: now };
+    this.#move.stop();
+    this.#search.start(this.#line?.tripMs ?? this.#tripMs);
   }
 
   get #outageSeconds(): number {
     return this.#outage ? Math.round((this.clock.now() - this.#outage.since) / 1_000) : 0;
   }
 
-  #onFailedAttempt(): void {
+  #onFailedAttempt(error: unknown): void {
+    this.#problem = errorText(error).replace(/\.$/, "");
     this.#counts.failures++;
     const outage = this.#outage;
     if (outage === undefined) return;
@@ -279,145 +326,118 @@ export class Link implements Disposable {
     );
   }
 
-  async #open(): Promise<void> {
-    const { clock, dial } = this.#options;
-    const late = new AbortController();
-    const inTime = <Value>(step: Promise<Value>, timeoutMs: number): Promise<Value> =>
-      within(clock, step, { signal: this.stopped, timeoutMs }, () => new Error("a node did not answer"));
-    const dialing = dial(late.signal);
-    const carrier = await inTime(dialing, dialMs).catch((error: unknown) => {
-      late.abort();
-      dialing.then((unused) => unused.close()).catch(() => {});
-      throw error;
-    });
-    const connection: Connection = {
-      carrier,
-      writer: new FrameWriter((frame) => carrier.send(frame)),
-      welcomed: Promise.withResolvers(),
-      isReady: false,
-      heardAt: clock.now(),
-      pingedAt: undefined,
-    };
-    this.#connection = connection;
-    carrier.listen({
-      frame: (frame) => this.#connection === connection && this.#onFrame(connection, frame),
-      closed: (reason) => this.#connection === connection && this.#drop(reason),
-    });
-    connection.writer.add({ kind: kinds.call, number: ownCall, value: this.#hello });
-    const welcome = await inTime(connection.welcomed.promise, this.#silenceMs);
-    if (this.#connection !== connection) return;
-    const earlier = this.#welcome;
+  async #open(signal: AbortSignal, lost: string | undefined): Promise<Line> {
+    const line = new Line(this.#lineOwner, await this.#options.dial(signal));
+    if (signal.aborted) line.close();
+    signal.throwIfAborted();
+    signal.addEventListener("abort", () => line.close());
+    await line.greet({ ...this.#hello, lost });
+    return line;
+  }
+
+  #isSameCluster({ cluster }: Welcome): boolean {
+    return this.marks.length === 0 || this.marks.some((mark) => cluster.includes(mark));
+  }
+
+  #use(line: Line): void {
+    const { welcome } = line;
+    if (line.isClosed) return this.#sendCalls();
+    this.#leave();
+    this.#line = line;
     // Sessions, leases and positions mean something else in another cluster.
-    if (earlier?.cluster.length && !earlier.cluster.some((mark) => welcome.cluster.includes(mark)))
+    if (!this.#isSameCluster(welcome))
       return this.stop(
         new ClusterChangedError(
-          `The client was connected to node ${earlier.node}, and has now reached node ${welcome.node} of another cluster. If the cluster was restored or recovered, restart the client. Otherwise, make all nodes behind the address one cluster.`,
+          `The client was connected to node ${this.node}, and has now reached node ${welcome.node} of another cluster. If the cluster was restored or recovered, restart the client. Otherwise, make all nodes behind the address one cluster.`,
         ),
       );
-    if (this.#outage?.warnedAt !== undefined)
-      this.report(
-        "info",
-        `The client is connected again after ${this.#outageSeconds} s, to node ${welcome.node}.`,
-      );
-    this.#outage = undefined;
     this.#welcome = welcome;
     this.#counts.connections++;
-    connection.isReady = true;
-    this.#checkBy(clock.now() + remoteLimits.pingMs);
+    line.use();
     this.#sendCalls();
   }
 
-  #onFrame(connection: Connection, frame: Uint8Array): void {
-    connection.heardAt = this.clock.now();
-    connection.pingedAt = undefined;
-    try {
-      for (const { kind, number, value } of messagesIn(frame)) {
-        const call = this.#calls.get(number);
-        if (call?.isSent) this.#onAnswer(call, kind === kinds.error, decode(value));
-        else if (kind === kinds.error && number === 0) throw receivedError(decode(value) as SentError);
-        else if (number === ownCall && !connection.isReady)
-          connection.welcomed.resolve(decode(value) as Welcome);
-      }
-    } catch (error) {
-      return error instanceof AccessDeniedError || error instanceof OptionError
-        ? this.stop(error)
-        : this.#drop(errorText(error));
-    }
-    if (connection.isReady) this.#sendCalls();
+  #onConnected(): void {
+    if (this.#outage?.warnedAt !== undefined)
+      this.report(
+        "info",
+        `The client is connected again after ${this.#outageSeconds} s, to node ${this.node}.`,
+      );
+    this.#outage = undefined;
+    this.#search.stop();
   }
 
-  #onAnswer(call: OpenCall<CallOptions>, isError: boolean, value: unknown): void {
+  /** Whether the client would lose nothing with this connection, once its calls have their answers. */
+  #mayLeave({ isPinned, wire }: Line): boolean {
+    if (isPinned || wire.isReceiving || wire.queuedBytes > 0) return false;
+    return !this.#calls.all().some(({ isSent, options }) => isSent && options.isPoll && options.isChange);
+  }
+
+  #onMessage(message: Required<Message>): void {
+    const { kind, number, value } = message;
+    const call = this.#calls.get(number);
+    if (call?.isSent && kind !== kinds.cancel) this.#onAnswer(call, message);
+    else if (kind === kinds.move && this.#mayLeave(this.#line!)) {
+      const clientsMax = decode(value) as number;
+      void this.#move.start(
+        ({ welcome }) =>
+          welcome.node !== this.node &&
+          this.#isSameCluster(welcome) &&
+          (welcome.clients ?? Infinity) <= clientsMax,
+      );
+    }
+  }
+
+  #onAnswer(call: OpenCall, message: Required<Message>): void {
     const { number, options, sendings, deadline } = call;
-    this.#attempts = 0;
-    const error = isError ? receivedError(value as SentError, options.errors) : undefined;
+    this.#search.endBackoff();
+    const error = errorIn(message, options.errors);
+    const value = error ? undefined : decode(message.value);
     const now = this.clock.now();
     const wasCutShort = !options.isPoll && now - call.sentAt > 0.9 * remoteLimits.callMsMax && now < deadline;
     const mayRepeat = !options.isOnce || (error as { readonly mayCommit?: boolean })?.mayCommit === false;
-    if (error?.name === "TimeoutError" && wasCutShort && mayRepeat) return this.#calls.sendAgain(call);
+    if (error?.name === "TimeoutError" && wasCutShort && mayRepeat) return this.#calls.enqueue(call, now);
     this.#calls.delete(call);
     if (error === undefined) return this.#waiting.answer(number, value);
     // This attempt may have had no effect, but an earlier one may have had.
     this.#waiting.refuse(number, options.isChange && sendings > 1 ? withMayCommit(error, true) : error);
   }
 
-  get #silenceMs(): number {
-    return this.#options.silenceMs ?? 3_000;
-  }
-
-  #checkBy(at: number): void {
-    if (at >= this.#checkAt) return;
-    this.#cancelCheck();
-    this.#checkAt = at;
-    this.#cancelCheck = this.clock.wake(at, () => this.#check());
-  }
-
-  /** Silence counts only from a ping, because this process may have been the one that was blocked. */
-  #check(): void {
-    this.#checkAt = Number.POSITIVE_INFINITY;
-    const connection = this.#connection;
-    if (!connection?.isReady) return;
-    const now = this.clock.now();
-    const quietMs = this.#calls.awaitsAnswer ? this.#silenceMs / 3 : remoteLimits.pingMs;
-    if (now < connection.heardAt + quietMs) return this.#checkBy(connection.heardAt + quietMs);
-    if (connection.pingedAt === undefined)
-      connection.writer.add({ kind: kinds.call, number: ownCall, value: ping });
-    connection.pingedAt ??= now;
-    // A ping waits behind the large calls that are on their way.
-    const patienceMs = (2 / 3) * this.#silenceMs + this.#calls.sentBytes / slowBytesPerMs;
-    if (now >= connection.pingedAt + patienceMs) this.#drop(`node ${this.node} did not answer`);
-    else this.#checkBy(Math.min(connection.pingedAt + patienceMs, now + this.#silenceMs));
-  }
-
   #drop(problem: string): void {
-    const connection = this.#connection;
-    if (!this.stopped.aborted) this.#problem = problem.replace(/\.$/, "");
-    this.#connection = undefined;
-    for (const call of this.#calls.all().filter(({ isSent, options }) => isSent && options.isOnce)) {
+    this.#problem = problem.replace(/\.$/, "");
+    this.#leave();
+    this.#sendCalls();
+  }
+
+  /** Closes the connection, and prepares its calls for the next one. */
+  #leave(): void {
+    const line = this.#line;
+    if (line === undefined) return;
+    for (const call of this.#calls.all()) {
+      if (!call.isSent || this.#withdraw(call) || !call.options.isOnce) continue;
       const message = `The connection has ended before the answer: ${this.#problem}. The call may have taken effect.`;
       this.#calls.delete(call);
       this.#waiting.refuse(call.number, new StoppedError(message, { mayCommit: true }));
     }
-    this.#calls.sendAllAgain();
-    connection?.carrier.close();
-    connection?.welcomed.reject(new Error(problem));
-    if (!this.stopped.aborted) this.#sendCalls();
+    this.#line = undefined;
+    this.#tripMs = line.tripMs;
+    this.#calls.enqueueAll(this.clock.now());
+    this.#move.stop();
+    line.close();
   }
 
   /** Ends the link for good. Open and later calls fail with this error. */
   stop(error: Error): void {
     if (this.stopped.aborted) return;
     for (const call of this.#calls.all()) {
+      this.#withdraw(call);
       this.#calls.delete(call);
-      this.#waiting.refuse(
-        call.number,
-        withMayCommit(error, call.options.isChange === true && call.sendings > 0),
-      );
+      this.#waiting.refuse(call.number, withMayCommit(error, mayCommit(call)));
     }
     this.#waiting.refuseAll(() => error);
-    this.#cancelCheck();
-    this.#connection?.writer.flush();
+    this.#search.stop();
     withoutContext(() => this.#stop.abort(error));
-    this.#drop(error.message);
+    this.#leave();
     if (this.#holds > 0) this.#options.keepAlive?.(false);
     this.#holds = -1;
   }
@@ -427,6 +447,12 @@ export class Link implements Disposable {
     this.stop(new StoppedError("The client was closed."));
   }
 }
+
+const mayCommit = ({ options, sendings }: OpenCall): boolean => options.isChange === true && sendings > 0;
+
+/** Whether other nodes would refuse the client too. */
+const isFinal = (error: unknown): error is Error =>
+  error instanceof AccessDeniedError || error instanceof OptionError;
 
 /** Returns a copy of an error, because several calls may fail with it. */
 function withMayCommit(error: Error, mayCommit: boolean): Error {

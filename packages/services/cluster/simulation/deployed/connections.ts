@@ -38,6 +38,7 @@ function withEnd(carrier: Carrier, onEnd: () => void): Carrier {
     listen: (listener) =>
       carrier.listen({
         frame: (frame) => listener.frame(frame),
+        bytes: () => listener.bytes?.(),
         closed(reason) {
           onEnd();
           listener.closed(reason);

@@ -9,7 +9,7 @@ import {
   systemClock,
   withoutContext,
 } from "@coterie/host";
-import { type Carrier, Link } from "@coterie/service-kit/remote";
+import { Link, type LinkOptions } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "../errors.ts";
 import type { LocalNode } from "./node-view.ts";
 
@@ -27,13 +27,16 @@ export function onlyOnNodes(what: string, local: LocalNode | undefined): Error {
 export const warn = (text: string): void => withoutContext(() => emitWarning(text));
 
 /** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
-export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>, name?: string): Link {
+export function createLink(
+  dial: LinkOptions["dial"],
+  options: Pick<LinkOptions, "name" | "isLocal"> = {},
+): Link {
   const timer = withoutContext(() => setInterval(() => {}, 2 ** 30).unref());
   const link = new Link({
     clock: systemClock({ keepAlive: false }),
     random: seededRandom(crypto.randomUUID()),
     dial,
-    name,
+    ...options,
     keepAlive: (isNeeded) => void (isNeeded ? timer.ref() : timer.unref()),
   });
   link.stopped.addEventListener("abort", () => clearInterval(timer));

@@ -130,7 +130,12 @@ export async function* remoteBackup(
   const request = { number, timeoutMs: Math.min(Math.ceil(timeoutMs), Number.MAX_SAFE_INTEGER) };
   try {
     for (let isFirst = true; ; isFirst = false) {
-      const options = { signal, timeoutMs: isFirst ? timeoutMs : chunkMs, errors: clusterErrors };
+      const options = {
+        signal,
+        timeoutMs: isFirst ? timeoutMs : chunkMs,
+        isPinned: true,
+        errors: clusterErrors,
+      };
       const chunk = await link.call<Uint8Array | null>("cluster.backup", { ...request, isFirst }, options);
       if (chunk === null) return;
       yield chunk;

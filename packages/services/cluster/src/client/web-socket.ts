@@ -1,8 +1,10 @@
 import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
-import { emitWarning } from "@coterie/host";
+import type { Duplex } from "node:stream";
+import { emitWarning, Patience } from "@coterie/host";
 import { AccessDeniedError, type Carrier } from "@coterie/service-kit/remote";
 import type { WebSocket } from "ws";
+import { sharedLookup } from "./name-lookup.ts";
 
 /** The path of a gateway's WebSocket below its URL, and the name of its subprotocol. */
 export const connectPath = "/coterie/v1/connect";
@@ -13,8 +15,11 @@ export const isConnectRequest = ({ url }: { readonly url?: string | undefined })
 
 /** How long a closing handshake may take. */
 const closeMs = 2_000;
+/** If a name has several addresses, Node gives up on one after this time, even if its link is only long. */
+const addressMs = 500;
 
-export function webSocketCarrier(socket: WebSocket): Carrier {
+/** `streamOf` returns the connection below the open WebSocket. */
+export function webSocketCarrier(socket: WebSocket, streamOf: () => Duplex | undefined): Carrier {
   let isClosed = false;
   let problem = "the node has closed the connection";
   socket.on("error", (error) => {
@@ -22,7 +27,17 @@ export function webSocketCarrier(socket: WebSocket): Carrier {
   });
   return {
     listen(listener) {
-      socket.on("message", (frame) => isClosed || listener.frame(frame as Buffer));
+      let hasFrame = false;
+      socket.on("message", (frame) => {
+        hasFrame = true;
+        if (!isClosed) listener.frame(frame as Buffer);
+      });
+      // This runs after the listener of `ws`. Bun reads the connection by itself.
+      if (!process.versions.bun)
+        streamOf()?.on("data", () => {
+          if (!hasFrame && !isClosed) listener.bytes?.();
+          hasFrame = false;
+        });
       socket.once("close", () => isClosed || listener.closed(problem));
     },
     send: (frame) => socket.send(frame),
@@ -51,30 +66,40 @@ export function webSocketDialer(
     );
   // Many clients with the same list spread over its nodes.
   let next = randomInt(urls.length);
+  const lookup = sharedLookup(randomInt(2 ** 16));
+  const patience = new Patience(addressMs, 8 * addressMs);
   return async (signal) => {
     const url = new URL(urls[next++ % urls.length]!);
     url.pathname = url.pathname.replace(/\/*$/, connectPath);
     const { WebSocket } = await import("ws");
     signal.throwIfAborted();
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    const connecting = { lookup, autoSelectFamilyAttemptTimeout: patience.ms };
     const socket = new WebSocket(url, subprotocol, {
+      ...connecting,
       headers,
       perMessageDeflate: false,
       maxPayload: 2 ** 30,
     });
-    const carrier = webSocketCarrier(socket);
+    let stream: Socket | undefined;
+    const carrier = webSocketCarrier(socket, () => stream);
     signal.addEventListener("abort", () => socket.terminate());
     return new Promise((resolve, reject) => {
       // The link keeps the process running for as long as it has work.
-      socket.once("upgrade", (response) => response.socket?.unref());
+      socket.once("upgrade", (response) => {
+        stream = response.socket;
+        stream?.unref();
+      });
       socket.once("open", () => {
         // Bun replaces `ws` with its own module, whose response has no socket.
         if (process.versions.bun) (socket as { _socket?: Socket })._socket?.unref?.();
         resolve(carrier);
       });
-      socket.once("error", (error: NodeJS.ErrnoException) =>
-        reject(new Error(`${url.origin}: ${error.message || error.code}`)),
-      );
+      socket.once("error", (error: NodeJS.ErrnoException) => {
+        if (error instanceof AggregateError && error.errors.some(({ code }) => code === "ETIMEDOUT"))
+          patience.expired(connecting.autoSelectFamilyAttemptTimeout);
+        reject(new Error(`${url.origin}: ${error.message || error.code}`));
+      });
       socket.once("unexpected-response", (_, { statusCode, headers }) => {
         const reason = headers["coterie-error"];
         const isDenied = reason !== undefined && (statusCode === 401 || statusCode === 403);

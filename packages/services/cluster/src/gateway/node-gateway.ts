@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { coordinationMethods } from "@coterie/coordination/remote";
-import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
+import { BusyError, type Cancel, errorText, StoppedError, type Wait, within } from "@coterie/host";
 import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
 import { queuesMethods } from "@coterie/queue/remote";
 import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
@@ -47,6 +47,8 @@ const cutOffMs = 3_000;
 const checkEveryMs = 2_000;
 /** How long a new client waits for a node that has just started, before it tries another one. */
 const catchUpMs = 1_000;
+/** The node continues to catch up for later clients. */
+const catchUpMsMax = 600_000;
 
 /** Serves this node's clients. */
 export class NodeGateway implements Disposable {
@@ -55,6 +57,7 @@ export class NodeGateway implements Disposable {
   readonly handle: HttpHandler = httpHandler(async (...request) => (await this.http()).serve(...request));
   readonly #parts: GatewayParts;
   readonly #sharers: (() => void)[] = [];
+  readonly #ignoreMembers: readonly Cancel[];
   #gateway: Gateway | undefined;
   #isStopped = false;
   /** The connections that may find another node. */
@@ -71,6 +74,9 @@ export class NodeGateway implements Disposable {
   constructor(parts: GatewayParts) {
     this.#parts = parts;
     this.tokens = tokensThrough(tokenCall(parts.tokens, localAccess));
+    this.#ignoreMembers = (["joined", "updated"] as const).map((event) =>
+      parts.cluster.membership.on(event, () => this.#gateway && Gateway.spread(this.#gateway)),
+    );
   }
 
   /** Created for the first client. */
@@ -185,7 +191,11 @@ export class NodeGateway implements Disposable {
     (await this.#sockets).handleUpgrade(request, socket, head, (opened) => {
       opened.once(
         "close",
-        this.acceptRemote(webSocketCarrier(opened), access, request.socket.remoteAddress ?? ""),
+        this.acceptRemote(
+          webSocketCarrier(opened, () => socket),
+          access,
+          request.socket.remoteAddress ?? "",
+        ),
       );
     });
   }
@@ -193,13 +203,16 @@ export class NodeGateway implements Disposable {
   /** After a start, reading the data may take minutes. A load balancer without probes sends clients here all the same. */
   #demandCaughtUp(): Promise<unknown> {
     const { closed, host } = this.gateway;
-    this.#caughtUp ??= this.#parts.catchUp({ signal: closed, timeoutMs: catchUpMs }).catch((error: Error) => {
-      // A service that cannot open must not keep the clients from the other services.
-      if (error.name !== "TimeoutError") return;
-      this.#caughtUp = undefined;
-      throw new Error(`Node ${host.id} is still catching up.`);
-    });
-    return this.#caughtUp;
+    const behind = (): Error => new Error(`Node ${host.id} is still catching up.`);
+    this.#caughtUp ??= this.#parts
+      .catchUp({ signal: closed, timeoutMs: catchUpMsMax })
+      .catch((error: Error) => {
+        // A service that cannot open must not keep the clients from the other services.
+        if (error.name !== "TimeoutError") return;
+        this.#caughtUp = undefined;
+        throw behind();
+      });
+    return within(host.clock, this.#caughtUp, { timeoutMs: catchUpMs }, behind);
   }
 
   /** Sends the clients that may find another node there, because this node closes. */
@@ -220,7 +233,8 @@ export class NodeGateway implements Disposable {
       const reading = this.#parts.barrier({ signal: this.gateway.closed, timeoutMs: cutOffMs });
       this.#isCutOff = await reading.then(
         () => false,
-        () => true,
+        // An overloaded node has its majority, and other nodes are no better off.
+        (error) => !(error instanceof BusyError),
       );
       if (this.#isCutOff) this.gateway.dismiss(this.#cutOff(), (carrier) => this.#remote.has(carrier));
       this.#cancelCheck = undefined;
@@ -230,6 +244,7 @@ export class NodeGateway implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isStopped = true;
+    for (const ignore of this.#ignoreMembers) ignore();
     for (const onStopping of this.#sharers.splice(0)) onStopping();
     this.#cancelCheck?.();
     this.#gateway?.[Symbol.dispose]();

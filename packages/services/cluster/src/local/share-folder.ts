@@ -105,7 +105,7 @@ class SharedNode implements LocalNode {
   readonly prometheus: LocalNode["prometheus"] = prometheusText;
 
   constructor(options: ClusterOptions, directory: string, name: string, found: Owner | OwnNode) {
-    this.link = createLink((signal) => this.#dial(signal), name);
+    this.link = createLink((signal) => this.#dial(signal), { name, isLocal: true });
     this.#client = clientId(name);
     this.#options = options;
     this.#directory = directory;

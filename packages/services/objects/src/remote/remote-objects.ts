@@ -137,7 +137,7 @@ class ClientPort implements Port {
     if (to === this.#address) return this.#endpoint.receive(to, message);
     this.#sentAt = this.#link.clock.now();
     if (this.#polling === undefined) this.#startPolling();
-    this.#ask("send", { to, message }, { timeoutMs: sendMs }).catch(() => {});
+    this.#ask("send", { to, message }, { timeoutMs: sendMs, isPatient: true }).catch(() => {});
   }
 
   #startPolling(): void {

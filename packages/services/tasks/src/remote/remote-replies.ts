@@ -59,12 +59,12 @@ export class RemoteReplies implements ReplyRoute {
     if (this.#acknowledged === this.#last) return;
     this.#acknowledged = this.#last;
     this.#acknowledging = this.#link
-      .call("tasks.acknowledge", this.#last, { timeoutMs: acknowledgeMs })
+      .call("tasks.acknowledge", this.#last, { timeoutMs: acknowledgeMs, isUrgent: true })
       .catch(() => {});
   }
 
   async send(to: ReplyTo, content: Content, task: string, id?: number): Promise<void> {
-    const options = { isChange: true, isBackground: "progress" in content };
+    const options = { isChange: true, isPatient: true, isBackground: "progress" in content };
     await this.#link.call("tasks.reply", { to, content, task, id }, options);
   }
 

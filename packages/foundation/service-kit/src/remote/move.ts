@@ -1,0 +1,77 @@
+import type { Cancel, Clock } from "@coterie/host";
+import type { Line } from "./line.ts";
+
+export interface MoveOwner {
+  readonly clock: Clock;
+  /** Connects to a node. The signal closes the line. */
+  open(signal: AbortSignal): Promise<Line>;
+  /** Called when `target` has changed. */
+  onChange(): void;
+}
+
+const attemptsMax = 5;
+const openMs = 30_000;
+/** New calls wait at most this long, plus two round trips, for the calls that were sent to end. */
+const drainMs = 100;
+
+/** Opens a connection to a less crowded node while the current one continues. If anything fails, the client stays. */
+export class Move {
+  /** The better connection. The link holds new calls back, and takes it once the others have their answers. */
+  target: Line | undefined;
+  readonly #owner: MoveOwner;
+  #attempt: AbortController | undefined;
+  #cancelLimit: Cancel = () => {};
+
+  constructor(owner: MoveOwner) {
+    this.#owner = owner;
+  }
+
+  /** Does nothing during a move. */
+  async start(isBetter: (line: Line) => boolean): Promise<void> {
+    if (this.#attempt) return;
+    this.#attempt = new AbortController();
+    const { signal } = this.#attempt;
+    this.#limit(openMs);
+    const line = await this.#find(isBetter, signal);
+    if (signal.aborted) return;
+    if (line === undefined) return this.stop();
+    this.target = line;
+    this.#limit(drainMs + 2 * line.tripMs);
+    this.#owner.onChange();
+  }
+
+  /** Connects until it meets a node for the second time. All failed attempts count as one node. */
+  async #find(isBetter: (line: Line) => boolean, signal: AbortSignal): Promise<Line | undefined> {
+    const met = new Set<string | undefined>();
+    while (met.size < attemptsMax && !signal.aborted) {
+      const line = await this.#owner.open(signal).catch(() => undefined);
+      if (line && isBetter(line)) return line;
+      line?.close();
+      if (met.has(line?.welcome.node)) break;
+      met.add(line?.welcome.node);
+    }
+    return undefined;
+  }
+
+  #limit(ms: number): void {
+    const { clock } = this.#owner;
+    this.#cancelLimit();
+    this.#cancelLimit = clock.wake(clock.now() + ms, () => {
+      this.stop();
+      this.#owner.onChange();
+    });
+  }
+
+  take(): Line {
+    const line = this.target!;
+    this.#attempt = undefined;
+    this.stop();
+    return line;
+  }
+
+  stop(): void {
+    this.#cancelLimit();
+    this.#attempt?.abort();
+    this.#attempt = this.target = undefined;
+  }
+}

@@ -1,0 +1,86 @@
+import type { Cancel, Clock } from "@coterie/host";
+
+export interface Movable {
+  /** Asks the client to move if it finds a node that has at most this many clients, including itself. */
+  suggestMove(clientsMax: number): void;
+}
+
+/** The pause between two rounds grows while no client moves. Beyond the maximum, the rounds end. */
+const pauseMs = { first: 1_000, growth: 1.4, max: 120_000 };
+/** How many clients are asked in one round. */
+const askedCount = { min: 2, perMove: 4, max: 200 };
+/** So few clients are no load. */
+const fewClients = 3;
+
+/**
+ * Evens out the clients after a node has returned. Only the clients can tell which nodes their addresses lead to. So a node asks a
+ * few of them to try a new connection, and asks more as long as they find nodes with fewer clients.
+ */
+export class Spreader {
+  readonly #clock: Clock;
+  /** The client that was asked last is at the end. */
+  readonly #clients: Set<Movable> = new Set();
+  readonly #asked: WeakSet<Movable> = new WeakSet();
+  #moves = 0;
+  #pauseMs = 0;
+  #cancelRound: Cancel | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get size(): number {
+    return this.#clients.size;
+  }
+
+  add(client: Movable): void {
+    this.#clients.add(client);
+  }
+
+  remove(client: Movable): void {
+    this.#clients.delete(client);
+    if (this.size === 0) this.#stop();
+  }
+
+  noteMove(client: Movable): void {
+    if (!this.#asked.has(client)) return;
+    this.#moves++;
+    this.start();
+  }
+
+  /** Call it when another node may have fewer clients, now or soon. */
+  start(): void {
+    if (this.size > 0 && !(this.#cancelRound && this.#pauseMs === pauseMs.first))
+      this.#roundIn(pauseMs.first);
+  }
+
+  #stop(): void {
+    this.#cancelRound?.();
+    this.#cancelRound = undefined;
+  }
+
+  #roundIn(ms: number): void {
+    this.#stop();
+    this.#pauseMs = ms;
+    if (ms <= pauseMs.max) this.#cancelRound = this.#clock.wake(this.#clock.now() + ms, () => this.#round());
+  }
+
+  #round(): void {
+    const { size } = this;
+    if (size <= fewClients) return this.#stop();
+    const count = Math.min(
+      askedCount.min + askedCount.perMove * this.#moves,
+      askedCount.max,
+      Math.ceil(size / 4),
+    );
+    for (const [earlier, client] of [...this.#clients].slice(0, count).entries()) {
+      this.#clients.delete(client);
+      this.#clients.add(client);
+      this.#asked.add(client);
+      // The move must be a clear gain, even if the earlier clients move too.
+      client.suggestMove(Math.floor(0.95 * size) - earlier);
+    }
+    this.#moves = 0;
+    this.#roundIn(pauseMs.growth * this.#pauseMs);
+  }
+}

@@ -1,0 +1,191 @@
+import type { Clock } from "@coterie/host";
+import { Backlog, type Place } from "./backlog.ts";
+import type { Carrier } from "./carrier.ts";
+import { FrameWriter, headerBytes, type Kind, kinds, type Message } from "./frames.ts";
+import { SendWindow } from "./send-window.ts";
+
+/** A call or an answer. */
+export interface Parcel {
+  readonly kind: Kind;
+  readonly number: number;
+  readonly value: Uint8Array;
+  /**
+   * The lanes `side` and `main` keep their order, and get equal shares of the link. An `urgent` parcel goes at once, or in the
+   * side lane if it is large.
+   */
+  readonly lane: "urgent" | "side" | "main";
+  /** The parcel is refused if it would not arrive by this time. */
+  readonly refuseAt: number;
+}
+
+export interface WireOwner<Sent> {
+  /** The largest value that may arrive. */
+  readonly bytesMax: number;
+  /** Called for each piece that leaves. Returns the time limit for the message's header. */
+  sending?(parcel: Sent, now: number): number;
+  /** The other end will never see this parcel. */
+  refuse(parcel: Sent, neededMs: number): void;
+}
+
+/** A value of this size delays others only briefly, even on a slow link. */
+export const shortBytes = 4_096;
+const laneCount = 2;
+
+/**
+ * One end of a connection. It keeps few bytes in flight, and sends large values in pieces, so that urgent messages overtake them.
+ * Until `isPaced` is set, it sends everything at once and in order.
+ */
+export class Wire<Sent extends Parcel> {
+  /** Whether both ends have agreed on pieces and receipts. */
+  isPaced = false;
+  readonly #clock: Clock;
+  readonly #owner: WireOwner<Sent>;
+  readonly #writer: FrameWriter;
+  readonly #window: SendWindow = new SendWindow();
+  readonly #main: Backlog<Sent> = this.#newLane();
+  readonly #side: Backlog<Sent> = this.#newLane();
+  readonly #places: Map<number, Place<Sent>> = new Map();
+  readonly #arriving: Map<number, { readonly value: Uint8Array; length: number }> = new Map();
+  /** How many more bytes the side lane has sent than the main lane, while both had parcels. */
+  #sideLead = 0;
+  #isHeld = false;
+
+  constructor(clock: Clock, carrier: Carrier, owner: WireOwner<Sent>) {
+    this.#clock = clock;
+    this.#owner = owner;
+    this.#writer = new FrameWriter((frame) => carrier.send(frame));
+  }
+
+  #newLane(): Backlog<Sent> {
+    return new Backlog({
+      underWay: () => this.#window.inFlight,
+      refuse: (parcel, neededMs) => {
+        this.#forget(parcel.number);
+        this.#owner.refuse(parcel, neededMs);
+      },
+    });
+  }
+
+  get queuedBytes(): number {
+    return this.#main.cost + this.#side.cost;
+  }
+
+  get queuedSideBytes(): number {
+    return this.#side.cost;
+  }
+
+  /** Whether a value has arrived only in part. */
+  get isReceiving(): boolean {
+    return this.#arriving.size > 0;
+  }
+
+  isQueued(number: number): boolean {
+    return this.#places.has(number);
+  }
+
+  /** Sends a short message about the connection or a call, ahead of all parcels. */
+  tell(message: Message): void {
+    this.#writer.add(message);
+  }
+
+  /** Asks the other end for a receipt. */
+  probe(now: number): void {
+    this.#window.probed(now);
+    this.#writer.add({ kind: kinds.probe, number: 0 });
+    this.#writer.flush();
+  }
+
+  flush(): void {
+    this.#writer.flush();
+  }
+
+  send(parcel: Sent, now: number): void {
+    const { length } = parcel.value;
+    if (
+      !this.isPaced ||
+      (parcel.lane === "urgent" && length <= shortBytes) ||
+      (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpen(now))
+    )
+      return this.#write(parcel, parcel.value, true, now);
+    const place = this.#laneOf(parcel).add(parcel, length, parcel.refuseAt, now);
+    if (place) this.#places.set(parcel.number, place);
+    this.#pump(now);
+  }
+
+  /** Drops a parcel unless all of it has left. Returns true if so: the other end will then never see it. */
+  withdraw(number: number): boolean {
+    const place = this.#places.get(number);
+    if (place === undefined) return false;
+    this.#laneOf(place.item).remove(place);
+    this.#forget(number);
+    return true;
+  }
+
+  #forget(number: number): void {
+    const place = this.#places.get(number);
+    this.#places.delete(number);
+    if (place && place.cost < place.item.value.length) this.tell({ kind: kinds.cancel, number });
+  }
+
+  #laneOf({ lane }: Sent): Backlog<Sent> {
+    return lane === "main" ? this.#main : this.#side;
+  }
+
+  #isOpen(now: number): boolean {
+    return !this.#isHeld && this.#window.isOpen(now);
+  }
+
+  #pump(now: number): void {
+    const [main, side] = [this.#main, this.#side];
+    while (this.#places.size > 0 && this.#isOpen(now)) {
+      const lane = side.first && (!main.first || this.#sideLead <= 0) ? side : main;
+      const { item, cost: left } = lane.first!;
+      const bytes = Math.min(left, this.#window.pieceBytes);
+      const from = item.value.length - left;
+      if (main.first && side.first) this.#sideLead += lane === side ? bytes : -bytes;
+      if (bytes === left) this.#places.delete(item.number);
+      this.#write(item, item.value.subarray(from, from + bytes), bytes === left, now);
+      lane.drain(now, bytes);
+    }
+  }
+
+  #write(parcel: Sent, value: Uint8Array, isLast: boolean, now: number): void {
+    const { kind, number } = parcel;
+    const timeoutMs = this.#owner.sending?.(parcel, now) ?? 0;
+    if (this.isPaced && this.#window.needsTrip(now)) this.probe(now);
+    if (isLast) this.#writer.add({ kind, number, timeoutMs, value });
+    else this.#writer.add({ kind: kinds.piece, number, timeoutMs: parcel.value.length, value });
+    if (this.isPaced && this.#window.sent(headerBytes + value.length)) this.probe(now);
+  }
+
+  /** Returns the whole message, if it is for the owner. Throws `RangeError` if the other end breaks the protocol. */
+  receive(message: Required<Message>): Required<Message> | undefined {
+    const { kind, number } = message;
+    if (!this.isPaced) return message;
+    if (kind === kinds.probe) return void this.tell({ kind: kinds.receipt, number: 0 });
+    if (kind === kinds.receipt || kind === kinds.hold) {
+      const now = this.#clock.now();
+      if (kind === kinds.hold) this.#isHeld = number === 1;
+      else this.#window.confirmed(now);
+      return void this.#pump(now);
+    }
+    if (kind === kinds.cancel) this.#arriving.delete(number);
+    return kind === kinds.piece || this.#arriving.has(number) ? this.#join(message) : message;
+  }
+
+  #join(message: Required<Message>): Required<Message> | undefined {
+    const { kind, number, timeoutMs: wholeBytes, value } = message;
+    if (!this.#arriving.has(number)) {
+      if (this.#arriving.size === laneCount || wholeBytes > this.#owner.bytesMax)
+        throw new RangeError("The pieces are too many or too large.");
+      this.#arriving.set(number, { value: new Uint8Array(wholeBytes), length: 0 });
+    }
+    const whole = this.#arriving.get(number)!;
+    whole.value.set(value, whole.length);
+    whole.length += value.length;
+    if (kind === kinds.piece) return undefined;
+    if (whole.length < whole.value.length) throw new RangeError("A piece is missing.");
+    this.#arriving.delete(number);
+    return { ...message, value: whole.value };
+  }
+}
