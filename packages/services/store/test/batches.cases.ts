@@ -31,7 +31,8 @@ for (const where of ["in memory", "on disk"])
       gateway.accept(far, new Access("test", "all"));
       return near;
     };
-    using link = new Link({ clock: host.clock, random: host.random, dial, silenceMs: 60_000 });
+    // On a local link, each answer is one frame.
+    using link = new Link({ clock: host.clock, random: host.random, dial, silenceMs: 60_000, isLocal: true });
     await using store = remoteStore(host, link, { timeoutMs: 120_000 });
     for (let i = 0; i < names.length; i += 8)
       await store.txn({ do: names.slice(i, i + 8).map((put) => ({ put, value })) });

@@ -83,6 +83,7 @@ export class Connection implements Caller {
   readonly #readyExpress: Queue<readonly [RunningCall, unknown]> = new Queue();
   /** Whether the client marks its urgent calls. If not, none is refused for its deadline, because it may be a renewal. */
   #marksUrgency = false;
+  #isVisit = false;
   #isHolding = false;
   #isPaused = false;
   #resumeAt: number = Number.POSITIVE_INFINITY;
@@ -147,8 +148,8 @@ export class Connection implements Caller {
     this.#expressThrottle.chargeWork(calls, 0);
   }
 
-  suggestMove(clientsMax: number): void {
-    this.#wire.tell({ kind: kinds.move, number: 0, value: encode(clientsMax) });
+  suggestMove(clients: number): void {
+    this.#wire.tell({ kind: kinds.move, number: 0, value: encode(clients) });
   }
 
   get #hasWork(): boolean {
@@ -262,11 +263,18 @@ export class Connection implements Caller {
   }
 
   #read(frame: Uint8Array, now: number): void {
+    if (this.#isVisit) {
+      this.#isVisit = false;
+      this.#spreader.add(this);
+      // Several nodes may have sent too many clients here at once.
+      this.#spreader.start();
+    }
     try {
       const messages = messagesIn(frame);
       if (messages.length === 0) throw new RangeError();
       const mustWait = this.#arrivals.size > 0;
       for (const one of messages) {
+        if (this.closed.aborted) return;
         const whole = this.#wire.receive(one);
         if (whole === undefined || whole.kind === kinds.cancel) this.#readThrottle.charge(1, 0);
         if (whole === undefined) continue;
@@ -320,7 +328,7 @@ export class Connection implements Caller {
     this.#wire.tell({ kind, number, timeoutMs: neededMs });
   }
 
-  #greet({ version, name, isPaced, isLocal, lost }: Hello): Welcome {
+  #greet({ version, name, isPaced, isLocal, isVisit, lost }: Hello): Welcome {
     const { host, marks } = this.#gateway;
     if (typeof name !== "string" || !/^[a-z0-9]{1,32}$/.test(name)) throw new RangeError();
     if (version !== protocolVersion)
@@ -330,7 +338,8 @@ export class Connection implements Caller {
     this.id = `${this.access.name}.${name}`;
     this.#marksUrgency = isPaced === true;
     this.#wire.isPaced = isPaced === true && !isLocal;
-    if (this.#wire.isPaced) this.#spreader.add(this);
+    this.#isVisit = this.#wire.isPaced && isVisit === true;
+    if (this.#wire.isPaced && !this.#isVisit) this.#spreader.add(this);
     if (lost !== undefined && lost !== host.id) this.#spreader.start();
     const abilities = { knowsUrgency: true, isPaced: this.#wire.isPaced };
     return { id: this.id, node: host.id, cluster: marks, clients: this.#spreader.size, ...abilities };

@@ -23,7 +23,7 @@ export const kinds = {
   receipt: 9,
   /** With the number 1, the client sends only short urgent calls, until it gets the number 0. */
   hold: 10,
-  /** Asks the client to look for a node that has at most as many clients as the value says. From a client: it has found one. */
+  /** Asks the client to look for a node that has fewer clients than the value says. From a client: it has found one. */
   move: 11,
   /** Short forms of `BusyError`, so that refusals do not fill a slow link. They have the needed time in place of the limit. */
   busyGateway: 12,
@@ -65,6 +65,8 @@ export interface Hello {
   readonly isPaced?: boolean;
   /** Whether the client can reach only this node, on its own machine. Such a connection needs no pacing. */
   readonly isLocal?: boolean;
+  /** Whether the client has another connection, and may not stay. It counts for this node from its next frame. */
+  readonly isVisit?: boolean;
   /** The node that the client has lost. */
   readonly lost?: string | undefined;
 }
@@ -80,7 +82,7 @@ export interface Welcome {
   readonly knowsUrgency?: boolean;
   /** Whether the connection uses pieces, receipts, holds and moves. */
   readonly isPaced?: boolean;
-  /** The node's clients that can move, including this one. */
+  /** The node's clients that can move, without visitors. */
   readonly clients?: number;
 }
 

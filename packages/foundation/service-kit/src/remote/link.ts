@@ -124,11 +124,11 @@ export class Link implements Disposable {
       hasChoice: !isLocal,
       isWanted: () => this.#waiting.size > 0,
       isHeld: () => this.#holds > 0,
-      open: (signal) => this.#open(signal, this.node),
+      open: (signal) => this.#open(signal, { lost: this.node }),
       onFound: (line) => this.#use(line),
       onFailed: (error) => (isFinal(error) ? this.stop(error) : this.#onFailedAttempt(error)),
     });
-    this.#move = new Move({ clock, open: (signal) => this.#open(signal, undefined), onChange });
+    this.#move = new Move({ clock, open: (signal) => this.#open(signal, { isVisit: true }), onChange });
   }
 
   get #isConnected(): boolean {
@@ -265,6 +265,7 @@ export class Link implements Disposable {
     if (target && !this.#calls.awaitsAnswer) {
       if (!target.isClosed && this.#mayLeave(line)) {
         line.wire.tell({ kind: kinds.move, number: 0 });
+        target.wire.probe(now);
         return this.#use(this.#move.take());
       }
       this.#move.stop();
@@ -326,12 +327,12 @@ export class Link implements Disposable {
     );
   }
 
-  async #open(signal: AbortSignal, lost: string | undefined): Promise<Line> {
+  async #open(signal: AbortSignal, reason: Pick<Hello, "lost" | "isVisit">): Promise<Line> {
     const line = new Line(this.#lineOwner, await this.#options.dial(signal));
     if (signal.aborted) line.close();
     signal.throwIfAborted();
     signal.addEventListener("abort", () => line.close());
-    await line.greet({ ...this.#hello, lost });
+    await line.greet({ ...this.#hello, ...reason });
     return line;
   }
 
@@ -378,12 +379,12 @@ export class Link implements Disposable {
     const call = this.#calls.get(number);
     if (call?.isSent && kind !== kinds.cancel) this.#onAnswer(call, message);
     else if (kind === kinds.move && this.#mayLeave(this.#line!)) {
-      const clientsMax = decode(value) as number;
+      const clients = decode(value) as number;
       void this.#move.start(
         ({ welcome }) =>
           welcome.node !== this.node &&
           this.#isSameCluster(welcome) &&
-          (welcome.clients ?? Infinity) <= clientsMax,
+          (welcome.clients ?? Infinity) < clients,
       );
     }
   }

@@ -1,8 +1,8 @@
 import type { Cancel, Clock } from "@coterie/host";
 
 export interface Movable {
-  /** Asks the client to move if it finds a node that has at most this many clients, including itself. */
-  suggestMove(clientsMax: number): void;
+  /** Asks the client to move if it finds a node that has fewer clients than this. */
+  suggestMove(clients: number): void;
 }
 
 /** The pause between two rounds grows while no client moves. Beyond the maximum, the rounds end. */
@@ -78,7 +78,7 @@ export class Spreader {
       this.#clients.add(client);
       this.#asked.add(client);
       // The move must be a clear gain, even if the earlier clients move too.
-      client.suggestMove(Math.floor(0.95 * size) - earlier);
+      client.suggestMove(Math.floor(0.95 * size) - 2 * earlier);
     }
     this.#moves = 0;
     this.#roundIn(pauseMs.growth * this.#pauseMs);
