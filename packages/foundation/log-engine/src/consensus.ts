@@ -49,6 +49,8 @@ export interface LeaderInspection {
   matchIndex(member: NodeId): number;
   /** On a leader: whether a member has said in its last message that it is unconfirmed. */
   isUncounted?(member: NodeId): boolean;
+  /** On a leader: whether a voter would soon hand the leadership back, for example because of its links or its disk. */
+  readonly isPoorLeader?: ((voter: NodeId) => boolean) | undefined;
 }
 
 /** Options for a membership change. */

@@ -145,8 +145,8 @@ export class JournalShare implements Journal {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    const { syncMsLast = 0, syncMsNow = 0 } = this.#journal.metrics();
-    return { records: this.#part.next - this.#part.first, syncMsLast, syncMsNow };
+    const { syncMsLast = 0, syncMsNow = 0, syncMsTotal = 0, bytes = 0 } = this.#journal.metrics();
+    return { records: this.#part.next - this.#part.first, syncMsLast, syncMsNow, syncMsTotal, bytes };
   }
 
   /** Waits for pending writes. */

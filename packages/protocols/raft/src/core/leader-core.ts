@@ -142,6 +142,7 @@ export abstract class LeaderCore<
       lostDiskSeenBy: seenBy,
       strangerTo: seenBy,
       isUncounted: (member) => progress.get(member)?.isUnconfirmed === true,
+      isPoorLeader: this.s.options.successors?.isPoorLeader,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
     };
   }

@@ -54,12 +54,21 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly leasesOnDemand?: boolean;
   /** The measurements of the network. Without them, all timeouts and windows are fixed. */
   readonly links?: Links | undefined;
+  readonly successors?: SuccessorHints | undefined;
   /** This node votes and acknowledges, but holds no commands. */
   readonly isWitness: boolean;
   /**
    * Whether the group stops sending heartbeats when it is idle. Only for hosts that report whether a peer's process is alive.
    */
   readonly quiescence: QuiescenceOptions | null;
+}
+
+/** What a node has measured about the voters to which it could hand over. */
+export interface SuccessorHints {
+  /** Whether the voter would soon hand the leadership back. */
+  readonly isPoorLeader: (voter: NodeId) => boolean;
+  /** 0 if it is unknown. */
+  readonly roundTripMs: (voter: NodeId) => number;
 }
 
 export interface QuiescenceOptions {

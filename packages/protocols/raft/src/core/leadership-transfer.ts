@@ -1,26 +1,55 @@
 import type { NodeId } from "@coterie/host";
-import type { Progress } from "./progress.ts";
 import type { HandoverFailure, ReplicationState } from "./replication-state.ts";
+import { roundTripTo } from "./timeouts.ts";
 
 // Transfer of the leadership (thesis §3.10): new proposals wait until the successor has received its missing entries. Then the
 // leader asks the successor to campaign.
 
 /** How many consecutive heartbeats a successor may leave unanswered. */
 const silentHeartbeatsMax = 3;
+/** One round trip each for the missing entries, the request to campaign, and the votes. */
+const transferRoundTrips = 3;
 
-/** The named voter, or else the voter with the longest log; among equals, the last to respond. Null if there is none. */
+/**
+ * The named voter, or else the voter with the longest log. Among equals, a poor leader is last, and the last to respond is first.
+ * Null if there is none.
+ */
 export function successor(s: ReplicationState, named: NodeId | undefined): NodeId | null {
   if (named !== undefined) return mayLead(s, named) ? named : null;
   let best: NodeId | null = null;
-  for (const [peer, progress] of s.progress) {
+  for (const peer of s.progress.keys()) {
     if (!mayLead(s, peer)) continue;
-    if (best === null || isFurther(progress, s.progress.get(best)!)) best = peer;
+    if (best === null || isBetter(s, peer, best)) best = peer;
   }
   return best;
 }
 
-function isFurther(one: Progress, other: Progress): boolean {
-  return one.match === other.match ? one.lastContact > other.lastContact : one.match > other.match;
+function isBetter(s: ReplicationState, peer: NodeId, rival: NodeId): boolean {
+  const [one, other] = [s.progress.get(peer)!, s.progress.get(rival)!];
+  if (one.match !== other.match) return one.match > other.match;
+  const isGood = (id: NodeId): boolean => answers(s, id) && !isPoorLeader(s, id);
+  return isGood(peer) === isGood(rival) ? one.lastContact > other.lastContact : isGood(peer);
+}
+
+function isPoorLeader({ options }: ReplicationState, peer: NodeId): boolean {
+  return options.successors?.isPoorLeader(peer) === true;
+}
+
+/** The transport knows the shortest round trip. A probe also shows the current queues. */
+function answerMs(s: ReplicationState, peer: NodeId): number {
+  return Math.max(roundTripTo(s, peer), s.options.successors?.roundTripMs(peer) ?? 0);
+}
+
+function answers(s: ReplicationState, peer: NodeId): boolean {
+  const silentMs = s.now - s.progress.get(peer)!.lastContact;
+  return silentMs <= 2 * s.options.heartbeatIntervalMs + answerMs(s, peer);
+}
+
+/** How long a transfer may take. New commands would have to wait for the uncommitted entries anyway, so those get their time. */
+function transferMs(s: ReplicationState, to: NodeId): number {
+  const { bytesPerSecond, queuedBytes = 0 } = s.options.links?.status(to, s.now) ?? {};
+  const backlogMs = bytesPerSecond ? (1_000 * (s.uncommittedBytes + queuedBytes)) / bytesPerSecond : 0;
+  return s.options.electionTimeoutMs + transferRoundTrips * answerMs(s, to) + backlogMs;
 }
 
 function mayLead(s: ReplicationState, peer: NodeId): boolean {
@@ -33,15 +62,15 @@ export function beginTransfer(s: ReplicationState, named: NodeId | undefined): N
   const to = successor(s, named);
   if (to === null || s.handover?.to === to) return to;
   abortTransfer(s, "superseded");
-  s.handover = { to, since: s.now, deadline: s.now + s.options.electionTimeoutMs, askAt: s.now };
+  s.handover = { to, since: s.now, deadline: s.now + transferMs(s, to), askAt: s.now };
   // A live successor responds to these heartbeats. If no response comes, the successor has failed.
   s.heartbeatDeadline = s.now;
   return to;
 }
 
 /**
- * Transfers the leadership to the member with the highest priority if it is alive and has caught up. After a failure, the next
- * attempt is delayed.
+ * Transfers the leadership to the member with the highest priority if it is alive, has caught up, and is no poor leader. After
+ * a failure, the next attempt is delayed.
  */
 export function transferToPreferred(s: ReplicationState): void {
   const { members, options } = s;
@@ -51,8 +80,7 @@ export function transferToPreferred(s: ReplicationState): void {
   let priority = members.priority(s.id);
   for (const [peer, progress] of s.progress) {
     const ready = progress.state === "replicate" && progress.match >= s.commit && mayLead(s, peer);
-    const answers = s.now - progress.lastContact <= 2 * options.heartbeatIntervalMs;
-    if (!ready || !answers || members.priority(peer) <= priority) continue;
+    if (!ready || members.priority(peer) <= priority || !answers(s, peer) || isPoorLeader(s, peer)) continue;
     best = peer;
     priority = members.priority(peer);
   }
@@ -68,7 +96,7 @@ export function advanceTransfer(s: ReplicationState): void {
   const progress = s.progress.get(handover.to);
   if (progress === undefined || !mayLead(s, handover.to)) return abortTransfer(s, "no-voter");
   const silentSince = Math.max(handover.since, progress.lastContact);
-  if (s.now - silentSince > silentHeartbeatsMax * options.heartbeatIntervalMs)
+  if (s.now - silentSince > silentHeartbeatsMax * options.heartbeatIntervalMs + 2 * answerMs(s, handover.to))
     return abortTransfer(s, "unreachable");
   if (s.now >= handover.deadline) return abortTransfer(s, "timeout");
   if (s.now < handover.askAt || progress.match < s.log.lastIndex) return;

@@ -18,6 +18,7 @@ import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensu
 import { checkHeartbeats } from "../core/leader-options.ts";
 import type { LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
+import { LeaderPlacement, type PlacementPolicy } from "./leader-placement.ts";
 import { openConsensus } from "./member.ts";
 import { weighMessage } from "./urgent-messages.ts";
 
@@ -47,6 +48,13 @@ const filling = {};
 /** Opens the log of a new group, to fill it from a backup. Dispose of the result before you open the group. */
 export function fillLog(groups: ConsensusGroups, group: string): Promise<LogFiller> {
   return groups.open(group, filling as never) as unknown as Promise<LogFiller>;
+}
+
+const placements: WeakMap<object, LeaderPlacement> = new WeakMap();
+
+/** Adds a cluster's wishes to the choice of leaders for these groups. */
+export function placeLeaders(groups: ConsensusGroups, policy: PlacementPolicy): void {
+  placements.get(groups)!.follow(policy);
 }
 
 /** Options for all groups of a host. Durations are in milliseconds, sizes in bytes. Use the same options on every host. */
@@ -133,6 +141,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
   const { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax, quiesceAfterMs } = settings;
   // Settings that all groups of a host share.
   const common = { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax };
+  const placement = new LeaderPlacement(host, protocol.name);
   const groups: Groups<LeaderMessage<Body>, AnyOptions, GroupMember> = await openGroups(host, {
     ...settings,
     protocol,
@@ -151,10 +160,11 @@ export async function openConsensusGroups<Body extends MessageBody>(
       warnOfUnknown("groups.open", groupOptions, consensusOptionNames);
       if (!groups.stored.includes(group)) await refuseOwnJournal(host, protocol, group);
       const quiescence = { afterMs: quiesceAfterMs, group, announcesCommits: settings.announcesCommits };
-      const shared = { open, destroy: (): Promise<void> => groups.destroy(group) };
+      const shared = { open, placement, destroy: (): Promise<void> => groups.destroy(group) };
       return openConsensus(groupHost, protocol, { ...groupOptions, ...common, quiescence, group }, shared);
     },
   });
+  placements.set(groups, placement);
   // Each group has its own command type, which its caller knows.
   return groups as unknown as ConsensusGroups & GroupCopies;
 }

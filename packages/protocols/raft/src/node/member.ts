@@ -28,6 +28,7 @@ import type { LeaderCore } from "../core/leader-core.ts";
 import { defaultLeaderOptions, type LeaderOptions } from "../core/leader-options.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
+import { LeaderPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { Membership } from "./member-changes.ts";
 import { MemberHealth } from "./member-health.ts";
@@ -44,6 +45,7 @@ import { withUrgentMessages } from "./urgent-messages.ts";
 export interface SharedParts {
   readonly open: typeof openJournal;
   readonly destroy: () => Promise<void>;
+  readonly placement?: Pick<LeaderPlacement, keyof LeaderPlacement>;
 }
 
 /**
@@ -69,9 +71,12 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
       bootstrap: bootstrap(host.id, options),
       openJournal: shared?.open,
     },
-    (opened) => new ConsensusNode(protocol, opened, options, shared?.destroy),
+    (opened) => new ConsensusNode(protocol, opened, options, shared),
   );
 }
+
+/** The core ends a transfer that fails. This limit only ends the wait for news of the next leader. */
+const placingMsMax = 60_000;
 
 const committedLogs: WeakMap<object, CommittedLog> = new WeakMap();
 
@@ -99,6 +104,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
   readonly #electionsWarning: ElectionsWarning;
+  readonly #placement: NonNullable<SharedParts["placement"]>;
+  readonly #placed: PlacedMember;
   readonly #health: MemberHealth;
   readonly #removal: RemovalNotice;
   readonly #removeMetrics: (() => void) | undefined;
@@ -112,19 +119,28 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     protocol: ConsensusProtocol<Body>,
     opened: Opened<LeaderMessage<Body>, Command, Result, Query, Answer>,
     options: ConsensusOptions<Command, Result, Query, Answer>,
-    destroy?: () => Promise<void>,
+    shared?: SharedParts,
   ) {
     const { errors, name } = protocol;
     const { host, epoch, durable, limits, isWitness } = opened;
     const { id, clock, restoredAt } = host;
     const { group, needsAllFounders } = options;
     const ownOptions = { id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders };
+    this.#placement = shared?.placement ?? new LeaderPlacement(host, name, group);
+    this.#placed = {
+      group,
+      inspect: () => this.inspect(),
+      follows: (member) => Number.isFinite(this.#core.lag(member)),
+      transfer: async (to) => this.#transfer(to, {}, placingMsMax),
+      journal: () => durable.journal.metrics(),
+    };
     const coreOptions = {
       ...defaultLeaderOptions,
       ...given(options),
       scalesCatchUp: options.catchUpBytesMax === undefined,
       leasesOnDemand: host.transport.onUnreachable !== undefined,
       links: linksOf(host.transport),
+      successors: this.#placement.hintsFor(this.#placed),
       ...ownOptions,
     };
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
@@ -134,7 +150,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#timeoutMs = limits.timeoutMs;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#destroy =
-      destroy ??
+      shared?.destroy ??
       (async () => {
         await this[Symbol.asyncDispose]();
         await destroyLog(host.disk, `${name}/${group}`, epoch);
@@ -193,6 +209,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
           this.#health.stop();
+          this.#placement.remove(this.#placed);
           stopHints?.();
           this.#transfers.refuseAll(() => error(false));
           this.#membership.refuseAll(() => error(true));
@@ -258,6 +275,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#log.demandOpen();
     wait.signal?.throwIfAborted();
     await this.#transfer(to, wait, wait.timeoutMs ?? this.#timeoutMs);
+    this.#placement.drained();
   }
 
   #transfer(to: NodeId | undefined, wait: Wait, timeoutMs: number): Promise<void> {
@@ -368,6 +386,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   #onRole({ role, term, leader }: Extract<LeaderEffect, { type: "role" }>): void {
     this.#noLeaderWarning?.hasLeader(leader !== null);
+    this.#placement.update(this.#placed);
     if (role === "candidate") this.#elections++;
     this.#electionsWarning.entered(term, this.inspect().commitIndex);
     if (role !== "leader") {
@@ -395,6 +414,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       if (id !== this.#host.id && address !== "") this.#connect(id, address);
     const ids = (members: readonly Member[]): NodeId[] => members.map(({ id }) => id);
     const isJoint = outgoing.length > 0;
+    this.#placement.update(this.#placed);
     // A cluster that has grown from one voter may not have another election for a long time.
     if (this.inspect().leader !== null) this.#host.settle?.(ids(voters));
     this.#events.emit("members", { voters: ids(voters), learners: ids(learners), isJoint });
@@ -424,8 +444,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
    */
   async #stepAside(): Promise<void> {
     if (this.inspect().role !== "leader") return;
+    const [links, now] = [linksOf(this.#host.transport), this.#host.clock.now()];
+    const limits = this.inspect().members.voters.map((id) =>
+      links.timeoutMs(id, this.#electionTimeoutMs, now),
+    );
     try {
-      await this.#transfer(undefined, {}, this.#electionTimeoutMs);
+      await this.#transfer(undefined, {}, Math.max(...limits));
     } catch {
       // Without a successor, the group elects a leader as after a crash.
     }

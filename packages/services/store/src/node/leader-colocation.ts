@@ -87,9 +87,10 @@ function sharesJournal(log: Changeable): boolean {
   return log.metrics !== undefined && log.metrics().disk_syncs_total === undefined;
 }
 
-/** False if the node would soon give up the leadership again: it is about to leave the shard, or has a lower priority. */
+/** False if the node would soon give up the leadership again: it is about to leave the shard, is slow, or has a lower priority. */
 function mayLead(shard: ShardReplica, log: Changeable, node: NodeId, leader: NodeId): boolean {
-  const members = log.inspect?.().members;
+  const { members, isPoorLeader } = log.inspect?.() ?? {};
+  if (isPoorLeader?.(node)) return false;
   if (members && members.priority(node) < members.priority(leader)) return false;
   return shard.planned?.includes(node) ?? true;
 }

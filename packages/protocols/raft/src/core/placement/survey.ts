@@ -1,0 +1,122 @@
+import type { NodeId } from "@coterie/host";
+import type { PlacementMessage, Probe, Report } from "../../gen/placement.ts";
+import { clearMs, type Measurements } from "./comparison.ts";
+import { Peer, type Traffic } from "./peer.ts";
+import { Recent } from "./recent.ts";
+
+export type Body = NonNullable<PlacementMessage["body"]>;
+/** Returns false if the message was dropped. */
+export type Send = (to: NodeId, body: Body) => boolean;
+
+/** What a node reads from its host for each round. */
+export interface Readings {
+  /** How late the round's timer has fired. */
+  readonly lateMs: number;
+  /** The duration of a write in this round. Undefined if there was none. */
+  readonly diskMs: number | undefined;
+  traffic(peer: NodeId): Traffic;
+}
+
+/** A leader that has no reason to compare probes only in one of this many rounds. */
+const calmRounds = 3;
+/** A leader compares for this many rounds after the last reason. */
+const comparingRounds = 30;
+/** A voter measures for this many rounds after a leader's last request. */
+const askedRounds = 10;
+/** A round trip or a write takes about this many turns of the event loop. */
+const turns = 3;
+
+/**
+ * A node's measurements of its links and its disk, and its peers' reports. A leader probes its members. Only when another voter
+ * could be clearly better does it ask the voters to probe too.
+ */
+export class Survey {
+  readonly peers: Map<NodeId, Peer> = new Map();
+  readonly #id: NodeId;
+  readonly #send: Send;
+  readonly #disk: Recent = new Recent(5);
+  readonly #lateness: Recent = new Recent(20);
+  #round = 0;
+  #comparesUntil = 0;
+  #askedUntil = 0;
+
+  constructor(id: NodeId, send: Send) {
+    this.#id = id;
+    this.#send = send;
+  }
+
+  setPeers(ids: ReadonlySet<NodeId>): void {
+    for (const id of this.peers.keys()) if (!ids.has(id)) this.peers.delete(id);
+    for (const id of ids) if (id !== this.#id && !this.peers.has(id)) this.peers.set(id, new Peer());
+  }
+
+  get compares(): boolean {
+    return this.#round < this.#comparesUntil;
+  }
+
+  endRound({ lateMs, diskMs, traffic }: Readings, isPreferred: boolean, now: number): void {
+    this.#round++;
+    this.#lateness.add(lateMs);
+    if (diskMs !== undefined) this.#disk.add(diskMs);
+    let hasReason = this.#disk.last > clearMs;
+    for (const [id, peer] of this.peers) {
+      peer.endRound(traffic(id), now);
+      const { roundTripMs = 0, report, isBusy } = peer;
+      hasReason ||= isBusy || roundTripMs > clearMs / 2 || (report?.isPreferred === true && !isPreferred);
+      // While a peer has a bad link, this leader must know, so that it does not hand over to that peer.
+      hasReason ||= report?.roundTrips.some(({ ms }) => ms > clearMs) === true;
+    }
+    if (hasReason) this.#comparesUntil = this.#round + comparingRounds;
+  }
+
+  /** `led`: the members of the groups that this node leads. `leadable`: those of the groups that it could lead. */
+  probe(led: ReadonlySet<NodeId>, leadable: ReadonlySet<NodeId>, now: number): void {
+    for (const [id, peer] of this.peers) {
+      const compares = led.has(id) && this.compares;
+      const isAsked = leadable.has(id) && this.#round < this.#askedUntil;
+      if (!isAsked && !led.has(id)) peer.forget();
+      else if (isAsked || compares || this.#round % calmRounds === 0) {
+        peer.probed(now);
+        this.#send(id, { $case: "probe", value: { sentAt: now, compares } });
+      }
+    }
+  }
+
+  /** Also answers unknown nodes, because a new member that its leader cannot reach knows no peers. */
+  answer(from: NodeId, { sentAt, compares }: Probe, flags: Omit<Report, "roundTrips" | "diskMs">): void {
+    let report: Report | undefined;
+    if (this.peers.has(from)) {
+      if (compares) this.#askedUntil = this.#round + askedRounds;
+      const measured = this.#round < this.#askedUntil || this.compares ? [...this.peers] : [];
+      const roundTrips = measured.flatMap(([peer, { roundTripMs: ms }]) =>
+        ms === undefined ? [] : { peer, ms },
+      );
+      report = { ...flags, roundTrips, diskMs: this.#disk.highest(2) };
+    }
+    this.#send(from, { $case: "probeAnswer", value: { sentAt, report } });
+  }
+
+  /** How much this node's busy event loop adds to its measurements. The work would move with the leadership. */
+  get ownDelayMs(): number {
+    return turns * Math.max(this.#lateness.last, this.#lateness.highest(1));
+  }
+
+  /**
+   * The current measurements. A link that was not measured counts as equal to this node's. To judge a `leader` or a `successor`,
+   * doubts about this node's disk and event loop are resolved so that the one who is judged does not look worse than it is.
+   */
+  measurements(isPreferred: boolean, judged: "leader" | "successor"): Measurements {
+    const [id, { peers }] = [this.#id, this];
+    const delayMs = judged === "leader" ? this.ownDelayMs : 0;
+    const diskMs = judged === "leader" ? Math.max(0, this.#disk.lowest - delayMs) : this.#disk.highest();
+    const ownMs = (to: NodeId): number => Math.max(0, (peers.get(to)?.roundTripMs ?? 0) - delayMs);
+    return {
+      roundTripMs(from, to) {
+        if (from === id || to === id) return ownMs(from === id ? to : from);
+        return peers.get(from)?.report?.roundTrips.find(({ peer }) => peer === to)?.ms ?? ownMs(to);
+      },
+      diskMs: (node) => (node === id ? diskMs : (peers.get(node)?.report?.diskMs ?? 0)),
+      isPreferred: (node) => (node === id ? isPreferred : peers.get(node)?.report?.isPreferred === true),
+    };
+  }
+}
