@@ -156,7 +156,7 @@ function* perform(state: State, command: Command, index: number): Steps<Result> 
     const session = openSession(state, index, command);
     if (session && command.supports) session.supports = command.supports;
     return session
-      ? { values: [session.id, ...urgencyOf(state, session)] }
+      ? { values: [session.id, ...renewalHintOf(state, session)] }
       : { refused: "full", what: "sessions", limit: limits.sessionsMax };
   }
   if (command.type === "publish") return publish(state, command);
@@ -200,7 +200,7 @@ function* performInSession(
       renew(state, session);
       if (command.supports) session.supports = command.supports;
       // The node compares this number with its own copy of the state, to notice that the copy has fallen behind.
-      return { values: [state.turn, ...urgencyOf(state, session)] };
+      return { values: [state.turn, ...renewalHintOf(state, session)] };
     case "close":
       closeSession(state, session, false);
       return { values: [] };
@@ -220,7 +220,7 @@ function* performInSession(
 }
 
 /** A second value in the result of `open` and `renew` asks the consumer to renew again soon. */
-function urgencyOf(state: State, session: Session): number[] {
+function renewalHintOf(state: State, session: Session): number[] {
   return state.isVersion8 && needsSignOfLife(session, state.suspects) ? [1] : [];
 }
 
