@@ -71,6 +71,7 @@ export { Session } from "./node/session.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
 export { Backlog, type BacklogCall, type BacklogParts, costOfCall } from "./overload/backlog.ts";
+export { DrainRate } from "./overload/drain-rate.ts";
 export { type Flight, SendWindow } from "./overload/send-window.ts";
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";

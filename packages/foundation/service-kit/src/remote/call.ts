@@ -1,5 +1,5 @@
 import type { Access } from "./access.ts";
-import type { Place } from "./backlog.ts";
+import type { Place } from "./deadline-queue.ts";
 import { type Kind, kinds, type Message } from "./frames.ts";
 import type { MemoryShare } from "./request-memory.ts";
 

@@ -1,6 +1,6 @@
 import type { Wait } from "@coterie/host";
 import { BusyError } from "@coterie/log-engine";
-import { Backlog, type BacklogOwner, type Place } from "./backlog.ts";
+import { DeadlineQueue, type QueueOwner, type Place } from "./deadline-queue.ts";
 import type { ErrorClasses } from "./errors.ts";
 import { type Kind, kinds, remoteLimits } from "./frames.ts";
 import { Queue } from "./queue.ts";
@@ -57,7 +57,7 @@ export class OpenCalls {
   /** In the order in which they were made. */
   readonly #all: Map<number, OpenCall> = new Map();
   #first: Queue<OpenCall> = new Queue();
-  readonly #others: Backlog<OpenCall>;
+  readonly #others: DeadlineQueue<OpenCall>;
   #number = 0;
   #bytes = 0;
   /** The calls that are sent, without the polls. */
@@ -65,8 +65,8 @@ export class OpenCalls {
   sentBytes = 0;
 
   /** `refuse` gets the calls that would wait beyond their deadlines, and must delete them. */
-  constructor(refuse: BacklogOwner<OpenCall>["refuse"]) {
-    this.#others = new Backlog({
+  constructor(refuse: QueueOwner<OpenCall>["refuse"]) {
+    this.#others = new DeadlineQueue({
       underWay: () => Math.max(this.#sent * slotBytes, this.sentBytes),
       refuse(call, neededMs) {
         call.place = undefined;

@@ -1,8 +1,8 @@
 import type { Clock } from "@coterie/host";
-import { Backlog, type Place } from "./backlog.ts";
+import { DeadlineQueue, type Place } from "./deadline-queue.ts";
 import type { Carrier } from "./carrier.ts";
 import { FrameWriter, headerBytes, type Kind, kinds, type Message } from "./frames.ts";
-import { SendWindow } from "./send-window.ts";
+import { ByteWindow } from "./byte-window.ts";
 
 /** A call or an answer. */
 export interface Parcel {
@@ -41,9 +41,9 @@ export class Wire<Sent extends Parcel> {
   readonly #clock: Clock;
   readonly #owner: WireOwner<Sent>;
   readonly #writer: FrameWriter;
-  readonly #window: SendWindow = new SendWindow();
-  readonly #main: Backlog<Sent> = this.#newLane();
-  readonly #side: Backlog<Sent> = this.#newLane();
+  readonly #window: ByteWindow = new ByteWindow();
+  readonly #main: DeadlineQueue<Sent> = this.#newLane();
+  readonly #side: DeadlineQueue<Sent> = this.#newLane();
   readonly #places: Map<number, Place<Sent>> = new Map();
   readonly #arriving: Map<number, { readonly value: Uint8Array; length: number }> = new Map();
   /** How many more bytes the side lane has sent than the main lane, while both had parcels. */
@@ -56,8 +56,8 @@ export class Wire<Sent extends Parcel> {
     this.#writer = new FrameWriter((frame) => carrier.send(frame));
   }
 
-  #newLane(): Backlog<Sent> {
-    return new Backlog({
+  #newLane(): DeadlineQueue<Sent> {
+    return new DeadlineQueue({
       underWay: () => this.#window.inFlight,
       refuse: (parcel, neededMs) => {
         this.#forget(parcel.number);
@@ -127,7 +127,7 @@ export class Wire<Sent extends Parcel> {
     if (place && place.cost < place.item.value.length) this.tell({ kind: kinds.cancel, number });
   }
 
-  #laneOf({ lane }: Sent): Backlog<Sent> {
+  #laneOf({ lane }: Sent): DeadlineQueue<Sent> {
     return lane === "main" ? this.#main : this.#side;
   }
 

@@ -1,4 +1,6 @@
-/** An item's place in a backlog. */
+import { DrainRate } from "@coterie/log-engine";
+
+/** An item's place in a queue. */
 export interface Place<Item> {
   readonly item: Item;
   readonly deadline: number;
@@ -8,43 +10,39 @@ export interface Place<Item> {
   next: Place<Item> | undefined;
 }
 
-export interface BacklogOwner<Item> {
-  /** The cost that has left the backlog, but is not done yet. */
+export interface QueueOwner<Item> {
+  /** The cost that has left the queue, but is not done yet. */
   underWay(): number;
-  /** Gets an item that is not in the backlog, because it would miss its deadline. */
+  /** Gets an item that is not in the queue, because it would miss its deadline. */
   refuse(item: Item, neededMs: number): void;
 }
 
-/** A sample of the rate takes at least this long. It ends with some progress, so a stall spoils only one sample. */
-const sampleMs = 200;
-const samplesMax = 3;
+/** How often the queue looks for items that have become late. */
+const reviewMs = 250;
 /** The rate's margin of error. */
 const tolerance = 1.25;
-/** How long the backlog remembers its rate while it is empty, and that it has refused an item. */
+/** How long the queue counts as overloaded after it has refused an item. */
 const memoryMs = 2_000;
 
 /** A queue that measures how fast it drains, and refuses the items that would miss their deadlines. */
-export class Backlog<Item> {
+export class DeadlineQueue<Item> {
   first: Place<Item> | undefined;
   /** The cost of all items. */
   cost = 0;
-  readonly #owner: BacklogOwner<Item>;
+  readonly #owner: QueueOwner<Item>;
   #last: Place<Item> | undefined;
-  #samples: number[] = [];
-  /** The cost per millisecond. Infinite while it is unknown. */
-  #rate: number = Number.POSITIVE_INFINITY;
-  #sampledAt = 0;
-  #drained = 0;
-  /** Whether the backlog was empty during the current sample, which then says nothing about the limit. */
-  #wasEmpty = true;
+  readonly #rate: DrainRate = new DrainRate();
+  /** When an item last arrived at the empty queue. */
+  #filledAt = 0;
   #measuredAt = 0;
+  #reviewedAt = 0;
   #refusedAt: number = Number.NEGATIVE_INFINITY;
 
-  constructor(owner: BacklogOwner<Item>) {
+  constructor(owner: QueueOwner<Item>) {
     this.#owner = owner;
   }
 
-  /** Returns undefined if it has refused the item. An empty backlog takes any item, so that it measures again. */
+  /** Returns undefined if it has refused the item. An empty queue takes any item, so that it measures again. */
   add(item: Item, cost: number, deadline: number, now: number): Place<Item> | undefined {
     if (this.first === undefined) this.#begin(now);
     else {
@@ -62,11 +60,10 @@ export class Backlog<Item> {
   }
 
   #begin(now: number): void {
-    this.#wasEmpty = true;
-    this.#sampledAt = now;
-    if (this.#samples.length === 0 || now - this.#measuredAt < memoryMs) return;
-    this.#samples = [];
-    this.#rate = Number.POSITIVE_INFINITY;
+    this.#filledAt = this.#reviewedAt = now;
+    // Outside an overload, separate short waits would add up to a rate that is far too low.
+    if (now - this.#refusedAt > memoryMs) this.#rate.reset();
+    else this.#rate.pause(this.#measuredAt);
   }
 
   remove({ previous, next, cost }: Place<Item>): void {
@@ -83,26 +80,16 @@ export class Backlog<Item> {
     first.cost -= cost;
     this.cost -= cost;
     if (first.cost === 0) this.remove(first);
-    if (now - this.#sampledAt >= sampleMs) {
-      if (!this.#wasEmpty) this.#measure(this.#drained / (now - this.#sampledAt), now);
-      this.#wasEmpty = false;
-      this.#sampledAt = now;
-      this.#drained = 0;
-    }
-    this.#drained += cost;
-  }
-
-  #measure(sample: number, now: number): void {
-    const earlier = this.#samples.slice(1 - samplesMax);
-    this.#samples = [...earlier, sample];
+    // What leaves without a wait says nothing about the limit.
+    if (now === this.#filledAt) return;
+    this.#rate.resume(this.#filledAt);
+    this.#rate.add(cost, now, 0);
     this.#measuredAt = now;
-    // A rate that still grows, as at the start of a transfer, is no limit.
-    const isKnown = this.#samples.length === samplesMax && sample <= tolerance * Math.max(...earlier);
-    this.#rate = isKnown ? Math.max(...this.#samples) : Number.POSITIVE_INFINITY;
-    if (isKnown) this.#refuseLate(now);
+    if (this.#rate.perMs !== undefined && now - this.#reviewedAt >= reviewMs) this.#refuseLate(now);
   }
 
   #refuseLate(now: number): void {
+    this.#reviewedAt = now;
     let ahead = 0;
     for (let place = this.first; place; place = place.next)
       if (this.#isLate(ahead / tolerance + place.cost, place.deadline, now)) {
@@ -112,7 +99,7 @@ export class Backlog<Item> {
   }
 
   #neededMs(cost: number): number {
-    return (cost + this.#owner.underWay()) / this.#rate;
+    return (cost + this.#owner.underWay()) / (this.#rate.perMs ?? Number.POSITIVE_INFINITY);
   }
 
   #isLate(cost: number, deadline: number, now: number): boolean {

@@ -19,7 +19,7 @@ interface Probe {
 }
 
 /** Limits the bytes in flight by the measured rate, because nothing can overtake them. A receipt confirms all before its probe. */
-export class SendWindow {
+export class ByteWindow {
   readonly #probes: Queue<Probe> = new Queue();
   #bytes: number = windowBytes.first;
   #sent = 0;
