@@ -1,6 +1,6 @@
 import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
 import { channelId, decodeNext, FrameReader, release } from "@coterie/node-kit/wire";
-import type { Channel, ChannelOptions, Codec, NodeId, Receiver } from "@coterie/ports";
+import type { Channel, ChannelOptions, Codec, NodeId, Receiver, SendOptions } from "@coterie/ports";
 import { ChannelInUseError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
 import { frameHeaderBytes, lentFlag, magic, readUint32, recordHeaderBytes, version } from "./wire/frame.ts";
@@ -8,7 +8,8 @@ import { lentTableBytes, readLentTable } from "./wire/lent.ts";
 
 /** Sends channel messages. Every transport implements this interface. */
 export interface MessageSender {
-  send<Message>(to: NodeId, channel: OpenChannel<Message>, message: Message): boolean;
+  send<Message>(to: NodeId, channel: OpenChannel<Message>, message: Message, options?: SendOptions): boolean;
+  isTransferring?(peer: NodeId, channel: number, lane: "control" | "bulk"): boolean;
   drained(to: NodeId, lane: "control" | "bulk"): Promise<void>;
 }
 
@@ -69,7 +70,8 @@ export class Channels {
     let open = true;
     return {
       name,
-      send: (to, message) => open && sender.send(to, channel, message),
+      send: (to, message, how) => open && sender.send(to, channel, message, how),
+      isTransferring: (peer) => sender.isTransferring?.(peer, id, channel.lane) ?? false,
       receive(receiver) {
         channel.receiver = receiver;
       },

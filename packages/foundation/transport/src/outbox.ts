@@ -1,8 +1,17 @@
 import { FastWriter } from "@coterie/node-kit/wire";
+import type { SendOptions } from "@coterie/ports";
+import { Backlog, type Mark, type Room, type Stream } from "./backlog.ts";
 import type { OpenChannel } from "./channels.ts";
 import { InvalidOptionError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
-import { frameHeader, frameHeaderBytes, lentFlag, recordHeaderBytes } from "./wire/frame.ts";
+import {
+  frameBytes,
+  frameHeader,
+  frameHeaderBytes,
+  lentFlag,
+  recordHeaderBytes,
+  type SealedFrame,
+} from "./wire/frame.ts";
 import { lentBytesMin, lentTableBytes } from "./wire/lent.ts";
 
 /** Limits on the messages queued for one peer on one lane. */
@@ -33,25 +42,8 @@ export function outboxLimits(options: OutboxOptions): OutboxLimits {
   return limits;
 }
 
-/** A complete frame. Its memory is not overwritten until the peer has received the frame. */
-export interface SealedFrame {
-  readonly bytes: Buffer;
-  /** The record fields that were not copied, in order. They are sent as additional parts of the same message. */
-  readonly lent: readonly Uint8Array[];
-  readonly records: number;
-  /** A buffer that contains only earlier frames. Pass it to `reuse` once the peer has received this frame. */
-  readonly filled: Buffer | undefined;
-}
-
 /** A field sent without a copy counts only a quarter of its length, because a part is cheaper than a message. */
 const lentFrameFactor = 4;
-
-/** The length of a frame, including the fields sent without a copy. */
-export function frameBytes({ bytes, lent }: SealedFrame): number {
-  let sum = bytes.length;
-  for (const part of lent) sum += part.length;
-  return sum;
-}
 
 const nothingLent: readonly Uint8Array[] = [];
 
@@ -63,18 +55,42 @@ const droppableShare = 0.75;
 /** `drained` resolves once the outbox is filled to at most this share, so that senders wake up less often. */
 const drainedShare = 0.5;
 
-/** The records queued for one peer on one lane. Records are encoded directly into frames, and frames are not copied. */
+/** Short queues may exceed the outbox by this share of its bytes, so that one channel's data cannot shut out all others. */
+const reserveShare = 1 / 32;
+
+const unlimited: Room = {
+  pieceBytes: Number.POSITIVE_INFINITY,
+  wholeBytes: Number.POSITIVE_INFINITY,
+  canSplit: false,
+  isFull: false,
+};
+
+/**
+ * The records queued for one peer on one lane. Records are encoded directly into frames. While the link keeps up, the frames
+ * leave in order and are not copied. Otherwise their records move to the backlog, where channels take turns.
+ */
 export class Outbox {
   readonly #limits: OutboxLimits;
   readonly #writer = new FastWriter();
   /** Full frames, oldest first. The open frame comes after them. */
-  #sealed: SealedFrame[] = [];
+  #sealed: (SealedFrame & { readonly marks: readonly Mark[] })[] = [];
+  /** Older than the sealed frames. */
+  #backlog = new Backlog();
+  /** Older than the backlog, but counted with the sealed frames. */
+  #returned: SealedFrame[] = [];
   #sealedBytes = 0;
   #sealedRecords = 0;
   /** Bytes that were sent but not acknowledged yet. */
   #inFlight = 0;
   /** Records in the open frame. */
   #open = 0;
+  #marks: Mark[] = [];
+  /** The mark of the last record, and whether another stream was used since the outbox was empty. */
+  #last: Mark | undefined;
+  #isMixed = false;
+  #isDroppable = true;
+  /** Whether the turn in which the open frame was begun is over, so that the frame may be sent. */
+  #isDue = false;
   #waiters: (() => void)[] = [];
 
   constructor(limits: OutboxLimits) {
@@ -83,7 +99,9 @@ export class Outbox {
 
   /** Bytes queued for the peer, including bytes in flight. */
   get bytes(): number {
-    return this.#sealedBytes + this.#writer.length + this.#writer.lentBytes + this.#inFlight;
+    return (
+      this.#backlog.bytes + this.#sealedBytes + this.#writer.length + this.#writer.lentBytes + this.#inFlight
+    );
   }
 
   /** Sets the number of bytes in flight, for transports whose peers acknowledge them. */
@@ -94,7 +112,23 @@ export class Outbox {
   }
 
   get records(): number {
-    return this.#sealedRecords + this.#open;
+    return this.#backlog.records + this.#sealedRecords + this.#open;
+  }
+
+  /** Whether only records of droppable channels are queued, or none. */
+  get isDroppable(): boolean {
+    return this.#isDroppable || this.records === 0;
+  }
+
+  /** Whether a sender waits for room. */
+  get isAwaited(): boolean {
+    return this.#waiters.length > 0;
+  }
+
+  /** Whether a record of this channel is queued. */
+  has(channel: number): boolean {
+    const isIn = (marks: readonly Mark[]): boolean => marks.some((mark) => mark.channel === channel);
+    return this.#backlog.has(channel) || isIn(this.#marks) || this.#sealed.some(({ marks }) => isIn(marks));
   }
 
   get hasSealed(): boolean {
@@ -102,20 +136,30 @@ export class Outbox {
   }
 
   /** Encodes a record into the open frame. Returns false if it was dropped. If the codec throws, nothing changes. */
-  push<Message>(channel: OpenChannel<Message>, message: Message, counters: Counters): boolean {
+  push<Message>(
+    channel: OpenChannel<Message>,
+    message: Message,
+    counters: Counters,
+    options?: SendOptions,
+  ): boolean {
     const writer = this.#writer;
     const limits = this.#limits;
     const share = channel.droppable ? droppableShare : 1;
+    const stream = options?.urgent ? true : options?.stream;
+    const { records } = this;
+    const last = this.#last;
+    const isSame = last === undefined || (last.channel === channel.id && last.stream === stream);
+    let reserve: number | undefined;
+    if (this.bytes >= limits.outboxBytesMax * share || records >= limits.outboxRecordsMax * share) {
+      reserve = isSame && !this.#isMixed && stream !== true ? 0 : this.#reserveFor(channel.id, stream);
+      if (reserve <= 0) {
+        counters.droppedOutboxFull++;
+        return false;
+      }
+    }
     const before = writer.length;
     const lentBefore = writer.lent.length;
     const lentBytesBefore = writer.lentBytes;
-    if (
-      this.#sealedBytes + before + lentBytesBefore + this.#inFlight >= limits.outboxBytesMax * share ||
-      this.#sealedRecords + this.#open >= limits.outboxRecordsMax * share
-    ) {
-      counters.droppedOutboxFull++;
-      return false;
-    }
     if (before === 0) writer.raw(frameHeader);
     writer.patch32(writer.reserve32(), channel.id);
     const position = writer.reserve32();
@@ -127,34 +171,54 @@ export class Outbox {
       throw error;
     }
     let length = writer.length - position - 4;
-    if (length + writer.lentBytes - lentBytesBefore > limits.recordBytesMax) {
+    const payload = length + writer.lentBytes - lentBytesBefore;
+    if (payload > limits.recordBytesMax) {
       writer.rewind(before);
       counters.droppedOversized++;
       return false;
     }
+    if (reserve !== undefined && recordHeaderBytes + payload > reserve) {
+      writer.rewind(before);
+      counters.droppedOutboxFull++;
+      return false;
+    }
     if (writer.lent.length > lentBefore) length = this.#writeLentTable(position + 4, lentBefore) | lentFlag;
     writer.patch32(position, length);
+    if (!isSame || before === 0) {
+      const at = position - 4;
+      this.#last = { channel: channel.id, stream, at, lent: lentBefore, bytes: at + lentBytesBefore };
+      this.#marks.push(this.#last);
+      this.#isMixed = records > 0 && (this.#isMixed || !isSame);
+      this.#isDroppable = channel.droppable && (this.#isDroppable || records === 0);
+    }
     this.#open++;
     if (writer.length + writer.lentBytes / lentFrameFactor >= limits.frameBytesTarget) this.#seal();
     return true;
   }
 
-  /** Removes and returns the next frame to send. This is the open frame if no other frame is waiting. */
-  take(): SealedFrame | undefined {
-    if (this.#sealed.length === 0) {
-      if (this.#open === 0) return undefined;
-      this.#seal();
-    }
-    const frame = this.#sealed.shift()!;
-    this.#sealedBytes -= frameBytes(frame);
-    this.#sealedRecords -= frame.records;
+  /** The turn of the event loop is over, so the open frame may be sent. */
+  endTurn(): void {
+    this.#isDue = this.#open > 0;
+  }
+
+  /** Removes and returns the next frame or piece that fits. Without `room`, the open frame does not wait for `endTurn`. */
+  take(room: Room = unlimited): SealedFrame | undefined {
+    if (room === unlimited) this.endTurn();
+    const frame = this.#next(room);
     if (this.#waiters.length > 0 && this.#hasRoom()) this.#wake();
     return frame;
   }
 
+  /** The connection has ended. Records that were sent in part start again. */
+  restart(): void {
+    this.#backlog.restart();
+    this.setInFlight(0);
+  }
+
   /** Puts a frame that was not sent back to the front. */
   putBack(frame: SealedFrame): void {
-    this.#sealed.unshift(frame);
+    this.#returned.unshift(frame);
+    this.#isDroppable = false;
     this.#sealedBytes += frameBytes(frame);
     this.#sealedRecords += frame.records;
   }
@@ -179,6 +243,10 @@ export class Outbox {
   clear(): number {
     const dropped = this.records;
     this.#sealed = [];
+    this.#returned = [];
+    this.#backlog = new Backlog();
+    this.#marks = [];
+    this.#isDue = false;
     this.#sealedBytes = 0;
     this.#sealedRecords = 0;
     this.#inFlight = 0;
@@ -186,6 +254,45 @@ export class Outbox {
     this.#writer.rewind(0);
     this.#wake();
     return dropped;
+  }
+
+  #next(room: Room): SealedFrame | undefined {
+    if (this.#returned.length > 0) return this.#uncount(this.#returned.shift()!);
+    const backlog = this.#backlog;
+    if (backlog.records === 0 && !room.isFull) {
+      if (this.#isDue && this.#sealed.length === 0) this.#seal();
+      const first = this.#sealed[0];
+      if (first === undefined) return undefined;
+      const ahead = this.#isMixed ? this.#sealedBytes : frameBytes(first);
+      if (ahead <= room.wholeBytes) return this.#uncount(this.#sealed.shift()!);
+    }
+    // A single stream has nothing to overtake, so its frames keep growing while it waits.
+    if (!this.#isMixed && room.isFull && this.#sealedBytes + backlog.bytes > 0) return backlog.take(room);
+    if (this.#isDue && (this.#isMixed || backlog.records === 0)) this.#seal();
+    this.#moveToBacklog();
+    return backlog.take(room);
+  }
+
+  #uncount(frame: SealedFrame): SealedFrame {
+    this.#sealedBytes -= frameBytes(frame);
+    this.#sealedRecords -= frame.records;
+    return frame;
+  }
+
+  #moveToBacklog(): void {
+    for (const frame of this.#sealed) this.#backlog.add(this.#uncount(frame), frame.marks);
+    this.#sealed.length = 0;
+  }
+
+  /** How many bytes a stream may add to the full outbox. */
+  #reserveFor(channel: number, stream: Stream): number {
+    if (this.#open > 0) this.#seal();
+    this.#moveToBacklog();
+    const backlog = this.#backlog;
+    const { outboxBytesMax } = this.#limits;
+    const isOthersData = backlog.hasLong || this.#inFlight >= outboxBytesMax * drainedShare;
+    if (!isOthersData && stream !== true) return 0;
+    return Math.min(backlog.shortRoom(channel, stream), outboxBytesMax * reserveShare - backlog.shortBytes);
   }
 
   /** Appends the table of the record's lent fields, which begin at index `first`. Returns the record's length. */
@@ -201,7 +308,15 @@ export class Outbox {
     const { lent, lentBytes } = this.#writer;
     const bytes = this.#writer.cut();
     const parts = lent.length === 0 ? nothingLent : lent.map((field) => field.bytes);
-    this.#sealed.push({ bytes, lent: parts, records: this.#open, filled: this.#writer.takeFilled() });
+    this.#sealed.push({
+      bytes,
+      lent: parts,
+      records: this.#open,
+      filled: this.#writer.takeFilled(),
+      marks: this.#marks,
+    });
+    this.#marks = [];
+    this.#isDue = false;
     this.#sealedBytes += bytes.length + lentBytes;
     this.#sealedRecords += this.#open;
     this.#open = 0;

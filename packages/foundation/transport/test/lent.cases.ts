@@ -7,7 +7,8 @@ import fc from "fast-check";
 import { Channels } from "../src/channels.ts";
 import { bytes, parcels } from "../src/contract/codecs.ts";
 import { Counters } from "../src/metrics.ts";
-import { frameBytes, Outbox, type OutboxOptions, outboxLimits, type SealedFrame } from "../src/outbox.ts";
+import { Outbox, type OutboxOptions, outboxLimits } from "../src/outbox.ts";
+import { frameBytes, type SealedFrame } from "../src/wire/frame.ts";
 import { lentBytesMin } from "../src/wire/lent.ts";
 
 const kib = 1024;

@@ -5,7 +5,8 @@ import test from "ava";
 import fc from "fast-check";
 import { Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { Counters } from "../src/metrics.ts";
-import { frameBytes, Outbox, outboxLimits } from "../src/outbox.ts";
+import { Outbox, outboxLimits } from "../src/outbox.ts";
+import { frameBytes } from "../src/wire/frame.ts";
 import { textsIn } from "./support/frames.ts";
 import { text } from "./support/text.ts";
 

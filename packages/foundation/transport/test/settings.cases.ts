@@ -61,6 +61,7 @@ test("the limits of a link follow from the options", (t) => {
   const times = { heartbeatTimeoutMs: 700, connectTimeoutMs: 50, heartbeatIntervalMs: 60_000 };
   t.deepEqual(settingsOf({ ...times, outboxBytesMax: 1_001, reconnectMs: 5_000 }).link, {
     window: { bytes: 501, frames: 2_048 },
+    connectMs: 50,
     openingMs: 3_050,
     askEveryMs: 10_000,
     silenceMs: 3_100,
@@ -69,7 +70,7 @@ test("the limits of a link follow from the options", (t) => {
   });
   t.like(settingsOf({ outboxBytesMax: 2 ** 30, lingerMs: 0 }), {
     lingerMs: 0,
-    link: { window: { bytes: 4 * 2 ** 20 }, askEveryMs: 1_000, pauseMs: 100, pauseMsMax: 2_000 },
+    link: { window: { bytes: 2 ** 29 }, askEveryMs: 1_000, pauseMs: 100, pauseMsMax: 2_000 },
   });
 });
 

@@ -149,7 +149,7 @@ function libzmq(frames = []) {
   const note = (name) => (value) => log.push(`${name} ${value?.bytes ?? value?.node ?? value ?? ""}`.trim());
   const user = { next: () => frames.shift(), listening: true };
   for (const name of ["sent", "returned", "idled", "received", "cutOff", "broken"]) user[name] = note(name);
-  const connection = new LibzmqConnection(dealer, "", user);
+  const connection = new LibzmqConnection(dealer, "ipc:///in-memory", user);
   /** Ends the pending call, and returns what has happened since the last time. */
   const finish = async (name, value, how = "resolve") => {
     const call = calls[name];

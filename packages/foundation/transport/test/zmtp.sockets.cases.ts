@@ -74,16 +74,16 @@ test.serial("the watchdog spares a silent peer as long as its machine accepts co
   t.teardown(() => socket.destroy());
   await once(socket, "connect");
   let alarms = 0;
-  const watchdog = new Watchdog(socket, systemClock(), 100, () => alarms++);
-  watchdog.start();
+  const watchdog = new Watchdog(socket, systemClock(), () => alarms++);
+  watchdog.start(100);
   await until(t, () => accepted === 2, "the probe arrives");
   await sleep(100);
   server.close();
-  watchdog.start();
+  watchdog.start(100);
   watchdog.stop();
   await sleep(150);
   t.is(alarms, 0);
-  watchdog.start();
+  watchdog.start(100);
   await until(t, () => alarms === 1, "the machine is unreachable");
 });
 

@@ -1,6 +1,8 @@
+import { lookup } from "node:dns/promises";
 import type { Dealer, Event } from "zeromq";
 import { readLinkFrame } from "../wire/link-frame.ts";
 import { type Connection, type ConnectionUser, handshakeFailures } from "../zmq/sockets.ts";
+import { endpointOf, hasName } from "../zmtp/endpoint.ts";
 import { giveUpOn, observe } from "./observe.ts";
 
 /** One DEALER socket that connects once. A ZeroMQ socket allows only one send and one receive at a time. */
@@ -17,17 +19,20 @@ export class LibzmqConnection implements Connection {
   #closed = false;
 
   /** Takes ownership of the socket. Closes it and throws if ZeroMQ throws. */
-  constructor(dealer: Dealer, address: string, user: ConnectionUser) {
+  constructor(dealer: Dealer, address: string, user: ConnectionUser, failures = 0) {
     this.#dealer = dealer;
     this.#user = user;
     try {
       this.ended = observe(dealer.events, ({ type }) => {
+        if (!this.#closed && (type === "connect" || type === "handshake")) user.progressed?.("step");
         const end = ends[type];
         if (end === undefined || this.#closed) return;
         if (type.startsWith("handshake:error")) user.cutOff?.();
         user.broken(...end);
       });
-      dealer.connect(address);
+      const endpoint = endpointOf(address);
+      if (hasName(endpoint)) void this.#connectByName(endpoint.host, endpoint.port, failures);
+      else dealer.connect(address);
     } catch (error) {
       dealer.close();
       throw error;
@@ -61,6 +66,24 @@ export class LibzmqConnection implements Connection {
     this.#dealer.linger = lingerMs;
     this.#dealer.close();
     giveUpOn(events, lingerMs);
+  }
+
+  /** libzmq would look the name up in its only thread, and all other connections would wait. */
+  async #connectByName(host: string, port: number, failures: number): Promise<void> {
+    this.sending = true;
+    queueMicrotask(() => this.#closed || this.#user.progressed?.("lookup"));
+    try {
+      const all = await lookup(host, { all: true, order: "ipv4first" });
+      if (this.#closed) return;
+      const { address, family } = all[failures % all.length]!;
+      this.#dealer.connect(`tcp://${family === 6 ? `[${address}]` : address}:${port}`);
+    } catch {
+      if (!this.#closed) this.#user.broken();
+      return;
+    }
+    this.#user.progressed?.("step");
+    this.sending = false;
+    this.send();
   }
 
   async #send(): Promise<void> {

@@ -14,16 +14,16 @@ const keepaliveMax = 32_767;
 /**
  * Lets the kernel detect a dead peer machine. On an idle connection, the kernel sends probes after two thirds of the timeout
  * and closes the connection after three unanswered probes. On a busy connection (not on macOS), it closes the connection if
- * nothing was acknowledged during the timeout.
+ * nothing was acknowledged during the timeout plus `graceMs`.
  */
-export function kernelTimers({ heartbeatTimeoutMs }: ZmqSettings): Partial<Dealer> {
+export function kernelTimers({ heartbeatTimeoutMs }: ZmqSettings, graceMs: number): Partial<Dealer> {
   const third = Math.min(Math.max(1, Math.round(heartbeatTimeoutMs / 3_000)), keepaliveMax >> 1);
   return {
     tcpKeepalive: 1,
     tcpKeepaliveIdle: 2 * third,
     tcpKeepaliveInterval: third,
     tcpKeepaliveCount: 3,
-    tcpMaxRetransmitTimeout: heartbeatTimeoutMs,
+    tcpMaxRetransmitTimeout: heartbeatTimeoutMs + graceMs,
   };
 }
 
@@ -34,9 +34,9 @@ export function kernelTimers({ heartbeatTimeoutMs }: ZmqSettings): Partial<Deale
 export function openDealer(
   context: Context,
   settings: ZmqSettings,
-  { routingId, serverKey }: DealerOptions,
+  { routingId, serverKey, connectMs = settings.connectTimeoutMs }: DealerOptions,
 ): Dealer {
-  const { security, connectTimeoutMs } = settings;
+  const { security } = settings;
   return new Dealer({
     context,
     ...(routingId !== undefined && { routingId }),
@@ -50,9 +50,10 @@ export function openDealer(
     receiveHighWaterMark: 1_000,
     maxMessageSize: answerBytesMax,
     reconnectInterval: neverMs,
-    connectTimeout: connectTimeoutMs,
-    handshakeInterval: connectTimeoutMs,
-    ...kernelTimers(settings),
+    connectTimeout: Math.ceil(connectMs),
+    // The link limits the handshake.
+    handshakeInterval: 0,
+    ...kernelTimers(settings, 2 * Math.ceil(connectMs - settings.connectTimeoutMs)),
     ...(security &&
       serverKey !== undefined && {
         curveServerKey: serverKey,

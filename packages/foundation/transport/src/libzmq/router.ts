@@ -12,6 +12,9 @@ import { answerZap, zapDomain } from "./zap.ts";
 /** The time limit for ZeroMQ to close the listening socket in its own thread. */
 const releaseMsMax = 5_000;
 
+/** libzmq has one time limit for a whole handshake, which takes up to five round trips. Connecting takes one. */
+const handshakeMsOf = ({ connectTimeoutMs }: ZmqSettings): number => 5 * connectTimeoutMs;
+
 /** Opens the socket that all peers connect to. `stop` resolves when its address is free again. */
 export async function listen(
   context: Context,
@@ -21,10 +24,12 @@ export async function listen(
   const router = openRouter(context, settings);
   const { events } = router;
   let whyNotBound: NodeJS.ErrnoException | undefined;
-  const { security, connectTimeoutMs } = settings;
+  const { security } = settings;
   const { counters, foreign } = reports;
   const clock = systemClock({ keepAlive: false });
-  const unreported = new UnreportedHandshakes(clock, connectTimeoutMs, () => foreign.report("handshake"));
+  const unreported = new UnreportedHandshakes(clock, handshakeMsOf(settings), () =>
+    foreign.report("handshake"),
+  );
   const released = observe(events, (event) => {
     const { type } = event;
     if (type === "bind:error") whyNotBound = event.error;
@@ -71,10 +76,11 @@ function openRouter(context: Context, settings: ZmqSettings): Router {
       // If a message is longer than this, ZeroMQ closes the connection without allocating memory for the message. Frames that
       // are too long but within this limit are received, counted and dropped.
       maxMessageSize: frameBytesMax(settings.limits) * 2,
-      handshakeInterval: settings.connectTimeoutMs,
+      handshakeInterval: handshakeMsOf(settings),
       // With IPv6, ZeroMQ would report 127.0.0.1 as an IPv6 address.
       ipv6: settings.listen.startsWith("tcp://["),
-      ...kernelTimers(settings),
+      // The sender knows the round trip, so it decides first that a connection has failed.
+      ...kernelTimers(settings, settings.heartbeatTimeoutMs),
       zapDomain,
       ...(security && { curveServer: true, curveSecretKey: security.secretKey }),
     });

@@ -51,7 +51,12 @@ export async function openLibzmqSockets(settings: ZmqSettings, reports: Reports)
       }
     },
     connect(address, options, user) {
-      const connection = new LibzmqConnection(openDealer(context, settings, options), address, user);
+      const connection = new LibzmqConnection(
+        openDealer(context, settings, options),
+        address,
+        user,
+        options.failures,
+      );
       connections.add(connection);
       void connection.ended.then(() => connections.delete(connection));
       return connection;

@@ -1,4 +1,6 @@
 import type { NodeId } from "@coterie/ports";
+import type { Assembly } from "../wire/pieces.ts";
+import type { Arrivals } from "./arrivals.ts";
 
 /** Why the messages of a connection are rejected. */
 export type RejectedAs = "unproven" | "fenced" | "misdirected" | "malformed" | "unwelcome";
@@ -22,6 +24,11 @@ export interface IncomingConnection {
   heardAt: number;
   /** The tick in which the connection was accepted or rejected. */
   judgedAt: number;
+  /** Whether the peer wants reports of progress. */
+  readonly wantsProgress?: boolean;
+  /** Both are created when they are first needed. */
+  arrivals?: Arrivals;
+  assembly?: Assembly | undefined;
 }
 
 /** The one process of a node whose messages are accepted. */
@@ -40,7 +47,10 @@ export interface IncomingSettings {
 }
 
 /** A connection that sends no message for this many ticks is discarded. A working connection sends questions more often. */
-const forgetTicks = 60;
+export const forgetTicks = 60;
+/** A node is crowded if more connections than this were heard in the last few ticks. */
+const crowdedConnections = 24;
+const crowdedTicks = 3;
 
 /**
  * The state of all incoming connections, without sockets, clocks or randomness.
@@ -59,6 +69,8 @@ export class IncomingConnections {
   readonly #incarnations = new Map<NodeId, Incarnation>();
   /** The current tick. */
   now = 0;
+  /** Whether peers should close the connections that they do not use. */
+  isCrowded = false;
 
   constructor(settings: IncomingSettings) {
     this.#settings = settings;
@@ -69,6 +81,13 @@ export class IncomingConnections {
     const connection = this.#connections.get(route);
     if (connection !== undefined) connection.heardAt = this.now;
     return connection;
+  }
+
+  /** Whether a record of this channel has arrived in part. */
+  isReceiving(from: NodeId, channel: number): boolean {
+    for (const { assembly, heardAt } of this.#incarnations.get(from)?.connections.values() ?? [])
+      if (this.now - heardAt < this.#settings.silentTicks && assembly?.has(channel)) return true;
+    return false;
   }
 
   /** The connections of another incarnation of the same node that may still be open. */
@@ -103,8 +122,7 @@ export class IncomingConnections {
     const { from, incarnation, lane, sequence } = connection;
     let current = this.#incarnations.get(from);
     if (current?.name !== incarnation) {
-      if (current !== undefined)
-        for (const former of current.connections.values()) former.rejected = "fenced";
+      if (current !== undefined) for (const former of current.connections.values()) fence(former);
       const [oldest] = this.#incarnations.keys();
       if (this.#incarnations.size >= this.#settings.max) this.#incarnations.delete(oldest!);
       current = { name: incarnation, connections: new Map(), contested: undefined };
@@ -112,7 +130,7 @@ export class IncomingConnections {
     }
     for (const other of current.connections.values()) {
       if (other.lane !== lane || other === connection) continue;
-      if (other.sequence < sequence) other.rejected = "fenced";
+      if (other.sequence < sequence) fence(other);
       // The peer opened the other connection later, but this node read its first message earlier.
       else if (other.sequence > sequence) connection.rejected = "fenced";
     }
@@ -139,8 +157,12 @@ export class IncomingConnections {
   /** Advances the time by one tick. Call this only while the node is able to read. */
   tick(): void {
     this.now++;
-    for (const [route, { heardAt }] of this.#connections)
+    let active = 0;
+    for (const [route, { heardAt, rejected }] of this.#connections) {
       if (this.now - heardAt > forgetTicks) this.forget(route);
+      else if (this.now - heardAt <= crowdedTicks && rejected === undefined) active++;
+    }
+    this.isCrowded = active > crowdedConnections;
   }
 
   /** Discards a rejected connection if there is one, and otherwise the oldest connection. */
@@ -155,4 +177,9 @@ export class IncomingConnections {
     }
     if (chosen !== undefined) this.forget(chosen);
   }
+}
+
+function fence(connection: IncomingConnection): void {
+  connection.rejected = "fenced";
+  connection.assembly = undefined;
 }

@@ -1,4 +1,6 @@
-/** How much may be in flight on one connection. */
+import { Pace } from "./pace.ts";
+
+/** How much may be in flight on one connection, however fast it is. */
 export interface WindowLimits {
   readonly bytes: number;
   readonly frames: number;
@@ -8,7 +10,12 @@ export interface WindowLimits {
 interface Question {
   readonly bytes: number;
   readonly frames: number;
+  readonly overdraft: number;
   readonly at: number;
+  /** When the first frame after the previous question was sent. */
+  readonly begunAt: number;
+  readonly inFlight: number;
+  readonly sendingMs: number;
 }
 
 /** A buffer that can be reused once the peer has received this many frames. */
@@ -17,8 +24,11 @@ interface Filled {
   readonly memory: Buffer;
 }
 
-/** A question is sent whenever this share of the window has been sent, so that the answer arrives before the window is full. */
+/** A question follows this share of the window's frames, so that the answer arrives before the window is full. */
 const askedShare = 0.25;
+/** Small messages may exceed a full window by this many bytes, plus a share of the window. */
+const overdraftBytes = 4 * 1024;
+const overdraftShare = 1 / 8;
 
 /**
  * The frames in flight on one connection. A connection neither loses nor reorders messages. The answer to a question therefore
@@ -38,8 +48,31 @@ export class Window {
   /** Whether the current buffer contains only frames that were sent over this connection. */
   #own = false;
 
-  constructor(limits: WindowLimits) {
+  /** The bytes that were sent while the window was full. */
+  #overdraft = 0;
+  #overdraftTaken = 0;
+  #begunAt: number | undefined;
+  readonly pace: Pace;
+
+  /** `wallOffsetMs` is the difference between the wall clock and `now`. */
+  constructor(limits: WindowLimits, wallOffsetMs = 0) {
     this.#limits = limits;
+    this.pace = new Pace(limits.bytes, wallOffsetMs);
+  }
+
+  /** All bytes that the peer has acknowledged. */
+  get deliveredBytes(): number {
+    return this.#bytesTaken;
+  }
+
+  /** The bytes that must still arrive before the peer can answer the oldest question. */
+  get bytesBeforeAnswer(): number {
+    return (this.#questions[0]?.bytes ?? this.#bytes) - this.#bytesTaken;
+  }
+
+  /** The length of the pieces of large messages. A question follows each. */
+  get pieceBytes(): number {
+    return this.pace.pieceBytes;
   }
 
   get bytes(): number {
@@ -52,12 +85,23 @@ export class Window {
 
   /** Whether another frame may be sent. A frame of any length may be sent if none is in flight. */
   get open(): boolean {
-    return this.frames < this.#limits.frames && this.bytes < this.#limits.bytes;
+    const overdraft = this.#overdraft - this.#overdraftTaken;
+    return this.frames < this.#limits.frames && this.bytes - overdraft < this.pace.windowBytes;
+  }
+
+  /** Whether a frame of small messages may be sent, even if the window is full. */
+  get openForSmall(): boolean {
+    const { bytes, frames } = this.#limits;
+    const allowed = Math.min(overdraftBytes + this.pace.windowBytes * overdraftShare, bytes * overdraftShare);
+    return (
+      this.open ||
+      (this.#overdraft - this.#overdraftTaken < allowed && this.frames < frames * (1 + overdraftShare))
+    );
   }
 
   get questionDue(): boolean {
     return (
-      this.#bytes - this.#bytesAsked >= this.#limits.bytes * askedShare ||
+      this.#bytes - this.#bytesAsked >= this.pieceBytes ||
       this.#frames - this.#framesAsked >= this.#limits.frames * askedShare
     );
   }
@@ -68,7 +112,9 @@ export class Window {
   }
 
   /** Call this after sending a frame. `filled` is a full buffer that contains only earlier frames. */
-  sent(bytes: number, filled?: Buffer): void {
+  sent(bytes: number, now: number, filled?: Buffer): void {
+    if (!this.open) this.#overdraft += bytes;
+    this.#begunAt ??= now;
     this.#bytes += bytes;
     this.#frames++;
     if (filled === undefined) return;
@@ -80,13 +126,39 @@ export class Window {
   asked(now: number): void {
     this.#bytesAsked = this.#bytes;
     this.#framesAsked = this.#frames;
-    this.#questions.push({ bytes: this.#bytes, frames: this.#frames, at: now });
+    const begunAt = this.#begunAt ?? now;
+    this.#begunAt = undefined;
+    const sendingMs = now - (this.#questions[0]?.begunAt ?? begunAt);
+    this.#questions.push({
+      bytes: this.#bytes,
+      frames: this.#frames,
+      overdraft: this.#overdraft,
+      at: now,
+      begunAt,
+      inFlight: this.bytes,
+      sendingMs,
+    });
+  }
+
+  /** The peer has reported, without a question, how many bytes have arrived. */
+  progressed(receivedBytes: number, now: number): void {
+    const bytes = Math.min(receivedBytes - this.#bytesTaken, this.bytesBeforeAnswer);
+    if (bytes <= 0) return;
+    this.pace.acknowledged(now, bytes, this.bytes);
+    this.#bytesTaken += bytes;
   }
 
   /** A question was answered. Returns the buffers that can be reused, because the peer has received all their frames. */
-  answered(): readonly Buffer[] {
+  answered(now: number): readonly Buffer[] {
     const question = this.#questions.shift();
     if (question === undefined) return [];
+    const sample = {
+      roundTripMs: now - question.at,
+      bytes: question.inFlight,
+      sendingMs: question.sendingMs,
+    };
+    this.pace.acknowledged(now, question.bytes - this.#bytesTaken, this.bytes, sample);
+    this.#overdraftTaken = question.overdraft;
     this.#bytesTaken = question.bytes;
     this.#framesTaken = question.frames;
     const kept = this.#filled.findIndex(({ frames }) => frames > this.#framesTaken);

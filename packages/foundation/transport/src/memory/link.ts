@@ -1,6 +1,7 @@
 import type { FlushQueue } from "../flush-queue.ts";
 import type { Counters } from "../metrics.ts";
-import { frameBytes, Outbox, type OutboxLimits, type SealedFrame } from "../outbox.ts";
+import { Outbox, type OutboxLimits } from "../outbox.ts";
+import { frameBytes, type SealedFrame } from "../wire/frame.ts";
 
 /** The first and the longest pause before a refused link is tried again. */
 const pauseMsFirst = 100;

@@ -1,4 +1,4 @@
-import type { Channel, ChannelOptions, Codec, NodeId, Transport, Wait } from "@coterie/ports";
+import type { Channel, ChannelOptions, Codec, NodeId, SendOptions, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
 import {
@@ -11,8 +11,9 @@ import {
 import { FlushQueue } from "../flush-queue.ts";
 import { type Encounter, type Greeting, greetingOf, judge } from "../greeting.ts";
 import { Counters } from "../metrics.ts";
-import { type OutboxLimits, type OutboxOptions, outboxLimits, type SealedFrame } from "../outbox.ts";
+import { type OutboxLimits, type OutboxOptions, outboxLimits } from "../outbox.ts";
 import { RefusedPeers } from "../refused-peers.ts";
+import type { SealedFrame } from "../wire/frame.ts";
 import type { ZmqTransportOptions } from "../zmq/options.ts";
 import { MemoryLink } from "./link.ts";
 
@@ -129,13 +130,13 @@ class MemoryTransport implements Transport, MessageSender {
     return this.#channels.open(name, codec, options);
   }
 
-  send<Message>(to: NodeId, channel: OpenChannel<Message>, message: Message): boolean {
+  send<Message>(to: NodeId, channel: OpenChannel<Message>, message: Message, options?: SendOptions): boolean {
     const link = this.#links.get(to)?.link;
     if (link === undefined) {
       this.#counters.droppedUnknownPeer++;
       return false;
     }
-    const queued = link.outbox.push(channel, message, this.#counters);
+    const queued = link.outbox.push(channel, message, this.#counters, options);
     if (queued) link.notify();
     return queued;
   }

@@ -37,6 +37,9 @@ interface Job {
   readonly id: number;
   readonly body: Uint8Array;
   attempts: number;
+  /** Grows with each task that is sent. */
+  sequence: number;
+  /** When the task was sent, or when it was last known to be on its way. */
   handedOutAt: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -47,6 +50,8 @@ interface Worker {
   readonly incarnation: number;
   credit: number;
   leaseEnds: number;
+  /** The highest `sequence` that has arrived. Earlier tasks cannot be on their way any more. */
+  arrived: number;
   readonly jobs: Map<number, Job>;
 }
 
@@ -67,6 +72,7 @@ export function createPusher<Task>(
   const workers = new Map<NodeId, Worker>();
   let queue: Job[] = [];
   let lastId = 0;
+  let sent = 0;
   let cancelCheck: Cancel = () => {};
   let closed = false;
 
@@ -91,6 +97,7 @@ export function createPusher<Task>(
       const [id, worker] = chosen;
       const job = queue.shift()!;
       job.attempts++;
+      job.sequence = ++sent;
       job.handedOutAt = clock.now();
       worker.jobs.set(job.id, job);
       // The map lists the workers in the order of their turns. This worker has just had its turn, so it moves to the end.
@@ -123,6 +130,11 @@ export function createPusher<Task>(
   /** If a task was sent at least one lease ago and is missing from the worker's report, the task or its result was lost. */
   const reconcile = (id: NodeId, worker: Worker, holding: readonly number[]): void => {
     const held = new Set(holding);
+    for (const job of worker.jobs.values())
+      if (held.has(job.id)) worker.arrived = Math.max(worker.arrived, job.sequence);
+    if (channel.isTransferring?.(id))
+      for (const job of worker.jobs.values())
+        if (job.sequence > worker.arrived) job.handedOutAt = clock.now();
     const lost = [...worker.jobs.values()].filter(
       (job) => !held.has(job.id) && job.handedOutAt + leaseMs <= clock.now(),
     );
@@ -144,6 +156,7 @@ export function createPusher<Task>(
         incarnation: message.incarnation,
         credit: 0,
         leaseEnds: 0,
+        arrived: 0,
         jobs: new Map(),
       };
       worker.credit = message.credit;
@@ -156,6 +169,7 @@ export function createPusher<Task>(
       const job = worker?.jobs.get(message.id);
       if (worker === undefined || job === undefined) return;
       worker.jobs.delete(message.id);
+      worker.arrived = Math.max(worker.arrived, job.sequence);
       if (message.code === "") job.resolve();
       else job.reject(new TaskFailedError(message.code, message.message));
     }
@@ -170,7 +184,7 @@ export function createPusher<Task>(
       return new Promise((resolve, reject) => {
         const body = encodeAlone(codec, task, writer);
         lastId = (lastId + 1) >>> 0;
-        queue.push({ id: lastId, body, attempts: 0, handedOutAt: 0, resolve, reject });
+        queue.push({ id: lastId, body, attempts: 0, sequence: 0, handedOutAt: 0, resolve, reject });
         dispatch();
       });
     },

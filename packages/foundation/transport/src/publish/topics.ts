@@ -74,7 +74,7 @@ export function createTopics<Message>(
 
   const ask = (node: NodeId): void => {
     const prefixes = [...new Set([...(wanted.get(node)?.subscriptions ?? [])].map(({ prefix }) => prefix))];
-    channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes });
+    channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes }, { urgent: true });
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
   const renew = (): void => {

@@ -24,3 +24,22 @@ export const lentFlag = 0x8000_0000;
 export function readUint32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }
+
+/** A complete frame. Its memory is not overwritten until the peer has received the frame. */
+export interface SealedFrame {
+  readonly bytes: Buffer;
+  /** The record fields that were not copied, in order. They are sent as additional parts of the same message. */
+  readonly lent: readonly Uint8Array[];
+  readonly records: number;
+  /** A buffer that contains only earlier frames. Pass it to `reuse` once the peer has received this frame. */
+  readonly filled: Buffer | undefined;
+  /** Set if this is a piece of a frame: the channel of its record, and the frame's length. Only the last piece counts the record. */
+  readonly pieceOf?: { readonly channel: number; readonly bytes: number };
+}
+
+/** The length of a frame, including the fields sent without a copy. */
+export function frameBytes({ bytes, lent }: SealedFrame): number {
+  let sum = bytes.length;
+  for (const part of lent) sum += part.length;
+  return sum;
+}

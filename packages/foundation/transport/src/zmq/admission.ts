@@ -59,6 +59,7 @@ export class Admission {
       sequence: hello.connection,
       lane: hello.bulk ? "bulk" : "control",
       wire: 2,
+      wantsProgress: hello.progress,
       rejected: undefined,
       heardAt: 0,
       judgedAt: 0,

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { systemClock, within } from "@coterie/node-kit";
-import type { NodeId, Wait } from "@coterie/ports";
+import type { Cancel, NodeId, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { NobodyAnsweredError, PeerRefusedError } from "../errors.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
+import { Opening } from "../link/opening.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import { question } from "../wire/link-frame.ts";
 import { anyNode } from "./keys.ts";
@@ -13,6 +14,8 @@ import type { Connection, Sockets } from "./sockets.ts";
 
 /** If the node does not respond, the socket is replaced this long after the connect timeout. */
 const answerMs = 1_000;
+/** How long a search waits for the next call, after its caller has run out of time. */
+const parkedMs = 15_000;
 
 /** A node that stops can cut off one handshake, but not this many in a row. */
 const cutOffsMax = 3;
@@ -22,68 +25,112 @@ const cutOffReason =
 /** An empty Hello only asks for the id of the node. */
 const ask = [question, Buffer.alloc(0)];
 
-/**
- * Asks the node at an address for its id. With security a connection works only with the right key, so the question is sent
- * once for each known key, and the answer must contain the id that the key belongs to. Throws `NobodyAnsweredError`, or
- * `PeerRefusedError` if this node does not admit the peer. Handshakes that keep failing are reported as a refusal.
- */
-export async function discover(
-  sockets: Sockets,
-  address: string,
-  settings: ZmqSettings,
-  { signal, timeoutMs = 5_000 }: Wait,
-  refused: RefusedPeers,
-): Promise<NodeId> {
-  signal?.throwIfAborted();
-  const { promise, resolve } = Promise.withResolvers<LinkMessage>();
-  const over = new AbortController();
-  // With several keys, the handshakes with all but one of them are expected to fail.
-  const cutOff = (): void => {
-    if ((settings.security?.peers.size ?? 1) === 1)
-      refused.refuse({ peer: address, address, reason: cutOffReason, by: "there" });
-  };
-  try {
-    for (const [owner, key] of settings.security?.peers ?? [[undefined, undefined] as const])
-      void search(
-        sockets,
-        address,
-        settings,
-        { owner: owner === anyNode ? undefined : owner, key },
-        over.signal,
-        { found: resolve, cutOff },
-      );
+/** Finds out the ids of the nodes at addresses. */
+export class Discovery {
+  readonly #parts: SearchParts;
+  /** A caller's time may end in the middle of a slow lookup or handshake. Its next call then continues the same attempt. */
+  readonly #parked = new Map<string, { readonly search: Search; readonly cancel: Cancel }>();
+
+  constructor(sockets: Sockets, settings: ZmqSettings, refused: RefusedPeers) {
+    this.#parts = { sockets, settings, refused };
+  }
+
+  /** Throws `NobodyAnsweredError`, or `PeerRefusedError` if this node does not admit the peer. */
+  async find(address: string, { signal, timeoutMs = 5_000 }: Wait): Promise<NodeId> {
+    signal?.throwIfAborted();
+    const { settings, refused } = this.#parts;
+    const search = this.#unpark(address) ?? new Search(address, this.#parts);
     const timedOut = (): Error => new NobodyAnsweredError(address, timeoutMs);
     const clock = systemClock({ keepAlive: settings.keepAlive });
-    const { node, greeting } = await within(clock, promise, { signal, timeoutMs }, timedOut);
+    const { node, greeting } = await within(clock, search.answer, { signal, timeoutMs }, timedOut).catch(
+      (error: unknown) => {
+        if (signal?.aborted || search.attempts === 0 || this.#parked.has(address)) search.end();
+        else this.#park(address, search);
+        throw error;
+      },
+    );
     refused.admit(address, "there");
     const reason = node === settings.id ? undefined : judge(settings.greeting, node, greeting, "found");
-    if (reason !== undefined) {
-      refused.refuse({ peer: node, address, reason, by: "here" });
-      throw new PeerRefusedError(node, address, reason);
-    }
-    return node;
-  } finally {
-    over.abort();
+    if (reason === undefined) return node;
+    refused.refuse({ peer: node, address, reason, by: "here" });
+    throw new PeerRefusedError(node, address, reason);
+  }
+
+  close(): void {
+    for (const address of this.#parked.keys()) this.#unpark(address)?.end();
+  }
+
+  #park(address: string, search: Search): void {
+    const timer = setTimeout(() => this.#unpark(address)?.end(), parkedMs).unref();
+    search.isParked = true;
+    this.#parked.set(address, { search, cancel: () => clearTimeout(timer) });
+  }
+
+  #unpark(address: string): Search | undefined {
+    const parked = this.#parked.get(address);
+    if (parked === undefined) return undefined;
+    this.#parked.delete(address);
+    parked.cancel();
+    parked.search.isParked = false;
+    return parked.search;
   }
 }
 
-/** Asks with one socket after another until there is an answer: a peer that refuses now may answer later. */
-async function search(
-  sockets: Sockets,
-  address: string,
-  settings: ZmqSettings,
-  { owner, key }: { readonly owner: NodeId | undefined; readonly key: string | undefined },
-  over: AbortSignal,
-  { found, cutOff }: { readonly found: (answer: LinkMessage) => void; readonly cutOff: () => void },
-): Promise<void> {
-  let cutOffs = 0;
-  while (!over.aborted) {
-    const answer = await askOnce(sockets, address, key, settings.connectTimeoutMs + answerMs, over);
-    cutOffs = answer === "cut off" ? cutOffs + 1 : 0;
-    if (cutOffs === cutOffsMax) cutOff();
-    const isOne = typeof answer === "object" && answer.kind === LinkKind.ANSWER && isNodeId(answer.node);
-    if (isOne && (owner === undefined || answer.node === owner)) return found(answer);
-    await sleep(Math.min(settings.link.pauseMs, answerMs), undefined, { ref: false });
+interface SearchParts {
+  readonly sockets: Sockets;
+  readonly settings: ZmqSettings;
+  readonly refused: RefusedPeers;
+}
+
+/**
+ * Asks the node at an address for its id. With security a connection works only with the right key, so the question is sent
+ * once for each known key, and the answer must contain the id that the key belongs to. Handshakes that keep failing are
+ * reported as a refusal.
+ */
+class Search {
+  readonly #found = Promise.withResolvers<LinkMessage>();
+  readonly #over = new AbortController();
+  readonly answer: Promise<LinkMessage> = this.#found.promise;
+  /** The number of running attempts. A parked search begins no new ones. */
+  attempts = 0;
+  isParked = false;
+
+  constructor(address: string, parts: SearchParts) {
+    for (const [owner, key] of parts.settings.security?.peers ?? [[anyNode, undefined] as const])
+      void this.#ask(address, owner, key, parts);
+  }
+
+  end(): void {
+    this.#over.abort();
+  }
+
+  /** Asks with one socket after another until there is an answer: a peer that refuses now may answer later. */
+  async #ask(
+    address: string,
+    owner: NodeId,
+    key: string | undefined,
+    { sockets, settings, refused }: SearchParts,
+  ): Promise<void> {
+    const over = this.#over.signal;
+    const { connectMs, pauseMs } = settings.link;
+    const opening = new Opening({ connectMs, openingMs: connectMs + answerMs });
+    const pause = (): Promise<void> => sleep(Math.min(pauseMs, answerMs), undefined, { ref: false });
+    for (let cutOffs = 0; !over.aborted; await pause()) {
+      if (this.isParked) continue;
+      this.attempts++;
+      const answer = await askOnce(sockets, address, key, opening, over);
+      this.attempts--;
+      cutOffs = answer === "cut off" ? cutOffs + 1 : 0;
+      // With several keys, the handshakes with all but one of them are expected to fail.
+      if (cutOffs === cutOffsMax && (settings.security?.peers.size ?? 1) === 1)
+        refused.refuse({ peer: address, address, reason: cutOffReason, by: "there" });
+      const isOne = typeof answer === "object" && answer.kind === LinkKind.ANSWER && isNodeId(answer.node);
+      if (isOne && (owner === anyNode || answer.node === owner)) {
+        this.#found.resolve(answer);
+        return this.end();
+      }
+      opening.failed(performance.now());
+    }
   }
 }
 
@@ -92,18 +139,21 @@ async function askOnce(
   sockets: Sockets,
   address: string,
   serverKey: string | undefined,
-  timeoutMs: number,
+  opening: Opening,
   over: AbortSignal,
 ): Promise<LinkMessage | "cut off" | undefined> {
   const { promise, resolve } = Promise.withResolvers<LinkMessage | "cut off" | undefined>();
   const giveUp = (): void => resolve(undefined);
   over.addEventListener("abort", giveUp, { once: true });
-  const timer = setTimeout(giveUp, timeoutMs).unref();
+  opening.begin(performance.now());
+  const limit = (): NodeJS.Timeout =>
+    setTimeout(giveUp, Math.max(0, opening.deadline - performance.now())).unref();
+  let timer = limit();
   let connection: Connection | undefined;
   try {
     connection = sockets.connect(
       address,
-      { serverKey },
+      { serverKey, connectMs: opening.connectMs, failures: opening.failures },
       {
         next: () => undefined,
         sent() {},
@@ -111,6 +161,11 @@ async function askOnce(
         idled: () => connection?.listen(),
         listening: true,
         received: resolve,
+        progressed(progress) {
+          opening.progressed(performance.now(), progress);
+          clearTimeout(timer);
+          timer = limit();
+        },
         cutOff: () => resolve("cut off"),
         broken: giveUp,
       },

@@ -47,6 +47,7 @@ export function createHello(
     bulk: lane === "bulk",
     connection,
     greeting: said,
+    progress: true,
   }).finish();
   const parts = [question, Buffer.from(hello)];
   if (serverKey !== undefined) parts.push(...proofs!.all(serverKey, routingId, hello));

@@ -3,7 +3,7 @@ import type { NodeId } from "@coterie/ports";
 
 const reportedMax = 1_000;
 
-/** Warns once for each peer and reason if no connection to the peer can be attempted. */
+/** Warns once for each peer and reason if no connection to the peer can be attempted, or if attempts keep timing out. */
 export class LinkWarnings {
   readonly #reported = new Set<string>();
 

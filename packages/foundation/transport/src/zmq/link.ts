@@ -4,11 +4,14 @@ import type { Cancel, Clock, NodeId } from "@coterie/ports";
 import type { FlushQueue } from "../flush-queue.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
-import { OutgoingLink } from "../link/outgoing.ts";
+import type { Progress } from "../link/opening.ts";
+import { OutgoingLink, unusedMs } from "../link/outgoing.ts";
+import type { Pace } from "../link/pace.ts";
 import type { PeerLocation } from "../link/peer-location.ts";
 import type { Counters } from "../metrics.ts";
-import { frameBytes, Outbox, type SealedFrame } from "../outbox.ts";
+import { Outbox } from "../outbox.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
+import { frameBytes, frameHeaderBytes, readUint32, type SealedFrame } from "../wire/frame.ts";
 import { linkFrame, question } from "../wire/link-frame.ts";
 import type { Challenges } from "../wire-v1/challenges.ts";
 import { createHello, type LocalNode } from "./hello.ts";
@@ -27,11 +30,22 @@ export interface LinkChange {
   readonly up: boolean;
 }
 
+/** A frame above this length counts as a transfer until the peer has acknowledged it. */
+const transferBytesMin = 4 * 1024;
+
+/** The measurements to which all links of a peer contribute. */
+export interface Traffic {
+  heardAt: number;
+  roundTripMs: number | undefined;
+  deliveredBytes: number;
+}
+
 /** The peer and lane of a link. */
 export interface LinkTarget {
   readonly peer: NodeId;
   readonly lane: "control" | "bulk";
   readonly location: PeerLocation;
+  readonly traffic: Traffic;
 }
 
 /** The objects that all links of a transport share. */
@@ -66,9 +80,14 @@ export class ZmqLink implements ConnectionUser {
   #cancel: Cancel = () => {};
   /** Stops accepting challenges from version-1 peers for the current connection. */
   #stopExpecting: () => void = () => {};
-  #scheduled = false;
-  /** Whether the turn in which the open frame was begun is over, so that the frame may be sent. */
-  #isTurnOver = false;
+  /** Whether the link was used in this turn. */
+  isScheduled = false;
+  /** For each channel with large messages in flight, how many bytes the peer will have acknowledged when they have arrived. */
+  readonly #transfers = new Map<number, number>();
+  /** Whether an attempt to connect has failed since the link became unused. */
+  isStranded = false;
+  /** Whether the peer has asked for unused links to be closed. */
+  isPeerCrowded = false;
   #closed = false;
   #ups = 0;
   /** When the current or most recent connection was started. */
@@ -81,7 +100,7 @@ export class ZmqLink implements ConnectionUser {
     this.#target = target;
     this.#parts = parts;
     this.outbox = new Outbox(parts.settings.limits);
-    this.#state = new OutgoingLink(parts.settings.link);
+    this.#state = new OutgoingLink(parts.settings.link, parts.clock.wall() - parts.clock.now());
     this.usedAt = parts.clock.now();
     this.#advance();
   }
@@ -91,20 +110,52 @@ export class ZmqLink implements ConnectionUser {
     return this.outbox.records === 0 && !this.#connection?.sending;
   }
 
+  /** Whether the link is up, and the peer has acknowledged every message. */
+  get isSettled(): boolean {
+    return this.#state.phase === "up" && this.outbox.records === 0 && this.#state.window.frames === 0;
+  }
+
+  get isOpening(): boolean {
+    return this.#state.phase === "opening" && this.#state.opening.failures === 0;
+  }
+
+  /** Undefined unless the link is up. */
+  get pace(): Pace | undefined {
+    return this.#state.phase === "up" ? this.#state.window.pace : undefined;
+  }
+
+  get graceMs(): number {
+    return this.#state.graceMs;
+  }
+
+  /** Whether the link works, and a message of this channel waits for it or a large one is in flight. */
+  isSending(channel: number): boolean {
+    const { phase, heardAt, window } = this.#state;
+    const { clock, settings } = this.#parts;
+    const silentMs = window.askedAt === undefined ? 0 : clock.now() - Math.max(heardAt, window.askedAt);
+    if (phase !== "up" || silentMs > settings.heartbeatTimeoutMs + this.graceMs) return false;
+    return (this.#transfers.get(channel) ?? 0) > window.deliveredBytes || this.outbox.has(channel);
+  }
+
   // --- Sending ---------------------------------------------------------------------------------------------------
 
-  /** Call this after adding a record to the outbox. Full frames are sent at once, the open frame at the end of the turn. */
+  /** Call this after offering a record to the outbox. Full frames are sent at once, the open frame at the end of the turn. */
   notify(): void {
     if (this.outbox.hasSealed && this.#state.ready) this.#connection?.send();
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+    if (this.isScheduled) return;
+    this.isScheduled = true;
     this.#parts.flushQueue.add(this);
   }
 
   flush(): void {
-    this.#scheduled = false;
-    this.#isTurnOver = true;
+    this.isScheduled = false;
+    this.outbox.endTurn();
     this.usedAt = this.#parts.clock.now();
+    if (this.isStranded) {
+      this.isStranded = false;
+      this.#state.retryNow();
+      this.#advance();
+    }
     if (this.#state.ready) this.#connection?.send();
   }
 
@@ -116,30 +167,40 @@ export class ZmqLink implements ConnectionUser {
   }
 
   next(): SealedFrame | undefined {
-    if (!this.#state.ready) return undefined;
-    if (!this.outbox.hasSealed) {
-      if (!this.#isTurnOver) return undefined;
-      this.#isTurnOver = false;
-    }
-    const frame = this.outbox.take();
+    if (this.outbox.records === 0 || !this.#state.ready) return undefined;
+    const { window, pieceBytesMax } = this.#state;
+    const { pieceBytes } = window;
+    const bytesMax = pieceBytesMax || Number.POSITIVE_INFINITY;
+    const frame = this.outbox.take({
+      pieceBytes: Math.min(pieceBytes, bytesMax),
+      wholeBytes: Math.min(2 * pieceBytes, bytesMax),
+      canSplit: pieceBytesMax > 0,
+      isFull: !window.open,
+    });
     if (frame === undefined) return undefined;
-    const { window } = this.#state;
-    window.sent(frameBytes(frame), frame.filled);
+    const bytes = frameBytes(frame);
+    window.sent(bytes, this.#parts.clock.now(), frame.filled);
+    if (frame.pieceOf !== undefined || bytes > transferBytesMin)
+      this.#transfers.set(
+        frame.pieceOf?.channel ?? readUint32(frame.bytes, frameHeaderBytes),
+        window.deliveredBytes + window.bytes,
+      );
     this.outbox.setInFlight(window.bytes);
     if (window.questionDue) this.#ask();
     return frame;
   }
 
   sent(frame: SealedFrame): void {
+    if (frame.records === 0) return;
     const { counters } = this.#parts;
     counters.framesSent++;
     counters.recordsSent += frame.records;
-    counters.bytesSent += frameBytes(frame);
+    counters.bytesSent += frame.pieceOf?.bytes ?? frameBytes(frame);
   }
 
   returned(frame: SealedFrame): void {
     if (this.#closed) this.#parts.counters.droppedLinkClosed += frame.records;
-    else this.outbox.putBack(frame);
+    else if (frame.pieceOf === undefined) this.outbox.putBack(frame);
   }
 
   idled(): void {
@@ -162,7 +223,10 @@ export class ZmqLink implements ConnectionUser {
   received(message: LinkMessage): void {
     const { id: peer } = this.#parts.self;
     const { kind, reason, address } = message;
-    if (kind === LinkKind.ANSWER) this.#answered(message);
+    this.#state.heardAt = this.#parts.clock.now();
+    const isUp = this.#state.phase === "up";
+    if (isUp && (kind === LinkKind.ANSWER || kind === LinkKind.PROGRESS)) this.#acknowledged(message);
+    else if (kind === LinkKind.ANSWER) this.#greeted(message);
     else if (kind === LinkKind.REFUSAL) this.#break(reason);
     else if (kind === LinkKind.RIVAL)
       this.#parts.refused.refuse({
@@ -173,14 +237,26 @@ export class ZmqLink implements ConnectionUser {
       });
   }
 
-  #answered(message: LinkMessage): void {
-    const { window, phase } = this.#state;
-    this.outbox.reuse(window.answered());
-    if (phase === "up") {
-      this.outbox.setInFlight(window.bytes);
-      this.#connection?.send();
-      return;
+  #acknowledged({ kind, receivedBytes, crowded }: LinkMessage): void {
+    const { window } = this.#state;
+    const { traffic } = this.#target;
+    const now = this.#state.heardAt;
+    const before = window.deliveredBytes;
+    if (kind === LinkKind.PROGRESS) window.progressed(receivedBytes, now);
+    else {
+      this.outbox.reuse(window.answered(now));
+      this.isPeerCrowded = crowded;
     }
+    traffic.heardAt = now;
+    traffic.deliveredBytes += window.deliveredBytes - before;
+    traffic.roundTripMs = window.pace.roundTripMs ?? traffic.roundTripMs;
+    this.outbox.setInFlight(window.bytes);
+    // The window may have shrunk below the bytes that no question follows yet.
+    if (window.questionDue) this.#ask();
+    this.#connection?.send();
+  }
+
+  #greeted(message: LinkMessage): void {
     const { peer } = this.#target;
     if (message.node !== peer) return this.#break(`this is "${message.node}", not "${peer}"`);
     const { settings, refused, counters } = this.#parts;
@@ -191,6 +267,7 @@ export class ZmqLink implements ConnectionUser {
       if (message.wire > 0) this.#connection?.sendFirst(linkFrame({ kind: LinkKind.REFUSAL, reason }));
       return this.#break("", settings.lingerMs);
     }
+    this.#state.pieceBytesMax = message.pieceBytesMax;
     // A secured peer with version 1 then sends a challenge over its own link.
     if (message.wire === 0 && this.#parts.challenges !== undefined)
       this.#connection?.sendFirst(linkFrame({ kind: LinkKind.HELLO }));
@@ -209,6 +286,12 @@ export class ZmqLink implements ConnectionUser {
   }
 
   // --- Connections -----------------------------------------------------------------------------------------------
+
+  progressed(progress: Progress): void {
+    if (this.#state.phase !== "opening") return;
+    this.#state.progressed(this.#parts.clock.now(), progress);
+    this.#advance();
+  }
 
   /** The connection has ended. `reason` is the peer's reason for refusing this node, if any. */
   broken(reason?: string): void {
@@ -232,13 +315,14 @@ export class ZmqLink implements ConnectionUser {
   #break(reason?: string, lingerMs = 0): void {
     const connection = this.#connection;
     if (connection === undefined) return;
-    const { clock, counters, refused } = this.#parts;
+    const { counters, refused } = this.#parts;
     const { peer, location } = this.#target;
     const wasUp = this.#state.phase === "up";
     counters.framesInDoubt += this.#state.window.frames;
-    this.#state.broken(clock.now(), Math.random());
+    this.#pause();
     this.#disconnect(lingerMs);
-    this.outbox.setInFlight(0);
+    this.#transfers.clear();
+    this.outbox.restart();
     if (reason) {
       counters.refusedThere++;
       refused.refuse({ peer, address: this.#address, reason, by: "there" });
@@ -246,6 +330,20 @@ export class ZmqLink implements ConnectionUser {
     if (wasUp) this.#publish(false);
     else location.failed(this.#address);
     this.#advance();
+  }
+
+  #pause(): void {
+    const { clock, warnings } = this.#parts;
+    const now = clock.now();
+    const hasFailed = this.#state.phase === "opening";
+    if (hasFailed && this.#state.opening.failed(now))
+      warnings.report(
+        this.#target.peer,
+        `attempts to reach ${this.#address} keep timing out. Check that machine, the network and the name server`,
+      );
+    const idleMs = hasFailed && !this.outbox.isAwaited ? now - this.usedAt : 0;
+    this.isStranded = idleMs >= unusedMs;
+    this.#state.broken(now, Math.random(), idleMs);
   }
 
   failed(error: unknown): void {
@@ -281,6 +379,8 @@ export class ZmqLink implements ConnectionUser {
     if (task === "connect") this.#connect();
     else if (task === "ask") {
       this.outbox.shrink();
+      for (const [channel, end] of this.#transfers)
+        if (end <= this.#state.window.deliveredBytes) this.#transfers.delete(channel);
       this.#ask();
     } else if (task === "break") return this.#break();
     this.#cancel = clock.wake(this.#state.deadline, () => this.#advance());
@@ -294,13 +394,13 @@ export class ZmqLink implements ConnectionUser {
     try {
       if (ending.size >= endingMax) throw new Error("too many connections are being closed");
       const outgoing = createHello(self, this.#target, this.#parts.nextConnection(), settings, proofs);
-      this.#connection = sockets.connect(this.#address, outgoing, this);
+      const { connectMs, failures } = this.#state.opening;
+      this.#connection = sockets.connect(this.#address, { ...outgoing, connectMs, failures }, this);
       this.#stopExpecting = challenges?.expect(outgoing.nonce, this) ?? this.#stopExpecting;
-      this.#state.window.asked(clock.now());
       this.#connection.sendFirst(outgoing.hello);
     } catch (error) {
       this.failed(error);
-      this.#state.broken(clock.now(), Math.random());
+      this.#pause();
     }
   }
 
@@ -322,8 +422,11 @@ export class ZmqLink implements ConnectionUser {
     if (++this.#ups > 1) counters.reconnects++;
     refused.admit(this.#target.peer, "there");
     this.#publish(true);
-    this.#isTurnOver = true;
-    this.#connection?.send();
+    this.#target.traffic.heardAt = this.usedAt = clock.now();
+    this.isStranded = false;
+    this.outbox.endTurn();
+    // This question precedes all data, so it measures the bare round trip.
+    this.#ask();
     this.#advance();
   }
 

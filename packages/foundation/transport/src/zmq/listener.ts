@@ -1,20 +1,26 @@
 import { release } from "@coterie/node-kit/wire";
+import type { Clock } from "@coterie/ports";
 import type { Channels } from "../channels.ts";
 import { Hello, LinkKind } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
+import { Arrivals } from "../link/arrivals.ts";
 import type { IncomingConnection } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import { linkFrame, linkMagic, question, readLinkFrame } from "../wire/link-frame.ts";
+import { Assembly, pieceMagic } from "../wire/pieces.ts";
 import type { Challenges } from "../wire-v1/challenges.ts";
 import { beginsWithHello, parseIdentity } from "../wire-v1/routing-id.ts";
 import type { Admission } from "./admission.ts";
 import type { ForeignSockets } from "./foreign-sockets.ts";
 import type { ZmqSettings } from "./options.ts";
+import type { Peers } from "./peers.ts";
 import type { Sockets } from "./sockets.ts";
 
 export interface ListenerParts {
   readonly sockets: Sockets;
+  readonly clock: Clock;
+  readonly peers: Peers;
   readonly frameBytesMax: number;
   readonly settings: ZmqSettings;
   readonly admission: Admission;
@@ -26,21 +32,33 @@ export interface ListenerParts {
   readonly challenges: Challenges | undefined;
 }
 
+/** libzmq shows only whole messages. One of this length still arrives within the limit of silence at 0.5 Mbit/s. */
+const libzmqPieceBytesMax = 384 * 1024;
+
 /** Handles the messages that the ROUTER socket of this node receives from all peers. */
 export class Listener {
   readonly #parts: ListenerParts;
   /** The answer to every question except Hello: the id of this node. */
   readonly #answer: Buffer;
+  readonly #crowdedAnswer: Buffer;
 
   constructor(parts: ListenerParts) {
     this.#parts = parts;
     this.#answer = linkFrame({ kind: LinkKind.ANSWER, node: parts.settings.id, wire: 2 });
+    this.#crowdedAnswer = linkFrame({
+      kind: LinkKind.ANSWER,
+      node: parts.settings.id,
+      wire: 2,
+      crowded: true,
+    });
   }
 
-  /** Handles one message. Returns a promise only if the message is not a frame of an accepted connection. */
+  /** Handles one message. For a frame of an accepted connection, it returns a promise only if it replies. */
   receive(route: string, frame: Buffer, lent: readonly Buffer[]): Promise<void> | undefined {
     const { frameBytesMax, counters, admission, channels } = this.#parts;
-    if (sum(frame, lent) > frameBytesMax) {
+    const length = sum(frame, lent);
+    if (length > frameBytesMax) {
+      this.arriving(route, length, true);
       counters.oversized++;
       return undefined;
     }
@@ -48,8 +66,58 @@ export class Listener {
     const connection = admission.incoming.find(route);
     if (connection === undefined || connection.rejected !== undefined)
       return this.#onUnaccepted(route, connection, frame, lent);
-    if (channels.deliver(connection.from, frame, lent)) release(frame);
-    return undefined;
+    const reported = this.#count(route, connection, length, true);
+    if (frame[0] === pieceMagic) this.#onPiece(connection, frame, lent);
+    else if (channels.deliver(connection.from, frame, lent)) release(frame);
+    return reported;
+  }
+
+  /** Counts the bytes of a message that cannot be delivered, or not yet. */
+  arriving(route: string, length: number, isComplete = false): void {
+    const connection = this.#parts.admission.incoming.find(route);
+    if (connection !== undefined && connection.rejected === undefined)
+      void this.#count(route, connection, length, isComplete);
+  }
+
+  /** Returns a promise if it has reported progress. */
+  #count(
+    route: string,
+    connection: IncomingConnection,
+    length: number,
+    isComplete: boolean,
+  ): Promise<void> | undefined {
+    connection.arrivals ??= new Arrivals();
+    const { arrivals, from, wantsProgress } = connection;
+    const now = this.#heard(from, arrivals.add(length, isComplete));
+    if (!wantsProgress || !arrivals.takeReport(now)) return undefined;
+    const report = linkFrame({ kind: LinkKind.PROGRESS, receivedBytes: arrivals.bytes });
+    return this.#parts.sockets.reply(route, report).then(() => {});
+  }
+
+  /** Records a sign of life, and returns its time. */
+  #heard(from: string, bytes: number): number {
+    const now = this.#parts.clock.now();
+    const peer = this.#parts.peers.get(from);
+    if (peer === undefined) return now;
+    peer.heardAt = now;
+    peer.receivedBytes += bytes;
+    return now;
+  }
+
+  #onPiece(connection: IncomingConnection, header: Buffer, data: readonly Buffer[]): void {
+    const { frameBytesMax, counters, channels } = this.#parts;
+    connection.assembly ??= new Assembly(frameBytesMax);
+    const parts = connection.assembly.add(header, data);
+    if (typeof parts === "string") counters[parts]++;
+    else if (parts !== undefined && channels.deliver(connection.from, parts[0]!, parts.slice(1)))
+      release(parts[0]!);
+  }
+
+  #onQuestion(route: string, connection: IncomingConnection | undefined): Promise<boolean> {
+    const { sockets, admission } = this.#parts;
+    if (connection !== undefined && connection.rejected === undefined) this.#heard(connection.from, 0);
+    connection?.arrivals?.answered();
+    return sockets.reply(route, admission.incoming.isCrowded ? this.#crowdedAnswer : this.#answer);
   }
 
   async #onUnaccepted(
@@ -74,7 +142,7 @@ export class Listener {
       if (rest[0] !== undefined) await this.#onHello(route, rest[0], rest.slice(1));
       else if (connection?.rejected !== undefined && connection.wire === 2)
         await this.#reject(route, connection);
-      else await this.#parts.sockets.reply(route, this.#answer);
+      else await this.#onQuestion(route, connection);
       return;
     }
     const message = readLinkFrame(frame);
@@ -109,10 +177,17 @@ export class Listener {
     // An empty Hello only asks for the id of this node.
     const rejection = hello.from === "" ? undefined : await admission.hello(route, hello, bytes, proof);
     const { id: node } = settings;
+    if (rejection === undefined) this.#heard(hello.from, 0);
+    const { sockets, frameBytesMax } = this.#parts;
+    // A piece needs room for its header.
+    const pieceBytesMax = Math.min(
+      frameBytesMax >>> 1,
+      sockets.kind === "libzmq" ? libzmqPieceBytesMax : frameBytesMax,
+    );
     await this.#parts.sockets.reply(
       route,
       rejection === undefined
-        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting })
+        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting, pieceBytesMax })
         : linkFrame({ kind: LinkKind.REFUSAL, reason: rejection.reason.slice(0, 1_000) }),
     );
   }

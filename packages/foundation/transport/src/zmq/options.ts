@@ -34,7 +34,7 @@ export interface ZmqTransportOptions extends OutboxOptions {
   readonly listen: string;
   /** The address at which peers reach this node. Required if it listens on all interfaces. Default: `listen`. */
   readonly advertise?: string;
-  /** The maximum number of known peers. Default: 4,096. */
+  /** The maximum number of known peers. Unless you set it, the peers of `connect` and `suggest` do not count. Default: 4,096. */
   readonly peersMax?: number;
   /** How long closing the transport may wait for accepted messages to be sent. Default: 1,000 ms. */
   readonly lingerMs?: number;
@@ -49,7 +49,7 @@ export interface ZmqTransportOptions extends OutboxOptions {
   readonly reconnectMs?: number;
   /** The maximum delay before reconnecting. Default: 2,000 ms. */
   readonly reconnectMsMax?: number;
-  /** The timeout for connecting and completing the handshake. The peer has 3 more seconds to admit it. Default: 2,000 ms. */
+  /** The first timeout for connecting. Each step of the handshake gets 3 seconds more. Both grow if they expire. Default: 2,000 ms. */
   readonly connectTimeoutMs?: number;
   /** @deprecated Has no effect: `outboxBytesMax` also limits what ZeroMQ holds. */
   readonly highWaterMarkFrames?: number;
@@ -91,6 +91,8 @@ export interface ZmqSettings extends ZmqTransportOptions {
   readonly epoch: number;
   readonly limits: OutboxLimits;
   readonly peersMax: number;
+  /** Whether `peersMax` also applies to the peers of `connect` and `suggest`. */
+  readonly limitsNamedPeers: boolean;
   readonly lingerMs: number;
   readonly heartbeatTimeoutMs: number;
   readonly connectTimeoutMs: number;
@@ -141,8 +143,6 @@ export function checkConnectable(address: string): void {
     );
 }
 
-/** The maximum number of bytes in flight on one connection. At 1 Gbit/s this covers a round trip of 33 ms. */
-const windowBytes = 4 * 1024 * 1024;
 const windowFrames = 2_048;
 /** The time limit for the response to Hello. It is generous because the peer's event loop may be busy. */
 const answerMs = 3_000;
@@ -253,11 +253,13 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
     keepAlive: options.keepAlive ?? true,
     epoch: integer("epoch", options.epoch ?? Date.now(), 1, Number.MAX_SAFE_INTEGER),
     peersMax: integer("peersMax", options.peersMax ?? 4_096, 1, 1_000_000),
+    limitsNamedPeers: options.peersMax !== undefined,
     lingerMs: integer("lingerMs", options.lingerMs ?? 1_000, 0, dayMs),
     heartbeatTimeoutMs,
     connectTimeoutMs,
     link: {
-      window: { bytes: Math.min(windowBytes, Math.ceil(limits.outboxBytesMax / 2)), frames: windowFrames },
+      window: { bytes: Math.ceil(limits.outboxBytesMax / 2), frames: windowFrames },
+      connectMs: connectTimeoutMs,
       openingMs: connectTimeoutMs + answerMs,
       askEveryMs: Math.min(heartbeatIntervalMs, askEveryMsMax),
       silenceMs: 3 * heartbeatTimeoutMs + 1_000,

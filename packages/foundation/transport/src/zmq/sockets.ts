@@ -1,7 +1,8 @@
 import type { LinkMessage } from "../gen/link.ts";
+import type { Progress } from "../link/opening.ts";
 import type { Counters } from "../metrics.ts";
-import type { SealedFrame } from "../outbox.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
+import type { SealedFrame } from "../wire/frame.ts";
 import type { ForeignSockets } from "./foreign-sockets.ts";
 import type { RefusalEvents } from "./refusal-events.ts";
 
@@ -10,8 +11,11 @@ export interface Sockets {
   readonly kind: "net" | "libzmq";
   /** The address of the ROUTER, with the port that the system has chosen. */
   readonly address: string;
-  /** Passes every message that the ROUTER receives to `receiver`. Call this once, in the turn in which the sockets were opened. */
-  read(receiver: RouterReceiver): void;
+  /**
+   * Passes every message that the ROUTER receives to `receiver`. Call this once, in the turn in which the sockets were opened.
+   * Sockets that can see an unfinished message tell `arriving` the length that it has reached.
+   */
+  read(receiver: RouterReceiver, arriving?: (route: string, length: number) => void): void;
   /** Sends over a connection that a peer has made. Resolves with false if the connection is gone. */
   reply(route: string, frame: Buffer): Promise<boolean>;
   /** Whether the peer of a connection has shown a valid certificate. */
@@ -41,6 +45,10 @@ export interface DealerOptions {
   readonly routingId?: string;
   /** With security: the key that the peer must have. */
   readonly serverKey: string | undefined;
+  /** The time limit for the TCP connection, after the lookup of a name. Default: `connectTimeoutMs`. */
+  readonly connectMs?: number;
+  /** How many attempts have failed before this one. If a name has several addresses, each then gets its chance. */
+  readonly failures?: number;
 }
 
 /** One DEALER socket that connects once. */
@@ -72,6 +80,10 @@ export interface ConnectionUser {
   /** Whether to wait for messages from the peer. */
   readonly listening: boolean;
   received(message: LinkMessage): void;
+  /** The connection is still being opened. */
+  progressed?(progress: Progress): void;
+  /** What a slow network adds to the time limits for a reply. */
+  readonly graceMs?: number;
   /** This machine could not even attempt the connection. `broken` follows. */
   failed?(error: unknown): void;
   /** The peer was reached, but the handshake has failed, as it does with a wrong key. `broken` follows. */

@@ -1,12 +1,24 @@
 import { randomBytes } from "node:crypto";
 import { endsWithin, systemClock } from "@coterie/node-kit";
-import type { Cancel, Channel, ChannelOptions, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
+import type {
+  Cancel,
+  Channel,
+  ChannelOptions,
+  Clock,
+  Codec,
+  LinkStatus,
+  NodeId,
+  SendOptions,
+  Transport,
+  Wait,
+} from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
 import { InvalidNodeIdError, TransportClosedError } from "../errors.ts";
 import { FlushQueue } from "../flush-queue.ts";
 import { LinkKind } from "../gen/link.ts";
-import { PeerLocation } from "../link/peer-location.ts";
+import type { IncomingConnections } from "../link/incoming.ts";
+import { keptLinks, unusedMs } from "../link/outgoing.ts";
 import { MemoryLink } from "../memory/link.ts";
 import { Counters } from "../metrics.ts";
 import { frameBytesMax } from "../outbox.ts";
@@ -15,7 +27,7 @@ import { linkFrame } from "../wire/link-frame.ts";
 import { Challenges } from "../wire-v1/challenges.ts";
 import type { Identity } from "../wire-v1/routing-id.ts";
 import { Admission } from "./admission.ts";
-import { discover } from "./discover.ts";
+import { Discovery } from "./discover.ts";
 import { ForeignSockets } from "./foreign-sockets.ts";
 import { keyOf } from "./keys.ts";
 import { type LinkParts, ZmqLink } from "./link.ts";
@@ -23,6 +35,7 @@ import { LinkWarnings } from "./link-warnings.ts";
 import { Listener } from "./listener.ts";
 import { openSockets } from "./open-sockets.ts";
 import { checkConnectable, type ZmqSettings } from "./options.ts";
+import { type Peer, Peers } from "./peers.ts";
 import { Proofs } from "./proof.ts";
 import { RefusalEvents } from "./refusal-events.ts";
 import type { Reports, Sockets } from "./sockets.ts";
@@ -30,15 +43,8 @@ import type { Reports, Sockets } from "./sockets.ts";
 type Lane = "control" | "bulk";
 const lanes: readonly Lane[] = ["control", "bulk"];
 
-/** The tick interval for incoming connections. */
+/** The tick interval for incoming connections and unused links. */
 const tickMs = 1_000;
-
-interface Peer {
-  readonly id: NodeId;
-  readonly location: PeerLocation;
-  /** Opened when first needed. */
-  readonly links: Partial<Record<Lane, ZmqLink>>;
-}
 
 /**
  * Listens, and resolves when peers can connect. A node sends over one DEALER socket for each peer and lane, and receives on a
@@ -64,10 +70,12 @@ export class ZmqTransport implements Transport, MessageSender {
   readonly #channels: Channels;
   readonly #flushQueue = new FlushQueue();
   readonly #self: MemoryLink;
-  readonly #peers = new Map<NodeId, Peer>();
+  readonly #peers: Peers;
+  readonly #incoming: IncomingConnections;
+  readonly #discovery: Discovery;
   readonly #links: LinkParts;
   #cancelTick: Cancel;
-  #linksOpen = 0;
+  readonly #open = new Map<ZmqLink, { readonly peer: Peer; readonly lane: Lane }>();
   #connections = 0;
   #closed = false;
   readonly #closing = new AbortController();
@@ -81,6 +89,8 @@ export class ZmqTransport implements Transport, MessageSender {
     this.address = settings.advertise ?? sockets.address;
     this.#settings = settings;
     this.#counters = counters;
+    this.#peers = new Peers(settings);
+    this.#discovery = new Discovery(sockets, settings, refused);
     this.#channels = new Channels(this, counters, settings.onError);
     this.#self = new MemoryLink(settings.limits, this.#flushQueue, counters, {
       admits: () => true,
@@ -98,8 +108,11 @@ export class ZmqTransport implements Transport, MessageSender {
       warnOfRival: (route, address) => sockets.reply(route, linkFrame({ kind: LinkKind.RIVAL, address })),
       welcome: (peer, address) => this.#learn(peer, address),
     });
+    this.#incoming = admission.incoming;
     const listener = new Listener({
       ...reports,
+      clock,
+      peers: this.#peers,
       sockets,
       settings,
       admission,
@@ -111,6 +124,7 @@ export class ZmqTransport implements Transport, MessageSender {
       this.#cancelTick = clock.wake(clock.now() + tickMs, tick);
       admission.incoming.tick();
       challenges?.tick();
+      this.#closeUnused();
     };
     this.#cancelTick = clock.wake(clock.now() + tickMs, tick);
     this.#links = {
@@ -133,7 +147,10 @@ export class ZmqTransport implements Transport, MessageSender {
       unreachable: new Set(),
       ending: new Set(),
     };
-    sockets.read((route, frame, rest) => listener.receive(route, frame, rest));
+    sockets.read(
+      (route, frame, rest) => listener.receive(route, frame, rest),
+      (route, length) => listener.arriving(route, length),
+    );
   }
 
   connect(peer: NodeId, address: string): void {
@@ -148,8 +165,17 @@ export class ZmqTransport implements Transport, MessageSender {
     checkConnectable(address);
     const { signal } = this.#closing;
     const either = wait.signal ? AbortSignal.any([wait.signal, signal]) : signal;
-    const { sockets, refused } = this.#links;
-    return discover(sockets, address, this.#settings, { ...wait, signal: either }, refused);
+    return this.#discovery.find(address, { ...wait, signal: either });
+  }
+
+  link(peer: NodeId): LinkStatus | undefined {
+    return this.#peers.get(peer)?.status(this.#links.clock.now());
+  }
+
+  isTransferring(peer: NodeId, channel: number, lane: Lane): boolean {
+    return (
+      this.#peers.get(peer)?.links[lane]?.isSending(channel) || this.#incoming.isReceiving(peer, channel)
+    );
   }
 
   onUnreachable(listener: (peer: NodeId) => void): () => void {
@@ -161,7 +187,7 @@ export class ZmqTransport implements Transport, MessageSender {
   disconnect(peer: NodeId): void {
     const known = this.#peers.get(peer);
     if (known === undefined) return;
-    this.#peers.delete(peer);
+    this.#peers.delete(known);
     for (const lane of lanes) this.#closeLink(known, lane);
   }
 
@@ -170,15 +196,15 @@ export class ZmqTransport implements Transport, MessageSender {
     return this.#channels.open(name, codec, options);
   }
 
-  send<Message>(to: NodeId, channel: OpenChannel<Message>, message: Message): boolean {
+  send<Message>(to: NodeId, channel: OpenChannel<Message>, message: Message, options?: SendOptions): boolean {
     if (this.#closed) return false;
     const link = this.#link(to, channel.lane);
     if (link === undefined) {
       this.#counters.droppedUnknownPeer++;
       return false;
     }
-    const queued = link.outbox.push(channel, message, this.#counters);
-    if (queued) link.notify();
+    const queued = link.outbox.push(channel, message, this.#counters, options);
+    link.notify();
     return queued;
   }
 
@@ -190,13 +216,18 @@ export class ZmqTransport implements Transport, MessageSender {
   metrics(): Readonly<Record<string, number>> {
     let outboxBytes = 0;
     let outboxRecords = 0;
-    for (const link of this.#openLinks()) {
+    const roundTrips: number[] = [];
+    for (const link of this.#open.keys()) {
+      if (link.pace?.roundTripMs !== undefined) roundTrips.push(link.pace.roundTripMs / 1_000);
       outboxBytes += link.outbox.bytes;
       outboxRecords += link.outbox.records;
     }
+    roundTrips.sort((a, b) => a - b);
     return this.#counters.snapshot({
       peers: this.#peers.size,
-      links: this.#linksOpen,
+      links: this.#open.size,
+      roundTripMinSeconds: roundTrips[0] ?? 0,
+      roundTripMaxSeconds: roundTrips.at(-1) ?? 0,
       outboxBytes,
       outboxRecords,
       ...this.#links.sockets.metrics?.(),
@@ -208,24 +239,18 @@ export class ZmqTransport implements Transport, MessageSender {
     this.#closed = true;
     this.#closing.abort(new TransportClosedError(this.id));
     this.#cancelTick();
+    this.#discovery.close();
     const started = performance.now();
     const { lingerMs } = this.#settings;
-    const links = [...this.#openLinks()];
+    const links = [...this.#open.keys()];
     this.#self.close();
     const flushed = (): Promise<unknown> => Promise.all(links.map((link) => link.flushed()));
     if (lingerMs > 0) await endsWithin(systemClock(), flushed(), { timeoutMs: lingerMs });
     const left = Math.max(0, Math.ceil(started + lingerMs - performance.now()));
     for (const link of links) link.close(left);
     this.#peers.clear();
-    this.#linksOpen = 0;
+    this.#open.clear();
     await this.#links.sockets.close(left);
-  }
-
-  *#openLinks(): Iterable<ZmqLink> {
-    for (const { links } of this.#peers.values()) {
-      if (links.control !== undefined) yield links.control;
-      if (links.bulk !== undefined) yield links.bulk;
-    }
   }
 
   #link(to: NodeId, lane: Lane): ZmqLink | MemoryLink | undefined {
@@ -236,30 +261,37 @@ export class ZmqTransport implements Transport, MessageSender {
 
   /** Returns undefined if all links are busy: `send` then treats the peer as unknown. */
   #openLink(peer: Peer, lane: Lane): ZmqLink | undefined {
-    if (this.#linksOpen >= this.#settings.linksMax && !this.#closeIdlest()) {
+    if (this.#open.size >= this.#settings.linksMax && !this.#closeIdlest()) {
       this.#counters.linkFailures++;
       this.#links.warnings.report(
         peer.id,
-        `all ${this.#linksOpen} links are busy, and linksMax allows no more`,
+        `all ${this.#open.size} links are busy, and linksMax allows no more`,
       );
       return undefined;
     }
-    const link = new ZmqLink({ peer: peer.id, lane, location: peer.location }, this.#links);
+    const link = new ZmqLink({ peer: peer.id, lane, location: peer.location, traffic: peer }, this.#links);
     peer.links[lane] = link;
-    this.#linksOpen++;
+    this.#open.set(link, { peer, lane });
     return link;
   }
 
-  /** Closes the link that was idle longest. Returns false if all links are busy. */
+  /** Closes the unused links that have delivered everything, or that cannot connect and have nothing worth keeping. */
+  #closeUnused(): void {
+    const now = this.#links.clock.now();
+    const links = [...this.#open].sort(([a], [b]) => b.usedAt - a.usedAt);
+    for (const [rank, [link, { peer, lane }]] of links.entries()) {
+      if (now - link.usedAt < unusedMs || link.isScheduled) continue;
+      const isSpare = link.isSettled && (rank >= keptLinks || link.isPeerCrowded);
+      if (isSpare || (link.isStranded && link.outbox.isDroppable)) this.#closeLink(peer, lane);
+    }
+  }
+
+  /** Closes the link that was idle or stranded longest. Returns false if all links are busy. */
   #closeIdlest(): boolean {
     let idlest: { peer: Peer; lane: Lane; usedAt: number } | undefined;
-    for (const peer of this.#peers.values()) {
-      for (const lane of lanes) {
-        const link = peer.links[lane];
-        if (link?.idle && link.usedAt < (idlest?.usedAt ?? Number.POSITIVE_INFINITY))
-          idlest = { peer, lane, usedAt: link.usedAt };
-      }
-    }
+    for (const [{ idle, isStranded, usedAt }, place] of this.#open)
+      if ((idle || isStranded) && usedAt < (idlest?.usedAt ?? Number.POSITIVE_INFINITY))
+        idlest = { ...place, usedAt };
     if (idlest === undefined) return false;
     this.#closeLink(idlest.peer, idlest.lane);
     return true;
@@ -269,7 +301,7 @@ export class ZmqTransport implements Transport, MessageSender {
     const link = peer.links[lane];
     if (link === undefined) return;
     delete peer.links[lane];
-    this.#linksOpen--;
+    this.#open.delete(link);
     // An idle link may still have messages in its socket.
     link.close(link.idle ? this.#settings.lingerMs : 0);
   }
@@ -277,7 +309,7 @@ export class ZmqTransport implements Transport, MessageSender {
   /** Sends a challenge to the node that a connection claims to come from, at its known address if there is one. */
   #challenge({ from, address }: Identity, challenge: Buffer): void {
     if (this.#closed || !this.#settings.security?.peers.has(from)) return;
-    if (!this.#peers.has(from)) this.#learn(from, address);
+    if (this.#peers.get(from) === undefined) this.#learn(from, address);
     const peer = this.#peers.get(from);
     if (peer !== undefined) (peer.links.control ?? this.#openLink(peer, "control"))?.sendFirst(challenge);
   }
@@ -289,7 +321,7 @@ export class ZmqTransport implements Transport, MessageSender {
     } catch {
       return;
     }
-    this.#updateLocation(peer, (location) => location.announce(address));
+    this.#updateLocation(peer, address, "announce");
   }
 
   /** Adds an address that was passed to `connect` or `suggest`. */
@@ -298,20 +330,16 @@ export class ZmqTransport implements Transport, MessageSender {
     checkConnectable(address);
     if (this.#closed || peer === this.id) return;
     if (this.#settings.security !== undefined) keyOf(this.#settings.security, peer);
-    this.#updateLocation(peer, (location) => location[how](address));
+    this.#updateLocation(peer, address, how);
   }
 
-  #updateLocation(id: NodeId, update: (location: PeerLocation) => void): void {
-    let peer = this.#peers.get(id);
+  #updateLocation(id: NodeId, address: string, how: "announce" | "configure" | "suggest"): void {
+    const peer = this.#peers.admit(id, how === "announce", this.#links.clock.now());
     if (peer === undefined) {
-      if (this.#peers.size >= this.#settings.peersMax) {
-        this.#counters.refusedPeers++;
-        return;
-      }
-      peer = { id, location: new PeerLocation(), links: {} };
-      this.#peers.set(id, peer);
+      this.#counters.refusedPeers++;
+      return;
     }
-    update(peer.location);
+    peer.location[how](address);
     // The peer may have moved or come back, so its links reconnect without waiting for the end of their pauses.
     for (const link of Object.values(peer.links)) link.moved();
   }

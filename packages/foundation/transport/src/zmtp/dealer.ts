@@ -3,8 +3,8 @@ import type { Cancel, Clock } from "@coterie/ports";
 import type { TlsDialer } from "../tls/tls-links.ts";
 import { readLinkFrame } from "../wire/link-frame.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
-import { answerBytesMax, type Connection, type ConnectionUser } from "../zmq/sockets.ts";
-import { endpointOf } from "./endpoint.ts";
+import { answerBytesMax, type Connection, type ConnectionUser, type DealerOptions } from "../zmq/sockets.ts";
+import { endpointOf, hasName } from "./endpoint.ts";
 import type { Mechanism } from "./handshake.ts";
 import { noParts, Session, type SessionSettings } from "./session.ts";
 import { isLocalError, Watchdog } from "./watchdog.ts";
@@ -16,6 +16,8 @@ const readBuffer = Buffer.allocUnsafeSlow(4_096);
 const writeBytesTarget = 512 * 1024;
 /** TLS completes each write only in the next turn of the event loop. So this many bytes do not mean that the kernel is full. */
 const tlsPendingBytesMax = 64 * 1024;
+/** If a name has several addresses, Node.js gives each but the last this long. It doubles with each failed attempt. */
+const addressMs = 250;
 const nothing = Buffer.alloc(0);
 
 /** One way to secure a connection. */
@@ -34,6 +36,7 @@ export class NetConnection implements Connection {
   sending = false;
   readonly #address: string;
   readonly #settings: ZmqSettings;
+  readonly #options: Partial<DealerOptions>;
   readonly #user: ConnectionUser;
   readonly #clock: Clock;
   #socket!: Socket;
@@ -53,7 +56,9 @@ export class NetConnection implements Connection {
     settings: ZmqSettings,
     clock: Clock,
     user: ConnectionUser,
+    options: Partial<DealerOptions> = {},
   ) {
+    this.#options = options;
     this.#address = address;
     this.#settings = settings;
     this.#user = user;
@@ -74,28 +79,48 @@ export class NetConnection implements Connection {
       if (this.#phase === "handshake" && (hasAnswered || session?.isInHandshake)) user.cutOff?.();
       this.#break(reason);
     };
+    const progressed = (): void => {
+      if (this.#phase === "handshake") user.progressed?.("step");
+    };
     const begin = (): void => {
       hasAnswered = tls !== undefined;
-      session = new Session(socket, mechanism, sessionSettings, {
-        ready: () => {
-          this.#phase = "open";
-          this.#watchdog = new Watchdog(socket, clock, settings.heartbeatTimeoutMs, () => this.#break());
-          this.send();
+      if (hasAnswered) progressed();
+      session = new Session(
+        socket,
+        mechanism,
+        { ...sessionSettings, isEager: tls !== undefined },
+        {
+          ready: () => {
+            this.#phase = "open";
+            this.#watchdog = new Watchdog(socket, clock, () => this.#break());
+            this.send();
+          },
+          message: (frame) => {
+            this.#watchdog?.stop();
+            const message = readLinkFrame(frame);
+            if (message !== undefined && this.#phase === "open") user.received(message);
+          },
+          ended: (error) => ended(error?.reason),
         },
-        message: (frame) => {
-          this.#watchdog?.stop();
-          const message = readLinkFrame(frame);
-          if (message !== undefined && this.#phase === "open") user.received(message);
-        },
-        ended: (error) => ended(error?.reason),
-      });
+      );
       this.#session = session;
     };
     const callback = (length: number): boolean => {
+      progressed();
       session?.receive(readBuffer, length);
       return true;
     };
-    const target = { ...endpointOf(this.#address), noDelay: true, onread: { buffer: readBuffer, callback } };
+    const { connectMs = settings.connectTimeoutMs, failures = 0 } = this.#options;
+    const endpoint = endpointOf(this.#address);
+    const autoSelectFamilyAttemptTimeout = Math.ceil(
+      Math.max(addressMs, Math.min(addressMs * 2 ** failures, connectMs / 2)),
+    );
+    const target = {
+      ...endpoint,
+      autoSelectFamilyAttemptTimeout,
+      noDelay: true,
+      onread: { buffer: readBuffer, callback },
+    };
     const socket = tls === undefined ? connect(target) : tls(target, begin);
     this.#socket = socket;
     this.#session = undefined;
@@ -108,9 +133,20 @@ export class NetConnection implements Connection {
         hasAnswered = true;
     });
     // The handshake needs the peer's event loop, which may be busy. The user's limit for the first answer covers it.
-    this.#cancel = clock.wake(clock.now() + settings.connectTimeoutMs, () => this.#break());
+    const limit = (): void => {
+      this.#cancel = clock.wake(clock.now() + connectMs, () => this.#break());
+    };
+    if (hasName(endpoint)) {
+      queueMicrotask(() => this.#phase === "handshake" && user.progressed?.("lookup"));
+      socket.once("lookup", (error) => {
+        if (error || socket.destroyed) return;
+        progressed();
+        limit();
+      });
+    } else limit();
     socket.once("connect", () => {
       isReached = true;
+      progressed();
       this.#cancel();
     });
     if (tls === undefined) begin();
@@ -123,7 +159,8 @@ export class NetConnection implements Connection {
   }
 
   sendFirst(message: Buffer | Buffer[]): void {
-    if (this.#phase === "open") this.#watchdog?.start();
+    if (this.#phase === "open")
+      this.#watchdog?.start(this.#settings.heartbeatTimeoutMs + (this.#user.graceMs ?? 0));
     this.#urgent.push(Array.isArray(message) ? message : [message]);
     this.send();
   }

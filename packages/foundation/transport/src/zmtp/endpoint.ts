@@ -31,3 +31,8 @@ function interfaceName(zone: string): string {
   const all = Object.entries(networkInterfaces());
   return all.find(([, addresses]) => addresses?.some(({ scopeid }) => scopeid === Number(zone)))?.[0] ?? zone;
 }
+
+/** Whether the endpoint's host is a name that must be looked up. */
+export function hasName(endpoint: Endpoint): endpoint is Extract<Endpoint, { host: string }> {
+  return "host" in endpoint && isIP(endpoint.host) === 0;
+}

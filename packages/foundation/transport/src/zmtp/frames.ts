@@ -64,6 +64,11 @@ export class FrameParser {
     this.#sink = sink;
   }
 
+  /** How much of the next body has arrived. */
+  get unfinishedBytes(): number {
+    return this.#body === undefined ? 0 : this.#filled;
+  }
+
   /** Reads `chunk` from `at` to `end`, and keeps no reference to it. Throws `ProtocolError`. */
   push(chunk: Buffer, start: number, end: number): void {
     let at = start;

@@ -2,6 +2,8 @@ import type { Socket } from "node:net";
 import type { Cancel, Clock } from "@coterie/ports";
 
 export const handshakesMax = 512;
+/** How often arriving bytes can renew the time limit of a handshake. */
+const renewalsMax = 4;
 
 /**
  * The incoming connections whose handshake is not complete. Each has a time limit. If there are too many, the address with the
@@ -22,10 +24,14 @@ export class PendingHandshakes {
     if (this.#count >= handshakesMax) this.#evict();
     const sockets = this.#byAddress.get(address) ?? new Map<Socket, Cancel>();
     this.#byAddress.set(address, sockets);
-    sockets.set(
-      socket,
-      this.#clock.wake(this.#clock.now() + this.#timeoutMs, () => socket.destroy()),
-    );
+    const wait = (bytesRead: number, renewals: number): void => {
+      const check = (): void => {
+        if (socket.bytesRead > bytesRead && renewals < renewalsMax) wait(socket.bytesRead, renewals + 1);
+        else socket.destroy();
+      };
+      sockets.set(socket, this.#clock.wake(this.#clock.now() + this.#timeoutMs, check));
+    };
+    wait(0, 0);
     this.#count++;
   }
 

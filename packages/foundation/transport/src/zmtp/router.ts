@@ -48,6 +48,7 @@ const keepaliveMsMax = 32_767_000;
 /** A ROUTER over node:net. It delivers messages in the callback of the read. */
 export class NetRouter {
   receiver: RouterReceiver = () => undefined;
+  arriving: ((route: string, length: number) => void) | undefined;
   readonly #parts: RouterParts;
   readonly #server: Server;
   readonly #sessionSettings: SessionSettings;
@@ -190,6 +191,9 @@ export class NetRouter {
         setImmediate(() => socket.resume());
       }
       session.receive(chunk, chunk.length);
+      const { unfinishedBytes } = session;
+      if (unfinishedBytes > 0 && route !== undefined && pending === undefined)
+        this.arriving?.(route, unfinishedBytes);
       if (isFull) release(chunk);
     });
     return session;

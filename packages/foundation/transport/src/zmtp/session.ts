@@ -26,6 +26,8 @@ export interface SessionSettings {
   /** The limits of a received message. A peer that exceeds them loses its connection. */
   readonly messageBytesMax: number;
   readonly partsMax: number;
+  /** Begins the handshake without waiting for the peer's greeting, which saves a round trip. For a known mechanism. */
+  readonly isEager?: boolean;
 }
 
 export interface SessionUser {
@@ -71,7 +73,13 @@ export class Session implements FrameSink {
     const end = (): void => this.#end();
     socket.on("error", end).on("end", end).on("close", end);
     // With the whole greeting at once, a libzmq that has another mechanism would close before it has named its own.
-    socket.write(this.#greeting.subarray(0, greetingStartBytes));
+    socket.write(settings.isEager ? this.#greeting : this.#greeting.subarray(0, greetingStartBytes));
+    if (settings.isEager) this.#start();
+  }
+
+  /** How much of the next message has arrived. */
+  get unfinishedBytes(): number {
+    return this.#partsBytes + this.#parser.unfinishedBytes;
   }
 
   get frameBytesMax(): number {
@@ -148,12 +156,17 @@ export class Session implements FrameSink {
     const had = this.#theirGreeting.length;
     const taken = Math.min(length, greetingBytes - had);
     this.#theirGreeting = Buffer.concat([this.#theirGreeting, chunk.subarray(0, taken)]);
-    if (had < greetingStartBytes && had + taken >= greetingStartBytes)
+    const { isEager } = this.#settings;
+    if (!isEager && had < greetingStartBytes && had + taken >= greetingStartBytes)
       this.#socket.write(this.#greeting.subarray(greetingStartBytes));
     checkGreeting(this.#theirGreeting, this.#greeting);
-    const first = had + taken === greetingBytes ? this.#mechanism?.start() : undefined;
-    if (first !== undefined) this.#write(command, first);
+    if (!isEager && had + taken === greetingBytes) this.#start();
     return taken;
+  }
+
+  #start(): void {
+    const first = this.#mechanism?.start();
+    if (first !== undefined) this.#write(command, first);
   }
 
   #shake(mechanism: Mechanism, body: Buffer): void {

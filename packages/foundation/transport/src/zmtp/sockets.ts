@@ -35,14 +35,15 @@ export async function openNetSockets(
   return {
     kind: "net",
     address,
-    read(receiver) {
+    read(receiver, arriving) {
+      router.arriving = arriving;
       router.receiver = receiver;
     },
     reply: async (route, frame) => router.reply(route, frame),
     isCertified: (route) => router.isCertified(route),
     metrics: () => tls?.metrics() ?? {},
     connect(to, options, user) {
-      const connection = new NetConnection(to, attempts(to, options), settings, clock, user);
+      const connection = new NetConnection(to, attempts(to, options), settings, clock, user, options);
       const { ended } = connection;
       open.add(ended);
       void ended.then(() => open.delete(ended));

@@ -24,21 +24,22 @@ export function isLocalError({ code = "" }: NodeJS.ErrnoException): boolean {
 export class Watchdog {
   readonly #socket: Socket;
   readonly #clock: Clock;
-  readonly #timeoutMs: number;
+  #timeoutMs = 0;
   readonly #unreachable: () => void;
   #cancel: Cancel | undefined;
   #probe: Socket | undefined;
 
-  constructor(socket: Socket, clock: Clock, timeoutMs: number, unreachable: () => void) {
+  constructor(socket: Socket, clock: Clock, unreachable: () => void) {
     this.#socket = socket;
     this.#clock = clock;
-    this.#timeoutMs = timeoutMs;
     this.#unreachable = unreachable;
   }
 
   /** An answer is expected. Calls `unreachable` after the timeout, unless `stop` is called or the peer's machine responds. */
-  start(): void {
-    if (this.#cancel === undefined) this.#after(probeShare, () => this.#startProbe());
+  start(timeoutMs: number): void {
+    if (this.#cancel !== undefined) return;
+    this.#timeoutMs = timeoutMs;
+    this.#after(probeShare, () => this.#startProbe());
   }
 
   stop(): void {

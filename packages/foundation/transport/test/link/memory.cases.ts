@@ -35,14 +35,14 @@ class Line {
       this.frames++;
       this.buffers.add(frame.bytes.buffer);
       this.#away.push({ bytes: frame.bytes, said: Buffer.from(frame.bytes) });
-      this.#window.sent(frame.bytes.length, frame.filled);
+      this.#window.sent(frame.bytes.length, 0, frame.filled);
     }
     this.#window.asked(0);
   }
 
   answer(): void {
     if (this.#window.askedAt === undefined) return;
-    this.outbox.reuse(this.#window.answered());
+    this.outbox.reuse(this.#window.answered(0));
     this.#away = this.#away.slice(this.#away.length - this.#window.frames);
   }
 

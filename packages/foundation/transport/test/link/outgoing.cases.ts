@@ -3,6 +3,7 @@ import { OutgoingLink, type OutgoingSettings } from "../../src/link/outgoing.ts"
 
 const settings: OutgoingSettings = {
   window: { bytes: 1_000, frames: 8 },
+  connectMs: 2_000,
   openingMs: 5_000,
   askEveryMs: 1_000,
   silenceMs: 10_000,
@@ -26,7 +27,7 @@ function driven() {
         if (task === "break") link.broken(now, 1);
         if (task === "ask") {
           link.window.asked(now);
-          if (answers) link.window.answered();
+          if (answers) link.window.answered(now);
         }
       }
     },
@@ -98,7 +99,9 @@ test("records are sent only while a connection is up, and within its window; the
   t.false(link.ready);
   link.admitted(1);
   t.true(link.ready);
-  link.window.sent(2_000);
+  link.window.sent(2_000, 1);
+  t.true(link.ready, "small messages may still pass");
+  link.window.sent(200, 1);
   t.false(link.ready);
   link.broken(2, 0);
   link.advance(1_000);

@@ -206,6 +206,8 @@ test("a link can reconnect more often than connections may be closing at a time"
   const sockets = new HandSockets();
   const [a] = await sockets.pair();
   for (let i = 0; i < 1_100; i++) {
+    a.control.send("b", "in use");
+    await turn();
     sockets.wires.pop().cut();
     await undefined;
     sockets.clock.pass(2_000);

@@ -2,6 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { Counters } from "../../src/metrics.ts";
 import { RefusedPeers } from "../../src/refused-peers.ts";
 import { readLinkFrame } from "../../src/wire/link-frame.ts";
+import { Assembly } from "../../src/wire/pieces.ts";
 import { ForeignSockets } from "../../src/zmq/foreign-sockets.ts";
 import { zmqSettings } from "../../src/zmq/options.ts";
 import { RefusalEvents } from "../../src/zmq/refusal-events.ts";
@@ -13,7 +14,7 @@ import { text } from "./text.ts";
 export const addressOf = (place: string): string => `ipc:///in-memory/${place}`;
 
 /** The parts of a message each have their own memory, and are read from the sender's memory only on arrival. */
-const arrived = (part: Uint8Array) => Buffer.from(Uint8Array.from(part).buffer);
+export const arrived = (part: Uint8Array) => Buffer.from(new Uint8Array(part).buffer);
 
 /** One connection from a DEALER to a ROUTER. */
 class Wire {
@@ -22,6 +23,7 @@ class Wire {
   back = [];
   /** Every record that the socket has accepted. */
   carried = [];
+  #assembly = new Assembly(Number.POSITIVE_INFINITY);
   /** Nothing moves, and neither end notices, as if a cable was pulled. */
   isHeld = false;
   hadFault = false;
@@ -52,7 +54,12 @@ class Wire {
       const frame = this.user.next();
       if (frame === undefined) break;
       this.out.push([frame.bytes, ...frame.lent]);
-      this.carried.push(...textsIn(frame.bytes));
+      if (this.keepsTexts) {
+        const whole = frame.pieceOf
+          ? this.#assembly.add(frame.bytes, frame.lent.map(arrived))?.[0]
+          : frame.bytes;
+        if (whole) this.carried.push(...textsIn(whole));
+      }
       this.user.sent(frame);
     }
     this.sending = false;
@@ -98,6 +105,8 @@ export class HandSockets {
   readonly wires = [];
   /** While this is set, `connect` throws it. */
   shortage = undefined;
+  /** Whether connections list their records in `carried`. */
+  keepsTexts = true;
   #routers = new Map();
 
   /** Opens an address. `receiver` gets the messages that arrive there. */
@@ -116,7 +125,18 @@ export class HandSockets {
     if (this.shortage) throw this.shortage;
     const route = routingId ?? `\0${this.wires.length}`;
     const router = this.#routers.get(address);
-    this.wires.push(new Wire({ owner, address, route, serverKey, user, router, at: this.clock.now() }));
+    this.wires.push(
+      new Wire({
+        owner,
+        address,
+        route,
+        serverKey,
+        user,
+        router,
+        keepsTexts: this.keepsTexts,
+        at: this.clock.now(),
+      }),
+    );
     return this.wires.at(-1);
   }
 
@@ -127,7 +147,7 @@ export class HandSockets {
     const router = this.listen(address);
     const sockets = {
       address,
-      read: (receiver) => Object.assign(router, { receiver }),
+      read: (receiver, arriving) => Object.assign(router, { receiver, arriving }),
       reply: router.reply,
       connect: (...parts) => this.#connect(node, ...parts),
       close: async () => Object.assign(router, { isOpen: false }),

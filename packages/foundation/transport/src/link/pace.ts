@@ -1,0 +1,175 @@
+/** What the answer to one question shows. */
+export interface Sample {
+  readonly roundTripMs: number;
+  /** The bytes that were in flight when the question was asked, and the time over which they had been sent. */
+  readonly bytes: number;
+  readonly sendingMs: number;
+}
+
+/** The rate of a link while it was the limit, and when it was last measured. */
+export interface Rate {
+  readonly bytesPerSecond: number;
+  readonly at: number;
+}
+
+/** How long data may wait in the buffers of the network, in addition to half a round trip. */
+const queueMs = 40;
+const windowBytesMin = 4 * 1024;
+const firstWindowBytes = 16 * 1024;
+/** An unused window shrinks to the first one, plus what this rate of 1 Mbit/s carries in a round trip. */
+const restingBytesPerMs = 125;
+/** A window grows to at most this multiple of what the link has carried. */
+const growth = 4;
+const roundMsMin = 100;
+/** After this many rounds without a queue, the link counts as underused. */
+const emptyRoundsMin = 3;
+/** A window that is not used halves after this many times its span. */
+const halfLifeSpans = 20;
+/** In each period, the link lets its queue drain once, and measures the bare round trip. */
+const periodMs = 5_000;
+const rateLifeMs = 10_000;
+
+/** The measurements of one round, which lasts a little longer than a round trip. */
+class Round {
+  readonly begunAt: number;
+  bytes = 0;
+  roundTripMs: number = Number.POSITIVE_INFINITY;
+  /** The largest window that a measurement has justified. */
+  windowBytes = 0;
+  wasEverBusy = false;
+  wasAlwaysBusy = true;
+
+  constructor(now: number) {
+    this.begunAt = now;
+  }
+}
+
+/**
+ * Measures the round trip and the rate of a connection, and derives its window: what the link carries in one *span*, which is
+ * 1.5 round trips plus 40 ms. That fills the link, and leaves the queue in the outbox, where small messages can overtake it.
+ * As in TCP BBR, the highest recent rate and the shortest recent round trip count.
+ */
+export class Pace {
+  readonly #bytesMax: number;
+  readonly #wallOffsetMs: number;
+  #bytes: number = firstWindowBytes;
+  #round: Round | undefined;
+  #emptyRounds: number = emptyRoundsMin;
+  #saturatedRounds = 0;
+  /** The `windowBytes` of the previous round. */
+  #justifiedBytes = 0;
+  #burstAt: number = Number.NEGATIVE_INFINITY;
+  #burstBytes = 0;
+  #period: number | undefined;
+  #shortestOfPeriodMs: number = Number.POSITIVE_INFINITY;
+  #drainsUntil: number = Number.NEGATIVE_INFINITY;
+  #rate: Rate | undefined;
+  /** The shortest round trip of this period and the previous one. */
+  roundTripMs: number | undefined;
+  /** How many bytes may be in flight. */
+  windowBytes: number;
+
+  /** Periods follow the wall clock, `now + wallOffsetMs`, so that all links through one bottleneck drain it together. */
+  constructor(bytesMax: number, wallOffsetMs: number) {
+    this.#bytesMax = bytesMax;
+    this.#wallOffsetMs = wallOffsetMs;
+    this.windowBytes = Math.min(bytesMax, this.#bytes);
+  }
+
+  /** What the link carries in about 10 ms, but at least a sixteenth of the window. */
+  get pieceBytes(): number {
+    const share = Math.max(queueMs / this.#spanMs, 1 / 4);
+    return Math.ceil(Math.min(this.windowBytes, Math.max(windowBytesMin, this.windowBytes * share)) / 4);
+  }
+
+  get #spanMs(): number {
+    return 1.5 * (this.roundTripMs ?? 0) + queueMs;
+  }
+
+  get #restingBytes(): number {
+    return firstWindowBytes + restingBytesPerMs * (this.roundTripMs ?? 0);
+  }
+
+  /** Undefined if the link has not been the limit lately. */
+  rate(now: number): Rate | undefined {
+    return this.#rate !== undefined && now - this.#rate.at < rateLifeMs ? this.#rate : undefined;
+  }
+
+  /** The peer has acknowledged `bytes` of the bytes in flight. */
+  acknowledged(now: number, bytes: number, inFlight: number, sample?: Sample): void {
+    const isBusy = inFlight >= this.windowBytes / 2;
+    if (sample !== undefined) this.#measureRoundTrip(now, sample.roundTripMs, isBusy);
+    this.#round ??= new Round(now);
+    const round = this.#round;
+    const spanMs = this.#spanMs;
+    round.bytes += bytes;
+    if (isBusy) round.wasEverBusy = true;
+    else round.wasAlwaysBusy = false;
+    let justified = this.#measureBurst(now, bytes);
+    if (sample !== undefined) {
+      round.roundTripMs = Math.min(round.roundTripMs, sample.roundTripMs);
+      const tookMs = Math.max(sample.roundTripMs, sample.sendingMs, spanMs / growth);
+      justified = Math.max(justified, (sample.bytes / tookMs) * spanMs);
+      // The link has become so slow that a part of the window fills it.
+      if (sample.roundTripMs > spanMs && sample.bytes > this.#restingBytes) round.wasEverBusy = true;
+    }
+    round.windowBytes = Math.max(round.windowBytes, justified);
+    this.#bytes = Math.min(this.#bytesMax, Math.max(this.#bytes, justified));
+    if (now - round.begunAt >= Math.max(spanMs, roundMsMin)) this.#endRound(round, now);
+    const share = now < this.#drainsUntil ? (0.75 * this.roundTripMs!) / spanMs : 1;
+    this.windowBytes = Math.min(this.#bytesMax, Math.max(windowBytesMin, this.#bytes * share));
+  }
+
+  #measureRoundTrip(now: number, ms: number, isBusy: boolean): void {
+    const period = Math.floor((now + this.#wallOffsetMs) / periodMs);
+    if (period !== this.#period) {
+      this.roundTripMs = this.#shortestOfPeriodMs;
+      this.#shortestOfPeriodMs = ms;
+      // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
+      if (isBusy && ms > this.roundTripMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
+    }
+    this.#period = period;
+    this.#shortestOfPeriodMs = Math.min(this.#shortestOfPeriodMs, ms);
+    this.roundTripMs = Math.min(this.roundTripMs ?? ms, ms);
+    if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
+  }
+
+  /**
+   * Returns the window that the spacing of acknowledgements justifies. If they come in bursts, the link is fast, however long
+   * the round trip is: the window is still small, or an event loop is busy. Links that share a bottleneck also see bursts, so
+   * only an underused link extends their rate to a whole span.
+   */
+  #measureBurst(now: number, bytes: number): number {
+    const spanMs = this.#emptyRounds >= emptyRoundsMin ? this.#spanMs : queueMs;
+    const tookMs = now - this.#burstAt;
+    this.#burstBytes += bytes;
+    if (tookMs < spanMs / growth) return this.#burstBytes * growth;
+    const justified = (this.#burstBytes / tookMs) * spanMs;
+    this.#burstAt = now;
+    this.#burstBytes = 0;
+    return justified;
+  }
+
+  #endRound(round: Round, now: number): void {
+    const [spanMs, bareMs, tookMs] = [this.#spanMs, this.roundTripMs ?? 0, now - round.begunAt];
+    const hadQueue = round.roundTripMs > bareMs + (spanMs - bareMs) / 4;
+    this.#emptyRounds = hadQueue && round.wasEverBusy ? 0 : this.#emptyRounds + 1;
+    const isSaturated = round.wasAlwaysBusy && (hadQueue || this.#bytes >= this.#bytesMax);
+    this.#measureRate(now, (1_000 * round.bytes) / tookMs, isSaturated);
+    // The network may have changed since the window was last used.
+    const aged = Math.max(this.#restingBytes, this.#bytes / 2 ** (tookMs / (halfLifeSpans * spanMs)));
+    const kept = hadQueue && round.wasEverBusy ? 0 : aged;
+    this.#bytes = Math.min(this.#bytes, Math.max(kept, round.windowBytes, this.#justifiedBytes));
+    this.#justifiedBytes = round.windowBytes;
+    this.#round = new Round(now);
+  }
+
+  #measureRate(now: number, measured: number, isSaturated: boolean): void {
+    this.#saturatedRounds = isSaturated ? this.#saturatedRounds + 1 : 0;
+    const known = this.rate(now)?.bytesPerSecond ?? measured;
+    // The first saturated round may have begun idle, or may be a single pause of the peer.
+    if (this.#saturatedRounds > 1 && measured > 0)
+      this.#rate = { bytesPerSecond: Math.min(2 * measured, (2 * known + measured) / 3), at: now };
+    else if (measured > 1.5 * known) this.#rate = undefined;
+  }
+}

@@ -1,0 +1,110 @@
+import { emitWarning } from "@coterie/node-kit";
+import type { LinkStatus, NodeId } from "@coterie/ports";
+import { forgetTicks } from "../link/incoming.ts";
+import { PeerLocation } from "../link/peer-location.ts";
+import type { Traffic, ZmqLink } from "./link.ts";
+import type { ZmqSettings } from "./options.ts";
+
+/** Lanes whose rates were measured at most this far apart have shared the network. */
+const togetherMs = 500;
+
+/** What a transport knows about one peer. It outlasts the peer's links. */
+export class Peer implements Traffic {
+  readonly id: NodeId;
+  readonly location: PeerLocation = new PeerLocation();
+  /** Opened when needed. */
+  readonly links: Partial<Record<"control" | "bulk", ZmqLink>> = {};
+  heardAt: number = Number.NEGATIVE_INFINITY;
+  roundTripMs: number | undefined;
+  deliveredBytes = 0;
+  receivedBytes = 0;
+
+  constructor(id: NodeId) {
+    this.id = id;
+  }
+
+  status(now: number): LinkStatus {
+    const { control, bulk } = this.links;
+    const { deliveredBytes, receivedBytes } = this;
+    const [one, other] = [control?.pace?.roundTripMs, bulk?.pace?.roundTripMs];
+    const roundTripMs = one !== undefined && other !== undefined ? Math.min(one, other) : this.roundTripMs;
+    const rates = [control?.pace?.rate(now), bulk?.pace?.rate(now)].filter((rate) => rate !== undefined);
+    const since = Math.max(...rates.map(({ at }) => at)) - togetherMs - 2 * (roundTripMs ?? 0);
+    const sum = rates.reduce((sum, { at, bytesPerSecond }) => (at < since ? sum : sum + bytesPerSecond), 0);
+    return {
+      silentMs: now - this.heardAt,
+      isOpening: control?.isOpening ?? false,
+      roundTripMs,
+      bytesPerSecond: rates.length === 0 ? undefined : sum,
+      queuedBytes: (control?.outbox.bytes ?? 0) + (bulk?.outbox.bytes ?? 0),
+      deliveredBytes,
+      receivedBytes,
+    };
+  }
+}
+
+/** The peers of a transport. A *visitor* is a peer that has announced itself, and that the application has never named. */
+export class Peers {
+  readonly #settings: ZmqSettings;
+  readonly #all = new Map<NodeId, Peer>();
+  readonly #visitors = new Set<Peer>();
+  #hasWarned = false;
+
+  constructor(settings: ZmqSettings) {
+    this.#settings = settings;
+  }
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  get(id: NodeId): Peer | undefined {
+    return this.#all.get(id);
+  }
+
+  /** Returns the peer, which is added if necessary. Undefined if there is no room. */
+  admit(id: NodeId, isVisitor: boolean, now: number): Peer | undefined {
+    const known = this.#all.get(id);
+    if (known !== undefined) {
+      if (!isVisitor) this.#visitors.delete(known);
+      return known;
+    }
+    const { peersMax, limitsNamedPeers } = this.#settings;
+    const isFull = limitsNamedPeers
+      ? this.#all.size >= peersMax
+      : isVisitor && this.#visitors.size >= peersMax;
+    if (isFull && !this.#forgetVisitor(now)) {
+      if (!this.#hasWarned)
+        emitWarning(
+          `cannot send to "${id}", because this node has ${peersMax} peers. Raise peersMax.`,
+          "CoterieLinkWarning",
+        );
+      this.#hasWarned = true;
+      return undefined;
+    }
+    const peer = new Peer(id);
+    this.#all.set(id, peer);
+    if (isVisitor) this.#visitors.add(peer);
+    return peer;
+  }
+
+  delete(peer: Peer): void {
+    this.#all.delete(peer.id);
+    this.#visitors.delete(peer);
+  }
+
+  clear(): void {
+    this.#all.clear();
+    this.#visitors.clear();
+  }
+
+  /** Forgets a visitor without connections. It will announce its address again when it returns. */
+  #forgetVisitor(now: number): boolean {
+    for (const peer of this.#visitors) {
+      if (peer.links.control || peer.links.bulk || now - peer.heardAt <= forgetTicks * 1_000) continue;
+      this.delete(peer);
+      return true;
+    }
+    return false;
+  }
+}
