@@ -70,6 +70,9 @@ export class Members implements Disposable {
   readonly #log: StoreLog;
   readonly #gossip: Membership | undefined;
   readonly #calls: Rpc;
+  /** Removed nodes that gossip has not reported as failed yet. */
+  readonly #removed: Set<string> = new Set();
+  readonly #unlisten: (() => void) | undefined;
 
   constructor(settings: NodeSettings, host: Host, log: StoreLog, gossip: Membership | undefined) {
     this.#settings = settings;
@@ -78,6 +81,7 @@ export class Members implements Disposable {
     this.#gossip = gossip;
     this.#calls = createRpc(host, { channel: "members" });
     this.#calls.serve(method, (request) => this.#answer(request), { once: true });
+    this.#unlisten = gossip?.on("failed", ({ id }) => this.#removeFromGossip(id));
   }
 
   /** Returns the members as the leader sees them. If no leader responds, returns this node's view. */
@@ -117,10 +121,22 @@ export class Members implements Disposable {
   async #answer(request: Request): Promise<Answer> {
     try {
       if ("change" in request) await this.#carryOut(request.change);
+      const leaving = "change" in request ? request.change.leaving : undefined;
+      if (leaving !== undefined && this.#gossip?.member(leaving)) {
+        this.#removed.add(leaving);
+        this.#removeFromGossip(leaving);
+      }
       return { members: this.#view() };
     } catch (error) {
       return { refusal: refusalOf(error) };
     }
+  }
+
+  /** Otherwise, gossip would look for a removed node for a day. */
+  #removeFromGossip(id: string): void {
+    if (this.#gossip?.member(id)?.state !== "failed" || !this.#removed.delete(id)) return;
+    const { voters, learners } = this.#log.status();
+    if (![...voters, ...learners].includes(id)) this.#gossip.remove?.(id);
   }
 
   async #carryOut({ joining, leaving, address, force, timeoutMs }: MembersChange): Promise<void> {
@@ -185,6 +201,7 @@ export class Members implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#unlisten?.();
     this.#calls[Symbol.dispose]();
   }
 }

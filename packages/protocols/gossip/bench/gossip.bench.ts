@@ -2,6 +2,7 @@ import type { Bench } from "@coterie/bench";
 import { alone } from "./alone.ts";
 import { detection } from "./detection.ts";
 import { dissemination } from "./dissemination.ts";
+import { idle } from "./idle.ts";
 import { join } from "./join.ts";
 import { lifeguard } from "./lifeguard.ts";
 import { scale } from "./scale.ts";
@@ -13,6 +14,7 @@ const parts: Readonly<Record<string, (bench: Bench) => Promise<void> | void>> = 
   alone,
   detection,
   dissemination,
+  idle,
   join,
   lifeguard,
   scale,

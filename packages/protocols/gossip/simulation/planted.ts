@@ -65,7 +65,7 @@ export const planted: readonly PlantedBug[] = [
     "dead-not-tried",
     "does not contact dead members and seeds again",
     "membership/healing",
-    "    this.#tryTheDead();\n    this.#tryASeed(lonely);",
+    "    this.#tryTheDead(now);\n    this.#tryASeed(lonely);",
     "    if (lonely) this.#tryASeed(lonely);",
     200,
     "gossip-parted",

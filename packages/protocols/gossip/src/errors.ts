@@ -40,6 +40,21 @@ export class TimeoutError extends kit.TimeoutError {
 }
 
 /**
+ * Events or messages are sent faster than gossip can spread them.
+ * - May have happened: no
+ * - What to do: Wait a moment and send it again, or combine several messages into one.
+ */
+export class BusyError extends kit.BusyError {
+  override readonly code = "GOSSIP_BUSY";
+
+  constructor() {
+    super(
+      "Too many messages are waiting to be gossiped, so this one was not sent. Wait a moment and send it again.",
+    );
+  }
+}
+
+/**
  * The node was closed, left the cluster or failed.
  * - May have happened: check `mayCommit`
  * - What to do: Create the node again. In case of a failure, `cause` contains the reason.

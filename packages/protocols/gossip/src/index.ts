@@ -11,6 +11,7 @@ export type {
   ClusterEvent,
   FollowOptions,
   GossipMembership,
+  ManagedMembership,
   Member,
   MemberChange,
   Membership,

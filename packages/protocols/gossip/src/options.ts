@@ -91,7 +91,7 @@ export interface RumorsOptions<Message> {
   /** Maximum total size of the rumors in one packet. A larger rumor is sent in a packet of its own. Default: 32,768. */
   readonly messageBytesMax?: number;
   /**
-   * Maximum number of rumors to spread at once. Beyond this limit, the rumor that has been sent most often is dropped.
+   * Maximum number of rumors to spread at once. Beyond this limit, further rumors wait for their turn.
    * Default: 1,024.
    */
   readonly rumorsMax?: number;
@@ -153,7 +153,7 @@ export interface BroadcastOptions<Message> {
   readonly lazyIntervalMs?: number;
   /**
    * How long to wait for an announced message before requesting it from a neighbor, and how long to wait before asking the
-   * next neighbor. Default: 500.
+   * next neighbor. Both waits grow on slow networks. Default: 500.
    */
   readonly graftTimeoutMs?: number;
   /** Minimum number of hops that a shorter path must save before it replaces the current path in the tree. Default: 3. */
@@ -274,9 +274,9 @@ export interface ReplicatedMapOptions<Value> {
    * (`pull`), or does both. Default: `push-pull`.
    */
   readonly mode?: "push" | "pull" | "push-pull";
-  /** How often this node starts a sync. Default: 1,000. */
+  /** How often this node starts a sync, unless the previous one is still running. Default: 1,000. */
   readonly intervalMs?: number;
-  /** How long to wait for a peer's reply during a sync. Default: 1,000. */
+  /** The shortest wait for a peer's reply during a sync. It grows on slow networks. Default: 1,000. */
   readonly answerTimeoutMs?: number;
   /**
    * Overrides the `createRumors` options that are used to spread writes. For a map, `k` defaults to 2. Default: feedback and

@@ -42,3 +42,17 @@ test("missing items are limited, and one that arrives or is given up makes room"
   t.deepEqual([9, 10, 20, 30].map(overdue), ["", "ap", "cr,aq", "c-,a-"]);
   t.deepEqual([missing.size, missing.deadline], [0, Number.POSITIVE_INFINITY]);
 });
+
+test("a missing item is not requested again while it arrives, and later items get as long as it took", (t) => {
+  const link = { receivedBytes: 0, deliveredBytes: 0 };
+  const missing = new MissingItems(10, 2, () => link);
+  const overdue = (now) => [...missing.overdue(now)].map(({ peer }) => peer).join();
+  for (const peer of "pq") missing.announced("a", { peer, hops: 1 }, 0);
+  t.is(overdue(10), "p");
+  link.receivedBytes = 10_000;
+  t.deepEqual([20, 30].map(overdue), ["", "q"]);
+  missing.measure("a", "parent", 35);
+  missing.arrived("a");
+  missing.announced("b", { peer: "p", hops: 1 }, 100);
+  t.deepEqual([160, 170].map(overdue), ["", "p"]);
+});

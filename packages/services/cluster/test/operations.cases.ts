@@ -47,6 +47,9 @@ test("any node removes another one, which is told, and joins again with an empty
   t.true(isTold);
   t.is(await nodes.ask("a", (cluster) => codeOf(cluster.ready())), "COTERIE_STOPPED");
   nodes.world.crash("a");
+  t.true(
+    await nodes.world.until(() => nodes.world.node("b").membership.member("a").state === "left", 60_000),
+  );
   nodes.world.wipe("a");
   await nodes.start("a");
   t.true(await nodes.up("a"));

@@ -14,7 +14,8 @@ import type { DisseminationCore, Heard, Item } from "../core/dissemination/disse
 import { FloodingCore } from "../core/dissemination/flooding-core.ts";
 import { PlumtreeCore } from "../core/dissemination/plumtree-core.ts";
 import { RumorCore } from "../core/dissemination/rumor-core.ts";
-import { MessageTooLargeError, OptionError, StoppedError } from "../errors.ts";
+import { linksOf } from "../core/links.ts";
+import { BusyError, MessageTooLargeError, OptionError, StoppedError } from "../errors.ts";
 import {
   type BroadcastOptions,
   broadcastTable,
@@ -26,6 +27,7 @@ import {
   rumorsTable,
 } from "../options.ts";
 import { floodCodec, idBytesMax, rumorsCodec, treeCodec } from "./codecs.ts";
+import { HoldingChannel } from "./holding-channel.ts";
 
 /** Where a received message comes from. */
 export interface MessageOrigin {
@@ -39,7 +41,7 @@ export interface MessageOrigin {
 export interface GossipChannel<Message> extends AsyncDisposable {
   /**
    * Sends a message to all other nodes, within the guarantees of the protocol, and returns its id. This node's own receiver is
-   * not called. Throws `MessageTooLargeError` and `StoppedError`.
+   * not called. Throws `BusyError` while too many messages wait, `MessageTooLargeError` and `StoppedError`.
    */
   tell(message: Message): string;
   /** Sets the receiver. It gets each message once, as long as the message's id is remembered. */
@@ -54,6 +56,9 @@ export type News<Message> = GossipChannel<Message>;
 /** @deprecated Use `MessageOrigin`. */
 export type NewsAbout = MessageOrigin;
 
+/** `tell` refuses messages while this much waits in front of a full outbox. */
+const backlogBytesMax = 16 * 2 ** 20;
+
 const idOf = ({ id }: Item<unknown>): string => id;
 const bytesOf = ({ payload }: Item<unknown>): number => payload.length + idBytesMax;
 
@@ -67,7 +72,16 @@ export function createRumors<Message>(host: Host, options: RumorsOptions<Message
   checkLoss(settings);
   const random = host.random.fork(`gossip/rumors/${settings.name}`);
   const contactsMax = Math.ceil(64 * settings.k);
-  const core = new RumorCore<Item<Message>>({ ...settings, id: host.id, random, idOf, bytesOf, contactsMax });
+  const core = new RumorCore<Item<Message>>({
+    ...settings,
+    id: host.id,
+    random,
+    idOf,
+    bytesOf,
+    contactsMax,
+    queues: true,
+    links: linksOf(host),
+  });
   return new GossipChannelNode(host, settings, core, rumorsCodec);
 }
 
@@ -94,7 +108,13 @@ export function createBroadcast<Message>(
   options: BroadcastOptions<Message>,
 ): GossipChannel<Message> {
   const settings = chooseOptions("createBroadcast", options, broadcastTable, OptionError);
-  const core = new PlumtreeCore<Item<Message>>({ ...settings, id: host.id, idOf, bytesOf });
+  const core = new PlumtreeCore<Item<Message>>({
+    ...settings,
+    id: host.id,
+    idOf,
+    bytesOf,
+    links: linksOf(host),
+  });
   return new GossipChannelNode(host, settings, core, treeCodec, { lane: "bulk" });
 }
 
@@ -104,6 +124,9 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
   readonly #settings: ChannelSettings<Message>;
   readonly #core: DisseminationCore<Item<Message>, Wire>;
   readonly #driver: Driver;
+  readonly #channel: HoldingChannel<Wire>;
+  /** The size of the messages of this turn, which the channel has not seen yet. */
+  #turnBytes = 0;
   #receiver: (message: Message, origin: MessageOrigin) => void = () => {};
   readonly #process: string;
   #told = 0;
@@ -123,10 +146,12 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     this.#core = core;
     const name = `gossip:${settings.name}`;
     const wire = wireCodec(settings.codec, settings.payloadBytesMax);
+    const channel = host.transport.open(name, wire, { droppable: true, ...options });
+    this.#channel = new HoldingChannel(channel, wire, linksOf(host), host.clock);
     this.#driver = drive<Wire, never, Heard<Item<Message>>>(host, {
       name,
       core,
-      channel: host.transport.open(name, wire, { droppable: true, ...options }),
+      channel: this.#channel,
       persist: async () => {},
       perform: ({ item, from }) =>
         guarded(`The receiver of "${name}"`, () => this.#receiver(item.message, { id: item.id, from })),
@@ -140,6 +165,13 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     if (this.#closed || host.failed.aborted) throw new StoppedError({ cause: host.failed.reason });
     const payload = codec.encode(message).finish();
     if (payload.length > payloadBytesMax) throw new MessageTooLargeError(payload.length, payloadBytesMax);
+    if (this.#core.isBusy ?? this.#turnBytes + this.#channel.heldBytes >= backlogBytesMax)
+      throw new BusyError();
+    if (this.#turnBytes === 0)
+      queueMicrotask(() => {
+        this.#turnBytes = 0;
+      });
+    this.#turnBytes += payload.length + idBytesMax;
     const id = `${this.#process}/${++this.#told}`;
     this.#core.tell({ id, payload, message }, host.clock.now());
     this.#driver.touch();

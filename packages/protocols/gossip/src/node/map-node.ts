@@ -15,6 +15,7 @@ import {
   Waiting,
 } from "@coterie/host";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
+import { linksOf } from "../core/links.ts";
 import { compareTimes, type Time } from "../core/map/entry.ts";
 import { MapCore, type MapMessage, type MapOwn } from "../core/map/map-core.ts";
 import {
@@ -237,6 +238,10 @@ class MapNode<Value> implements ReplicatedMap<Value> {
         return this.#tell(effect.entry);
       case "durable":
         return this.#writes.answerUpTo(effect.ticket);
+      case "slow":
+        return this.#host.warn?.(
+          `Map "${this.#settings.name}": answers keep coming too late, last from ${effect.peer}. Syncs now wait longer. Check the network and that node's load.`,
+        );
       case "clocks":
         return this.#warn(
           `The clocks of ${this.#host.id} and ${effect.peer} differ by ${spanOf(effect.aheadMs)}: ${effect.aheadMs > 0 ? this.#host.id : effect.peer} is ahead. Correct the clocks. Until then, the other node does not accept writes of the node that is ahead.`,
@@ -305,6 +310,7 @@ function openCore<Value>(
       ...settings,
       rumors: { ...settings.rumors, rumorsMax: settings.rumorsMax, rememberMax: 65_536 },
       id: host.id,
+      links: linksOf(host),
       writer: `${host.id}#${host.epoch}${opening.number > 0 ? `.${opening.number}` : ""}`,
       epoch: host.epoch,
       after: opening.last,

@@ -1,9 +1,20 @@
 import type { Channel, NodeId, Transport } from "@coterie/host";
 import { isBulk } from "../core/membership/record-sync.ts";
+import { eventBytes } from "../core/membership/user-events.ts";
 import { Message } from "../gen/membership.ts";
 
+const urgent = { urgent: true } as const;
+/** Fewer events are not worth a connection of the bulk lane. */
+const burstBytesMin = 700;
+
+function isData({ kind, records, events }: Message): boolean {
+  if (kind === undefined)
+    return records.length === 0 && events.reduce((sum, event) => sum + eventBytes(event), 0) >= burstBytesMin;
+  return isBulk(kind) || kind.$case === "answer";
+}
+
 /**
- * One membership channel over two lanes. Messages with many records use the bulk lane, so that they never delay a ping. Both
+ * One membership channel over two lanes. Messages with many records or events use the bulk lane, so that they never delay a ping. Both
  * lanes are droppable: when an outbox is full, messages are dropped, and the protocol sends their content again.
  */
 export function openMembershipChannel(transport: Transport): Channel<Message> {
@@ -12,7 +23,7 @@ export function openMembershipChannel(transport: Transport): Channel<Message> {
   return {
     name: control.name,
     send: (to: NodeId, message: Message) =>
-      (isBulk(message.kind) || message.kind?.$case === "answer" ? bulk : control).send(to, message),
+      isData(message) ? bulk.send(to, message) : control.send(to, message, urgent),
     receive(receiver) {
       control.receive(receiver);
       bulk.receive(receiver);

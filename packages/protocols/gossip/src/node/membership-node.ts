@@ -14,14 +14,15 @@ import {
 } from "@coterie/host";
 import { PhiDetector } from "../core/failure-detector/phi-detector.ts";
 import { SwimDetector } from "../core/failure-detector/swim-detector.ts";
+import { linksOf } from "../core/links.ts";
 import type { Change, OwnEffect } from "../core/membership/effects.ts";
 import { fingerprint } from "../core/membership/fingerprint.ts";
-import { hashText } from "../core/membership/member-list.ts";
+import { hashText, isInService } from "../core/membership/member-list.ts";
 import { MembershipCore } from "../core/membership/membership-core.ts";
 import { decodeMetadata, encodeMetadata } from "../core/membership/metadata.ts";
 import { type MembershipSettings, membershipSettings } from "../core/membership/settings.ts";
 import { eventBytesMax, queryTimeoutMsMax } from "../core/membership/user-events.ts";
-import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
+import { BusyError, OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import { type MemberRecord, type Message, State, type UserEvent } from "../gen/membership.ts";
 import { type MembershipOptions, membershipTable } from "../options.ts";
 import { AddressBook } from "./address-book.ts";
@@ -29,7 +30,7 @@ import { AsyncQueue } from "./async-queue.ts";
 import type {
   ClusterEvent,
   FollowOptions,
-  GossipMembership,
+  ManagedMembership,
   Member,
   MemberChange,
   MembershipEvents,
@@ -38,6 +39,7 @@ import type {
 import { openMembershipChannel } from "./membership-channel.ts";
 import { counts, PlacementFollower } from "./placement-follower.ts";
 import { type Answer, Query, type QueryOptions } from "./queries.ts";
+import { SeedContacts } from "./seed-contacts.ts";
 
 const readyTimeoutMs = 10_000;
 const leaveTimeoutMs = 5_000;
@@ -51,7 +53,7 @@ const changesMax = 65_536;
  *
  * Throws `OptionError`, or `ChannelInUseError` if this host already has a membership.
  */
-export function createMembership(host: Host, options: MembershipOptions = {}): GossipMembership {
+export function createMembership(host: Host, options: MembershipOptions = {}): ManagedMembership {
   const { seeds, seedsAtOnce, cluster, preset, settings, metadata, detector } = chooseOptions(
     "createMembership",
     options,
@@ -69,6 +71,7 @@ export function createMembership(host: Host, options: MembershipOptions = {}): G
       seeds,
       seedsAtOnce,
       settings: chosen,
+      links: linksOf(host),
       random: nextOpening(host, "membership").random.fork("membership"),
       detector: (context, health, random, at) =>
         detector === "phi"
@@ -80,7 +83,7 @@ export function createMembership(host: Host, options: MembershipOptions = {}): G
   return new MembershipNode(host, core, chosen, seeds);
 }
 
-class MembershipNode implements GossipMembership {
+class MembershipNode implements ManagedMembership {
   readonly #host: Host;
   readonly #core: MembershipCore;
   readonly #settings: MembershipSettings;
@@ -90,15 +93,14 @@ class MembershipNode implements GossipMembership {
   readonly #changeReaders = new Set<AsyncQueue<MemberChange>>();
   readonly #answerers = new Map<string, (query: ClusterEvent) => Uint8Array | undefined>();
   readonly #queries = new Map<number, Query>();
-  /** Seed addresses that are being contacted. */
-  readonly #contacting = new Set<string>();
-  /** Configured seeds that have not been reported as invalid yet. */
-  readonly #unreportedSeeds: Set<string>;
+  readonly #seeds: SeedContacts;
   readonly #closing = new AbortController();
   readonly #untilReady: Waiting<void>;
   /** The calls of `ready` that wait, each with its condition. */
   readonly #conditions = new Map<number, () => boolean>();
   readonly #followers = new Set<PlacementFollower>();
+  /** Forgotten members that the transport still knows. */
+  readonly #unreleased = new Set<NodeId>();
   #readyCalls = 0;
   #isReady: boolean;
 
@@ -107,7 +109,17 @@ class MembershipNode implements GossipMembership {
     this.#core = core;
     this.#settings = settings;
     this.#untilReady = new Waiting(host.clock);
-    this.#unreportedSeeds = new Set(seeds);
+    this.#seeds = new SeedContacts({
+      host,
+      seeds,
+      timeoutMs: settings.healIntervalMs,
+      signal: this.#closing.signal,
+      isAlone: () => core.states.size === 1,
+      found: (id, tookMs) => {
+        core.syncWith(id, host.clock.now(), tookMs);
+        this.#driver.touch();
+      },
+    });
     this.#isReady = seeds.every((address) => address === host.transport.address);
     this.#addressBook = new AddressBook(host, () => this.#core.states.members.values());
     this.#driver = drive<Message, never, OwnEffect>(host, {
@@ -145,9 +157,9 @@ class MembershipNode implements GossipMembership {
         return this.#connect(effect.id, effect.address);
       case "forget":
         this.#recordChanged(effect.id);
-        return this.#host.transport.disconnect(effect.id);
+        return this.#release(effect.id);
       case "contact":
-        return void this.#contact(effect.address);
+        return void this.#seeds.contact(effect.address);
       case "conflict":
         return this.#events.emit("conflict", { address: effect.address });
       case "event":
@@ -180,30 +192,16 @@ class MembershipNode implements GossipMembership {
     }
   }
 
-  /** Looks for a node at a seed's address. If there is none, the core tries again later. */
-  async #contact(address: string): Promise<void> {
-    if (this.#contacting.has(address)) return;
-    this.#contacting.add(address);
-    const { transport, clock } = this.#host;
-    try {
-      const { signal } = this.#closing;
-      const id = await transport.discover(address, { signal, timeoutMs: this.#settings.healIntervalMs });
-      if (signal.aborted || id === this.#host.id) return;
-      transport.connect(id, address);
-      this.#core.syncWith(id, clock.now());
-      this.#driver.touch();
-    } catch (error) {
-      // No node listens there at the moment.
-      if ((error as { readonly code?: unknown }).code === "ERR_INVALID_ADDRESS")
-        this.#warnOfSeed(address, error as Error);
-    } finally {
-      this.#contacting.delete(address);
+  /** Removes forgotten members from the transport. One that another protocol on this host still uses stays until a later call. */
+  #release(forgotten: NodeId): void {
+    const { transport } = this.#host;
+    for (const id of this.#unreleased.add(forgotten)) {
+      const link = transport.link?.(id);
+      const hasReturned = this.#core.states.members.get(id) !== undefined;
+      const isUsed = link && (link.queuedBytes > 0 || link.silentMs < this.#settings.forgetAfterMs / 2);
+      if (hasReturned || !isUsed) this.#unreleased.delete(id);
+      if (!hasReturned && !isUsed) transport.disconnect(id);
     }
-  }
-
-  /** Warns once for each configured seed. Other addresses come from other nodes. */
-  #warnOfSeed(address: string, { message }: Error): void {
-    if (this.#unreportedSeeds.delete(address)) this.#host.warn?.(`A seed's address is invalid: ${message}.`);
   }
 
   // --- Events and queries ------------------------------------------------------------------------------------------
@@ -228,7 +226,12 @@ class MembershipNode implements GossipMembership {
   query(name: string, payload: Uint8Array = nothing, options: QueryOptions = {}): AsyncIterable<Answer> {
     const { gossipIntervalMs } = this.#settings;
     // Serf's rule: several times the dissemination time.
-    const usual = Math.ceil(16 * gossipIntervalMs * Math.log10(this.#core.states.size + 9));
+    const { members, size } = this.#core.states;
+    let replyMs = 0;
+    for (const member of members.values())
+      if (isInService(member)) replyMs = Math.max(replyMs, this.#core.replyMs(member.record.id));
+    const networkMs = replyMs < gossipIntervalMs ? 0 : replyMs;
+    const usual = Math.ceil((16 * gossipIntervalMs + networkMs) * Math.log10(size + 9));
     const { timeoutMs = usual, signal } = options;
     if (!(timeoutMs > 0 && timeoutMs <= queryTimeoutMsMax))
       throw new OptionError(`timeoutMs must be above 0 and at most ${queryTimeoutMsMax}, not ${timeoutMs}`);
@@ -244,6 +247,7 @@ class MembershipNode implements GossipMembership {
     const bytes = utf8Length(name) + payload.length;
     if (name === "" || bytes > eventBytesMax)
       throw new OptionError(`name and payload must have 1 to ${eventBytesMax} bytes together, not ${bytes}`);
+    if (!this.#core.admitEvent()) throw new BusyError();
     const event = this.#core.publish(name, Uint8Array.prototype.slice.call(payload), queryTimeoutMs);
     this.#driver.touch();
     return event;
@@ -314,6 +318,17 @@ class MembershipNode implements GossipMembership {
     this.#assertOpen();
     this.#core.states.update(encodeMetadata(metadata));
     this.#recordChanged(this.#host.id);
+    this.#driver.touch();
+  }
+
+  remove(id: NodeId): void {
+    this.#assertOpen();
+    const state = this.member(id)?.state ?? "unknown";
+    if (state !== "failed" && state !== "left")
+      throw new OptionError(
+        `only a failed member can be removed, and ${String(id)} is ${state}. Check the id, or call leave() on that member`,
+      );
+    this.#core.states.remove(id, this.#host.clock.now());
     this.#driver.touch();
   }
 

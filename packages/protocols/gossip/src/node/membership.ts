@@ -9,7 +9,7 @@ export interface Member {
   readonly address: string;
   /**
    * `suspect`: the member does not reply, but can still refute the suspicion; treat it as alive. `failed`: the member did not
-   * refute the suspicion in time. `left`: the member announced its departure.
+   * refute the suspicion in time. `left`: the member announced its departure, or was removed.
    */
   readonly state: "alive" | "suspect" | "failed" | "left";
   /** What the member published about itself. */
@@ -61,11 +61,11 @@ export interface Membership extends AsyncDisposable, AsyncIterable<MemberChange>
   update(metadata: Readonly<Record<string, string>>): void;
   /**
    * Sends an event to all members, which deliver it at most once each. It reaches all connected members with high probability.
-   * Name and payload have at most 512 bytes together. Throws `OptionError`, `StoppedError`.
+   * Name and payload have at most 512 bytes together. Throws `BusyError` while too many events wait, `OptionError`, `StoppedError`.
    */
   broadcast(name: string, payload?: Uint8Array): void;
   /**
-   * Sends a query to all members and yields their answers until the timeout. Throws `OptionError`, `StoppedError`, or the
+   * Sends a query to all members and yields their answers until the timeout. Throws `BusyError`, `OptionError`, `StoppedError`, or the
    * signal's reason.
    */
   query(name: string, payload?: Uint8Array, options?: QueryOptions): AsyncIterable<Answer>;
@@ -80,6 +80,8 @@ export interface Membership extends AsyncDisposable, AsyncIterable<MemberChange>
   ): () => void;
   /** Leaves the cluster, so that no member reports a failure. Takes at most 5,000 ms, or the timeout in `wait`. */
   leave(wait?: Wait): Promise<void>;
+  /** See `ManagedMembership`. Other implementations may lack this method. */
+  remove?(id: NodeId): void;
   /** Counters and gauges by name. */
   metrics(): Readonly<Record<string, number>>;
 }
@@ -106,7 +108,7 @@ export interface FollowOptions {
   };
 }
 
-/** The membership that `createMembership` returns. */
+/** A membership that can wait for a number of members, and keep a placement up to date. */
 export interface GossipMembership extends Membership {
   /**
    * Resolves once `members` members are alive or suspected. Without that option, resolves once another member has been found, or
@@ -120,4 +122,14 @@ export interface GossipMembership extends Membership {
    * process warning. Returns a function that stops following. Throws `OptionError`, `StoppedError`.
    */
   follow(placement: Placement, options?: FollowOptions): () => void;
+}
+
+/** The membership that `createMembership` returns. */
+export interface ManagedMembership extends GossipMembership {
+  /**
+   * Tells all members that a failed member will not return. They list it as `left`, stop contacting it, and take it out of
+   * their placements. If it does return, it joins again. Throws `OptionError` unless the member has failed or left, and
+   * `StoppedError`.
+   */
+  remove(id: NodeId): void;
 }

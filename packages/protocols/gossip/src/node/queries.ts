@@ -1,7 +1,7 @@
 import type { Clock, NodeId, Wait } from "@coterie/host";
 import { AsyncQueue } from "./async-queue.ts";
 
-/** `timeoutMs` is how long to collect answers. By default it grows with the size of the cluster. */
+/** `timeoutMs` is how long to collect answers. By default it grows with the size of the cluster and with its round trips. */
 export interface QueryOptions extends Wait {
   /** Ends the query after this many answers. */
   readonly answersMax?: number | undefined;

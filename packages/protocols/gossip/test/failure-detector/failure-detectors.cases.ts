@@ -5,6 +5,7 @@ import { PhiAccrual } from "../../src/core/failure-detector/phi-accrual.ts";
 import { PhiDetector } from "../../src/core/failure-detector/phi-detector.ts";
 import { ProbeRelays } from "../../src/core/failure-detector/probe-relays.ts";
 import { SwimDetector } from "../../src/core/failure-detector/swim-detector.ts";
+import { watchProgress } from "../../src/core/links.ts";
 
 class FakeContext implements DetectorContext {
   readonly sent: [to: string, kind: MessageKind][] = [];
@@ -27,6 +28,12 @@ class FakeContext implements DetectorContext {
   }
   isInService(id: string): boolean {
     return this.members.includes(id);
+  }
+  replyMs(): number {
+    return 0;
+  }
+  watch(): () => boolean {
+    return () => false;
   }
   sequence(): number {
     return ++this.#sequence;
@@ -268,4 +275,20 @@ test("phi detector: old replies do not count, each silence is reported, and a me
     context.members = [id];
     t.is(beats(60, 0), "");
   }
+});
+
+test("moving data delays a suspicion, but not forever, because it may belong to another protocol", (t) => {
+  const suspectedAt = (kind: string, bytesPerMs: number) => {
+    let now = 0;
+    const [one, context] = swim();
+    const detector = kind === "swim" ? one : new PhiDetector(options, context, 0);
+    context.watch = () =>
+      watchProgress(() => ({ receivedBytes: bytesPerMs * now, deliveredBytes: 0 }), "t", 5);
+    while (context.suspects.length === 0) {
+      now = detector.deadline;
+      detector.advance(now);
+    }
+    return now;
+  };
+  for (const kind of ["swim", "phi"]) t.is(suspectedAt(kind, 10) - suspectedAt(kind, 0.1), 5_000);
 });

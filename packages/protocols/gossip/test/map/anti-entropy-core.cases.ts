@@ -145,3 +145,18 @@ test("a peer that answers nothing, or has a tree of another depth, does not caus
   a.core.receive("b", { $case: "answer", value: { ...nothing, session, step } }, 1_000);
   t.deepEqual(a.core.drain(), []);
 });
+
+test("late answers lengthen the wait and cause one warning, but a silent peer does neither", (t) => {
+  const { a, b } = pair({ intervalMs: 10_000 });
+  const rounds = [false, false, true, true, true, true].map((answers) => {
+    const now = a.core.deadline;
+    a.core.advance(now);
+    const { deadline } = a.core;
+    const { message } = a.core.drain().at(-1);
+    a.core.advance(deadline);
+    if (answers) b.core.receive("a", message, deadline);
+    for (const effect of b.core.drain()) a.core.receive("b", effect.message, deadline);
+    return [Math.round(deadline - now), ...a.core.drain().map(({ type }) => type)].join(" ");
+  });
+  t.deepEqual(rounds, ["50", "50", "50", "100", "200 slow", "400"]);
+});

@@ -13,7 +13,7 @@ const recordOf = (id, state, incarnation, accuser = "") => ({
 });
 
 /** A member that knows a to d. Suspicions last between 4 and 24 seconds. */
-function open(changes) {
+function open(changes, contacts) {
   const [told, asked] = [[], []];
   const emit = ({ change, record }) => change && told.push(`${record.id} ${change}`);
   const settings = membershipSettings("lan", changes);
@@ -23,9 +23,11 @@ function open(changes) {
     new LocalHealth(8),
     seededRandom(1),
     emit,
-    (id) => asked.push(id),
+    { requestRecord: (id) => asked.push(id), replyMs: () => 0, watch: () => () => false, ...contacts },
   );
-  const hear = (now, ...record) => states.merge(recordOf(...record), "x", "gossip", now);
+  // Only this member's own verdict makes another one dead.
+  const hear = (now, ...record) =>
+    states.merge(recordOf(...record), record[1] === DEAD ? "me" : "x", "gossip", now);
   for (const id of "abcd") hear(0, id, ALIVE, 1);
   const at = (now) => states.advance(now) ?? told.splice(0).join();
   at(0);
@@ -40,14 +42,23 @@ test("each suspicion ends at its own time, which a stall extends and a confirmat
   hear(1_000, "b", SUSPECT, 1, "c");
   hear(2_000, "new", SUSPECT, 1, "c");
   states.postpone(500);
-  t.deepEqual([at(2_000), states.deadline], ["a suspected,b suspected,new joined,new suspected", 24_500]);
+  t.deepEqual([at(2_000), states.deadline], ["a suspected,b suspected,new joined,new suspected", 22_500]);
   gossip();
   const confirmations = [..."cdae"].map(
     (accuser) => hear(3_000, "b", SUSPECT, 1, accuser) ?? gossip().join(),
   );
-  t.deepEqual([confirmations, states.deadline], [["", "bd", "ba", ""], 5_500]);
+  t.deepEqual([confirmations, states.deadline], [["", "bd", "ba", ""], 3_500]);
   t.deepEqual([5_499, 5_500, 24_500, 26_500].map(at), ["", "b failed", "a failed", "new failed"]);
   t.is(states.deadline, Infinity);
+});
+
+test("a suspected member is asked once, and a slow network and moving data extend its time", (t) => {
+  let moves = 2;
+  const { states, at, asked } = open({}, { replyMs: () => 5_000, watch: () => () => moves-- > 0 });
+  states.suspect("a", 0);
+  t.deepEqual([at(21_999), asked], ["a suspected", []]);
+  const steps = Array.from({ length: 5 }, () => `${states.deadline} ${at(states.deadline)}`.trim());
+  t.deepEqual([steps, asked], [["22000", "24000", "29000", "30000", "31000 a failed"], ["a"]]);
 });
 
 test("a refutation ends a suspicion, and a suspicion of the next incarnation begins again", (t) => {

@@ -46,14 +46,29 @@ test("the transport follows the members' addresses, and an invalid one does not 
   t.deepEqual([a.member("b"), host.failed.aborted], [undefined, false]);
 });
 
+test("a forgotten member stays in the transport while another protocol uses its link", async (t) => {
+  const { clock, host, hear } = alone({ settings: { forgetAfterMs: 5_000, healIntervalMs: 1_000 } });
+  let links = { b: { queuedBytes: 1, silentMs: Infinity }, c: { queuedBytes: 0, silentMs: 10 } };
+  host.transport.link = (id) => links[id];
+  const forget = async (ids) => {
+    for (const id of ids) await hear(id, State.LEFT);
+    await clock.pass(7_000);
+    return host.calls.splice(0).filter((call) => call.startsWith("disconnect"));
+  };
+  t.deepEqual(await forget("bcd"), ["disconnect d"]);
+  links = { c: links.c };
+  t.deepEqual(await forget("e"), ["disconnect b", "disconnect e"]);
+});
+
 test("a suspected member counts as alive, and a flapping one as failed until it is reported again", async (t) => {
-  const { a, hear } = alone({ settings: { flapsMax: 1 } });
+  const { a, hear, clock } = alone({ settings: { flapsMax: 1 } });
   const view = () => [a.member("b").state, a.members()[1].state, a.alive().length, a.fingerprint()];
   const lonely = a.fingerprint();
   await hear("b", State.SUSPECT);
   t.deepEqual(view().slice(0, 3), ["suspect", "suspect", 2]);
   for (const incarnation of [1, 2]) {
     await hear("b", State.DEAD, incarnation);
+    await clock.pass(4_000);
     await hear("b", State.ALIVE, incarnation + 1);
   }
   t.deepEqual(view(), ["failed", "failed", 1, lonely]);

@@ -128,7 +128,7 @@ test("every message to a suspected or dead member begins with that claim", (t) =
     const one = new One({ buddy });
     one.know("a", "b");
     one.wait(5_000, true);
-    one.hear("b", undefined, { records: [recordOf("a", state)] });
+    one.core.states.merge(recordOf("a", state), "me", "gossip", one.now);
     const [ack] = sends(one.hear("a", ping(1)), "ack");
     t.is(ack.message.records[0].state, state);
     const acks = Array.from({ length: 20 }, (_, i) => sends(one.hear("a", ping(i)), "ack")[0]);
@@ -138,7 +138,7 @@ test("every message to a suspected or dead member begins with that claim", (t) =
 
 test("a dead member still receives gossip for a while, but no member that has left", (t) => {
   const one = new One({ gossipToTheDeadMs: 5_000 });
-  one.know("a", "dead", "left");
+  one.know("a", "left");
   one.hear("a", undefined, { records: [recordOf("dead", DEAD), recordOf("left", LEFT)] });
   const receivers = () => {
     one.core.states.update(nothing);
@@ -148,6 +148,14 @@ test("a dead member still receives gossip for a while, but no member that has le
   t.deepEqual(receivers(), ["a", "dead"]);
   one.wait(5_000);
   t.deepEqual(receivers(), ["a"]);
+});
+
+test("a member that failed long ago is tried once a minute, even by a node that is alone", (t) => {
+  const one = new One();
+  one.hear("dead", undefined, { records: [recordOf("dead", DEAD)] });
+  t.true(sends(one.wait(10_000), "digest").length > 4);
+  one.wait(600_000);
+  t.is(sends(one.wait(605_000), "digest").length, 10);
 });
 
 test("no packet is larger than its limit, however many changes and events wait", (t) => {
@@ -298,13 +306,14 @@ test("a query's answer reaches the member that asked", (t) => {
   t.deepEqual(one.hear("a", answer), [{ type: "answer", from: "a", number: 3, payload: Uint8Array.of(4) }]);
 });
 
-test("a death that a sync reports is a suspicion first, which the member can refute", (t) => {
+test("a death that another member reports is a suspicion first, which the member can refute", (t) => {
   const one = new One();
   one.know("a", "b");
   const page = { $case: "page", value: { records: [recordOf("a", DEAD)], wanted: [] } };
   t.deepEqual(changes(one.hear("b", page)), ["a suspected"]);
   t.is(one.core.metrics().failures_total, 0);
-  t.deepEqual(changes(one.hear("b", undefined, { records: [recordOf("a", DEAD)] })), ["a failed"]);
+  t.deepEqual(changes(one.hear("b", undefined, { records: [recordOf("a", DEAD)] })), []);
+  t.deepEqual(changes(one.wait(4_000, true)), ["a failed"]);
   t.is(one.core.metrics().failures_total, 1);
   t.deepEqual(changes(one.hear("b", undefined, { records: [recordOf("b", LEFT)] })), ["b left"]);
   t.is(one.core.metrics().failures_total, 1);

@@ -172,6 +172,6 @@ test("records that differ only in their state or epoch are exchanged", (t) => {
     tell(a, [record("b"), record("m", 5)]);
     tell(b, [record("a"), later]);
     compare();
-    t.is(a.states.members.get("m")!.record, later);
+    t.like(a.states.members.get("m")!.record, later);
   }
 });

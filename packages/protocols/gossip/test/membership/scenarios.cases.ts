@@ -240,6 +240,25 @@ test("a member that receives nothing fails, and no healthy member does", (t) => 
   }
 });
 
+test("a member that reaches only a few others makes no healthy member fail", (t) => {
+  const [cluster, ids] = settled(30);
+  cluster.partition(["n30"], ids.slice(2, -1));
+  cluster.cores.run(cluster.cores.now + 300_000);
+  const failed = cluster.told.filter(({ change, about }) => change === "failed" && about !== "n30");
+  t.deepEqual([...new Set(failed.map(({ by }) => by))], ["n30"]);
+});
+
+test("members that join later do not keep a dead member in the lists", (t) => {
+  const [cluster] = settled(3, 1, { forgetAfterMs: 200_000 });
+  cluster.cores.stop("n3");
+  cluster.cores.run(100_000);
+  cluster.start("n4", ["n1"]);
+  cluster.cores.run(110_000);
+  t.is(cluster.state("n4", "n3"), State.DEAD);
+  cluster.cores.run(260_000);
+  for (const by of ["n1", "n2", "n4"]) t.is(cluster.state(by, "n3"), undefined);
+});
+
 test("a stalled process does not suspect other members", (t) => {
   for (const forMs of [300, 1_000, 5_000, 60_000]) {
     for (let seed = 1; seed <= 5; seed++) {

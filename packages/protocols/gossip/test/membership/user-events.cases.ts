@@ -1,4 +1,5 @@
 import test from "ava";
+import { gapsMax, SeenNumbers } from "../../src/core/membership/seen-numbers.ts";
 import { UserEvents } from "../../src/core/membership/user-events.ts";
 import type { UserEvent } from "../../src/gen/membership.ts";
 
@@ -25,12 +26,15 @@ test("an event is delivered once, even after more events than are remembered", (
   }
 });
 
-test("late events are delivered once, as long as they are within the window", (t) => {
+test("late events are delivered once, however many have overtaken them", (t) => {
   const events = new UserEvents("here", 0);
   t.true(events.receive(event(1_000)));
   t.true(events.receive(event(1_000 - 255)));
   t.false(events.receive(event(1_000 - 255)));
-  t.false(events.receive(event(1_000 - 256)), "too old to be told apart");
+  t.deepEqual(
+    [60_000, 1, 1].map((number) => events.receive(event(number))),
+    [true, true, false],
+  );
   t.true(events.receive(event(1, "another")), "origins are counted separately");
   t.false(events.receive(event(5, "here")), "a node ignores its own events");
 });
@@ -56,13 +60,23 @@ test("events of different origins with one number are all gossiped, and an origi
   t.deepEqual(events.queue.take(1_000, 1).items, all);
 });
 
-test("a duplicate is recognised at the edge of the window, also right after old numbers were dropped", (t) => {
-  const events = new UserEvents("here", 0);
-  const repeated = [];
-  for (let number = 1; number < 1_200; number++) {
-    events.receive(event(number));
-    for (const old of [number - 255, number - 256])
-      if (old > 0 && events.receive(event(old))) repeated.push(old);
-  }
-  t.deepEqual(repeated, []);
+test("with too many gaps the lowest is given up, and no number is new twice", (t) => {
+  const seen = new SeenNumbers();
+  const even = Array.from({ length: gapsMax + 2 }, (_, i) => 2 * i);
+  t.true(even.every((number) => seen.add(number)));
+  t.deepEqual(
+    [1, 3, 3, 5].map((number) => seen.add(number)),
+    [false, true, false, true],
+  );
+  t.false(even.some((number) => seen.add(number)));
+});
+
+test("a member accepts its share of the queue, and one that is alone accepts any number", (t) => {
+  const accepted = [1, 2, 64, 10_000].map((members) => {
+    const events = new UserEvents("here", 0);
+    let count = 0;
+    for (; count < 5_000 && events.admit(members); count++) events.publish("e", new Uint8Array(), 0);
+    return `${count} ${events.queue.size}`;
+  });
+  t.deepEqual(accepted, ["5000 4096", "4096 4096", "1024 1024", "256 256"]);
 });

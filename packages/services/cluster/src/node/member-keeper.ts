@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
+import { type Cancel, type Channel, errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { hasLostVote, Reconciler } from "@coterie/service-kit";
 import type { Group, OpenGroups } from "@coterie/service-kit/node";
@@ -114,10 +114,15 @@ export class MemberKeeper implements Disposable {
     const { host, membership, groups, leaving, settings } = this.#parts;
     const now = host.clock.now();
     const ids = new Set([...membership.members().map(({ id }) => id), ...Object.keys(leaving())]);
+    const removed = new Set(Object.keys(leaving()));
     for (const group of groups.values()) {
       const { voters, learners } = group.status();
-      for (const id of [...voters, ...learners]) ids.add(id);
+      for (const id of [...voters, ...learners]) {
+        ids.add(id);
+        removed.delete(id);
+      }
     }
+    for (const id of removed) this.#removeFromGossip(id);
     for (const id of ids) {
       const isAlive = isUp(membership.member(id));
       const before = this.#since.get(id);
@@ -126,6 +131,18 @@ export class MemberKeeper implements Disposable {
       this.#since.set(id, { isAlive, at: now, wasAway: wasLong ? isAlive : before?.wasAway });
     }
     for (const id of this.#since.keys()) if (!ids.has(id)) this.#since.delete(id);
+  }
+
+  /** Otherwise, gossip would look for a removed node for a day. */
+  #removeFromGossip(id: NodeId): void {
+    const { membership } = this.#parts;
+    if (membership.member(id)?.state !== "failed" || !this.isLeaving(id)) return;
+    try {
+      membership.remove?.(id);
+    } catch (error) {
+      // This node has left too, so the others remove that one.
+      if (!(error instanceof StoppedError)) throw error;
+    }
   }
 
   #nodes(name: string, group: Group): KnownNode[] {

@@ -9,6 +9,8 @@ export interface Heard<Item> {
 
 /** A core that delivers items to every node, by rumors, flooding or a tree. */
 export interface DisseminationCore<Item, Message> extends Core<Message, never, Heard<Item>> {
+  /** Whether so many items wait that `tell` should not be called. */
+  readonly isBusy?: boolean;
   /** Sends a new item from this node. Its id must never have been used before. */
   tell(item: Item, now: number): void;
   metrics(): Readonly<Record<string, number>>;

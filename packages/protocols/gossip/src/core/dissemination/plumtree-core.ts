@@ -1,5 +1,6 @@
 import type { Effect, NodeId } from "@coterie/host";
 import type { BroadcastOptions, ProtocolSettings } from "../../options.ts";
+import type { Links } from "../links.ts";
 import type { DisseminationCore, Heard } from "./dissemination-core.ts";
 import { type ForwardedItem, ItemCache } from "./item-cache.ts";
 import { type Announcer, MissingItems } from "./missing-items.ts";
@@ -20,6 +21,7 @@ export type TreeMessage<Item> =
 
 export interface PlumtreeCoreOptions<Item> extends ProtocolSettings<BroadcastOptions<never>> {
   readonly id: NodeId;
+  readonly links?: Links;
   readonly idOf: (item: Item) => string;
   readonly bytesOf: (item: Item) => number;
 }
@@ -56,7 +58,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
     this.#links = new TreeLinks(options.id, options.neighbours);
     this.#seen = new RecentIds(options.rememberMax);
     this.#kept = new ItemCache(options.keepBytesMax, options.bytesOf);
-    this.#missing = new MissingItems(options.graftTimeoutMs, options.missingMax);
+    this.#missing = new MissingItems(options.graftTimeoutMs, options.missingMax, options.links);
   }
 
   get deadline(): number {
@@ -120,6 +122,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
     }
     this.#counts.heard_total++;
     this.#effects.push({ type: "heard", item: carried.item, from });
+    this.#missing.measure(id, from, now);
     const announcers = this.#missing.arrived(id);
     this.#links.makeEager(from);
     this.#spread({ item: carried.item, hops: carried.hops + 1 }, from, now);

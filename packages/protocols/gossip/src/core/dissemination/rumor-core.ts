@@ -1,6 +1,8 @@
 import type { Core, Effect, NodeId, Random } from "@coterie/host";
 import type { ProtocolSettings, RumorsOptions } from "../../options.ts";
-import { samplePeers } from "../peers.ts";
+import { type Links, noLinks } from "../links.ts";
+import { listOf, samplePeers } from "../peers.ts";
+import { SendWindow } from "../send-window.ts";
 import type { Heard } from "./dissemination-core.ts";
 import { RecentIds } from "./recent-ids.ts";
 
@@ -22,7 +24,16 @@ export interface RumorCoreOptions<Item> extends ProtocolSettings<RumorsOptions<n
   readonly classify?: (item: Item, from: NodeId, now: number) => "new" | "known" | "refused";
   /** A rumor always ends after this many contacts, because peers that are down never report that they know it. */
   readonly contactsMax: number;
+  /** Whether rumors beyond `rumorsMax` wait for their turn. Otherwise they replace others, and syncs must make up for that. */
+  readonly queues?: boolean;
+  readonly links?: Links | undefined;
 }
+
+/** The limits of the rumors that wait for their turn. */
+const waitingMax = 32_768;
+const waitingBytesMax = 64 * 2 ** 20;
+/** While others wait, a rumor ends after this many times `k` contacts. */
+const contactsUnderLoad = 4;
 
 /** A rumor that this node is still spreading. */
 interface Hot<Item> {
@@ -41,6 +52,9 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   readonly #options: RumorCoreOptions<Item>;
   readonly #hot: Map<string, Hot<Item>> = new Map();
   readonly #seen: RecentIds;
+  readonly #waiting: Item[] = [];
+  #waitingBytes = 0;
+  readonly #window: SendWindow;
   deadline: number = Number.POSITIVE_INFINITY;
   readonly #effects: Effect<RumorMessage<Item>, never, Heard<Item>>[] = [];
   readonly #counts = {
@@ -54,6 +68,19 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   constructor(options: RumorCoreOptions<Item>) {
     this.#options = options;
     this.#seen = new RecentIds(options.rememberMax);
+    this.#window = new SendWindow(options.links ?? noLinks);
+  }
+
+  /** Every node relays every rumor, so each may fill only its share of the queue. */
+  get isBusy(): boolean {
+    if (this.#waiting.length === 0) return false;
+    const { peers, id, rumorsMax } = this.#options;
+    const others = listOf(peers).filter((peer) => peer !== id).length;
+    return others > 0 && (this.#fullness + rumorsMax / waitingMax) * (others + 1) >= 1;
+  }
+
+  get #fullness(): number {
+    return Math.max(this.#waiting.length / waitingMax, this.#waitingBytes / waitingBytesMax);
   }
 
   /** Whether the item was sent or received here recently. */
@@ -70,9 +97,10 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   advance(now: number): void {
     if (now < this.deadline) return;
     const { peers, fanout, id, random } = this.#options;
+    this.#window.refresh(now);
     for (const to of samplePeers(peers, fanout, id, random)) {
       if (this.#hot.size === 0) break;
-      this.#contact(to);
+      if (this.#window.hasRoom(to)) this.#contact(to, now);
     }
     this.deadline = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
   }
@@ -92,7 +120,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return { ...this.#counts, hot: this.#hot.size, remembered: this.#seen.size };
+    return { ...this.#counts, hot: this.#hot.size + this.#waiting.length, remembered: this.#seen.size };
   }
 
   #learn(item: Item, from: NodeId, now: number): "new" | "known" | "refused" {
@@ -111,8 +139,24 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   #addHot(item: Item): void {
     const id = this.#options.idOf(item);
     this.#seen.add(id);
-    if (this.#hot.size >= this.#options.rumorsMax) this.#evict();
-    this.#hot.set(id, { item, contacts: 0, unnecessary: 0 });
+    const { rumorsMax, queues, bytesOf } = this.#options;
+    if (this.#hot.size >= rumorsMax && (!queues || this.#fullness >= 1)) this.#evict();
+    this.#waiting.push(item);
+    this.#waitingBytes += bytesOf(item);
+    this.#startNext();
+  }
+
+  #startNext(): void {
+    const { rumorsMax, idOf, bytesOf } = this.#options;
+    if (this.#hot.size >= rumorsMax || this.#waiting.length === 0) return;
+    const item = this.#waiting.shift()!;
+    this.#waitingBytes -= bytesOf(item);
+    this.#hot.set(idOf(item), { item, contacts: 0, unnecessary: 0 });
+  }
+
+  #end(id: string): void {
+    this.#hot.delete(id);
+    this.#startNext();
   }
 
   /** Makes room by dropping the rumor that was sent most often. */
@@ -122,19 +166,23 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     for (const [id, rumor] of this.#hot)
       if (rumor.contacts > contacts) [most, contacts] = [id, rumor.contacts];
     if (most === undefined) return;
-    this.#hot.delete(most);
+    this.#end(most);
     this.#counts.crowded_out_total++;
   }
 
-  #contact(to: NodeId): void {
+  #contact(to: NodeId, now: number): void {
+    const { k, bytesOf } = this.#options;
+    const contactsMax = this.#waiting.length > 0 ? contactsUnderLoad * k : this.#options.contactsMax;
     const told = this.#batch();
+    const bytes = told.reduce((sum, [, { item }]) => sum + bytesOf(item), 0);
+    this.#window.sent(to, bytes, now);
     for (const [id, rumor] of told) {
       rumor.contacts++;
       // Move the rumor to the end: rumors that do not fit into this message come first in the next one.
       this.#hot.delete(id);
       this.#hot.set(id, rumor);
       if (!this.#options.feedback) this.#countUnnecessary(id);
-      if (rumor.contacts >= this.#options.contactsMax) this.#hot.delete(id);
+      if (rumor.contacts >= contactsMax) this.#end(id);
     }
     this.#counts.told_total += told.length;
     this.#effects.push({
@@ -162,6 +210,6 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (rumor === undefined) return;
     const { loss, k, random } = this.#options;
     rumor.unnecessary++;
-    if (loss === "coin" ? random.float() * k < 1 : rumor.unnecessary >= k) this.#hot.delete(id);
+    if (loss === "coin" ? random.float() * k < 1 : rumor.unnecessary >= k) this.#end(id);
   }
 }

@@ -15,6 +15,10 @@ export interface DetectorContext {
   /** The members in service that follow this member on the circle of id hashes. */
   successors(count: number): readonly NodeId[];
   isInService(id: NodeId): boolean;
+  /** How long a reply of this member may take on this network; 0 if that is unknown. */
+  replyMs(id: NodeId): number;
+  /** Returns a function that tells, a limited number of times, whether data has moved to or from the member since the previous call. */
+  watch(id: NodeId): () => boolean;
   /** A new sequence number, which the reply to a ping repeats. */
   sequence(): number;
   send(to: NodeId, kind: MessageKind): void;

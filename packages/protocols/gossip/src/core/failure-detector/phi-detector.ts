@@ -11,8 +11,9 @@ const samplesMax = 200;
 
 interface Neighbour {
   readonly accrual: PhiAccrual;
-  /** Sequence number of the last ping. */
-  sequence: number;
+  /** Sequence numbers of the pings whose replies are not overdue, oldest first. */
+  sequences: number[];
+  hasProgressed: () => boolean;
   suspected: boolean;
 }
 
@@ -54,18 +55,25 @@ export class PhiDetector implements FailureDetector {
   #check(id: NodeId, now: number): void {
     let one = this.#neighbours.get(id);
     if (one === undefined) {
-      one = { accrual: this.#newAccrual(now), sequence: 0, suspected: false };
+      one = {
+        accrual: this.#newAccrual(now),
+        sequences: [],
+        hasProgressed: this.#context.watch(id),
+        suspected: false,
+      };
       this.#neighbours.set(id, one);
     }
-    const suspected = one.accrual.phi(now) >= threshold;
+    const replyMs = this.#context.replyMs(id);
+    const suspected = one.accrual.phi(now - replyMs) >= threshold && !one.hasProgressed();
     if (suspected && !one.suspected) {
       this.#counts.failed_probes_total++;
       this.#context.suspect(id, now);
     }
     one.suspected = suspected;
-    one.sequence = this.#context.sequence();
+    const sequence = this.#context.sequence();
+    one.sequences = [...one.sequences, sequence].slice(-1 - Math.floor(replyMs / this.#intervalMs));
     this.#counts.heartbeats_total++;
-    this.#context.send(id, { $case: "ping", value: { sequence: one.sequence, introduce: false } });
+    this.#context.send(id, { $case: "ping", value: { sequence, introduce: false } });
   }
 
   #newAccrual(now: number): PhiAccrual {
@@ -82,7 +90,9 @@ export class PhiDetector implements FailureDetector {
   acknowledged(from: NodeId, sequence: number, now: number): void {
     const one = this.#neighbours.get(from);
     // A reply to an older ping does not show that the member is still up.
-    if (one?.sequence === sequence) one.accrual.heartbeat(now);
+    if (!one?.sequences.includes(sequence)) return;
+    one.accrual.heartbeat(now);
+    one.hasProgressed = this.#context.watch(from);
   }
 
   notAcknowledged(): void {}

@@ -5,14 +5,18 @@ import type { LocalHealth } from "./local-health.ts";
 
 type SwimSettings = Pick<MembershipSettings, "probeIntervalMs" | "probeTimeoutMs" | "indirectProbes">;
 
+/** A probe has time for a direct reply, and half as much again for one through a helper. */
+const repliesOfProbe = 1.5;
+
 /** The probe of one member in one protocol period. */
 interface Probe {
   readonly target: NodeId;
   readonly sequence: number;
   /** When to start indirect probes; Infinity once they have started. */
   indirectAt: number;
-  /** End of the period, and the deadline for replies. */
+  /** The deadline for replies. Unless the network is slow, that is the end of the period. */
   endsAt: number;
+  readonly hasProgressed: () => boolean;
   /** The members asked to probe the target, and whether each has sent a `nack`. */
   readonly helpers: Map<NodeId, boolean>;
   acknowledged: boolean;
@@ -49,6 +53,10 @@ export class SwimDetector implements FailureDetector {
     if (probe === undefined) {
       if (now >= this.#beginsAt) this.#begin(now);
     } else if (now >= probe.endsAt) {
+      if (!probe.acknowledged && probe.hasProgressed()) {
+        probe.endsAt = now + this.#settings.probeIntervalMs;
+        return;
+      }
       this.#endPeriod(probe, now);
       this.#begin(now);
     } else if (now >= probe.indirectAt) this.#probeIndirectly(probe);
@@ -59,6 +67,7 @@ export class SwimDetector implements FailureDetector {
     if (probe === undefined || probe.sequence !== sequence || probe.acknowledged) return;
     if (from !== probe.target && !probe.helpers.has(from)) return;
     probe.acknowledged = true;
+    probe.endsAt = this.#beginsAt;
     probe.indirectAt = Number.POSITIVE_INFINITY;
     this.#health.improve();
   }
@@ -72,6 +81,7 @@ export class SwimDetector implements FailureDetector {
     if (this.#probe === undefined) return;
     this.#probe.indirectAt += ms;
     this.#probe.endsAt += ms;
+    this.#beginsAt += ms;
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -87,11 +97,13 @@ export class SwimDetector implements FailureDetector {
     if (target === undefined) return;
     this.#counts.probes_total++;
     const sequence = this.#context.sequence();
+    const replyMs = this.#context.replyMs(target);
     this.#probe = {
       target,
       sequence,
-      indirectAt: now + probeTimeoutMs * multiplier,
-      endsAt: this.#beginsAt,
+      indirectAt: now + Math.max(probeTimeoutMs * multiplier, replyMs),
+      endsAt: Math.max(this.#beginsAt, now + repliesOfProbe * replyMs),
+      hasProgressed: this.#context.watch(target),
       helpers: new Map(),
       acknowledged: false,
     };

@@ -1,6 +1,7 @@
-import type { Core, Effect, NodeId, Random } from "@coterie/host";
+import { type Core, type Effect, type NodeId, Patience, type Random } from "@coterie/host";
 import type { SyncAnswer, SyncRequest } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
+import { type Links, noLinks, replyMsOf, watchProgress } from "../links.ts";
 import { samplePeers } from "../peers.ts";
 import type { Replica } from "./replica.ts";
 import { answerRequest, Session } from "./session.ts";
@@ -13,20 +14,48 @@ export interface AntiEntropyOptions
   extends Pick<MapSettings<never>, "peers" | "mode" | "intervalMs" | "answerTimeoutMs" | "messageBytesMax"> {
   readonly id: NodeId;
   readonly random: Random;
+  readonly links?: Links;
 }
 
-type OutEffect = Effect<SyncMessage, never, never>;
+/** Answers have repeatedly come too late, last from this peer. */
+export interface SlowPeer {
+  readonly type: "slow";
+  readonly peer: NodeId;
+}
+
+type OutEffect = Effect<SyncMessage, never, SlowPeer>;
+
+/** The number of requests in flight: at first, at least and at most. */
+const windowFirst = 8;
+const windowMin = 2;
+const windowMax = 32;
+/** The requests in flight, or their answers, must fit into the transport's outbox. */
+const windowBytesMax = 2 * 2 ** 20;
+/** How often moving data extends the wait for one answer. */
+const extensionsMax = 64;
+/** No measurement lengthens the wait beyond this many timeouts, because it may include a pause of either node. */
+const timeoutsMax = 32;
+const expiredMax = 64;
 
 /**
  * Anti-entropy (Demers et al. 1987, section 1.3): in every interval, a node and a random peer make their replicas equal. Every
  * write eventually reaches all nodes, even if messages are lost.
  */
-export class AntiEntropyCore implements Core<SyncMessage, never, never> {
+export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   readonly #options: AntiEntropyOptions;
   readonly #replica: Replica;
   #session: Session | undefined;
   #sessionEnds = Number.POSITIVE_INFINITY;
   #nextAt: number;
+  readonly #links: Links;
+  readonly #patience: Patience;
+  /** The time limits of sessions that have expired. Only a late answer lengthens the limit, so a peer that is down does not. */
+  readonly #expired: Map<number, number> = new Map();
+  #window = windowFirst;
+  /** How long the session's fastest and slowest answers took. */
+  #fastestMs = Number.POSITIVE_INFINITY;
+  #slowestMs = 0;
+  #hasProgressed: (() => boolean) | undefined;
   /** The last session number. Starts at this epoch's first revision, so that replies from before a restart never match. */
   #sessions: number;
   readonly #effects: OutEffect[] = [];
@@ -36,6 +65,8 @@ export class AntiEntropyCore implements Core<SyncMessage, never, never> {
     this.#options = options;
     this.#replica = replica;
     this.#nextAt = startAt;
+    this.#links = options.links ?? noLinks;
+    this.#patience = new Patience(options.answerTimeoutMs, timeoutsMax * options.answerTimeoutMs);
     this.#sessions = replica.syncState.began;
   }
 
@@ -44,12 +75,12 @@ export class AntiEntropyCore implements Core<SyncMessage, never, never> {
   }
 
   get deadline(): number {
-    return Math.min(this.#nextAt, this.#sessionEnds);
+    return this.#session ? this.#sessionEnds : this.#nextAt;
   }
 
   advance(now: number): void {
-    if (now >= this.#sessionEnds) this.#abandon();
-    if (now >= this.#nextAt) this.#begin(now);
+    if (now >= this.#sessionEnds) this.#timedOut(this.#session!, now);
+    if (!this.#session && now >= this.#nextAt) this.#begin(now);
   }
 
   receive(from: NodeId, message: SyncMessage, now: number): void {
@@ -70,7 +101,6 @@ export class AntiEntropyCore implements Core<SyncMessage, never, never> {
     const { peers, id, random, intervalMs, mode, messageBytesMax } = this.#options;
     // Randomized, so that nodes that started together do not stay in step.
     this.#nextAt = now + intervalMs * (0.75 + random.float() / 2);
-    if (this.#session) this.#abandon();
     const [peer] = samplePeers(peers, 1, id, random);
     if (peer === undefined) return;
     this.#counts.begun_total++;
@@ -80,27 +110,69 @@ export class AntiEntropyCore implements Core<SyncMessage, never, never> {
   }
 
   #ask(session: Session, now: number): void {
-    this.#sessionEnds = now + this.#options.answerTimeoutMs;
-    this.#send(session.peer, { $case: "request", value: session.request(now) });
+    this.#wait(session, now);
+    const window = Math.min(this.#window, windowBytesMax / this.#options.messageBytesMax);
+    while (session.hasWork && session.inFlight < window)
+      this.#send(session.peer, { $case: "request", value: session.request(now) });
+  }
+
+  #wait({ peer }: Session, now: number): void {
+    const ms = Math.max(
+      this.#patience.ms,
+      2 * this.#slowestMs,
+      replyMsOf(this.#links(peer), this.#fastestMs),
+    );
+    this.#sessionEnds = now + Math.min(ms, timeoutsMax * this.#options.answerTimeoutMs);
+  }
+
+  #timedOut(session: Session, now: number): void {
+    if (this.#hasProgressed?.()) return this.#wait(session, now);
+    this.#expired.set(session.number, this.#patience.ms);
+    if (this.#expired.size > expiredMax) this.#expired.delete(this.#expired.keys().next().value!);
+    this.#abandon();
+  }
+
+  #answeredLate(peer: NodeId, session: number): void {
+    const limitMs = this.#expired.get(session);
+    this.#expired.delete(session);
+    if (limitMs !== undefined && this.#patience.expired(limitMs)) this.#effects.push({ type: "slow", peer });
+  }
+
+  /** The window grows until the answers begin to wait for each other. */
+  #measure(tookMs: number): void {
+    this.#fastestMs = Math.min(this.#fastestMs, tookMs);
+    this.#slowestMs = Math.max(this.#slowestMs, tookMs);
+    const hasWaited = tookMs > 1.5 * this.#fastestMs + this.#options.answerTimeoutMs / 4;
+    this.#window = Math.max(windowMin, Math.min(windowMax, this.#window + (hasWaited ? -1 : 1)));
   }
 
   #answered(from: NodeId, answer: SyncAnswer, now: number): void {
     const session = this.#session;
-    if (session === undefined || from !== session.peer) return;
+    if (session?.number !== answer.session) return this.#answeredLate(from, answer.session);
+    if (from !== session.peer) return;
+    const askedAt = session.askedAt(answer.step) ?? now;
     const verdict = session.receiveAnswer(answer, now);
     if (verdict === "stale") return;
-    if (verdict === "again") return this.#ask(session, now);
+    this.#measure(now - askedAt);
+    if (verdict === "again") {
+      // Only an answer shows that the peer has opened this map. Before that, moving data means nothing.
+      this.#hasProgressed = watchProgress(this.#links, from, extensionsMax);
+      return this.#ask(session, now);
+    }
     if (verdict === "off") return this.#abandon();
     const finalRequest = session.finalRequest();
     if (finalRequest) this.#send(from, { $case: "request", value: finalRequest });
     this.#counts.completed_total++;
+    this.#patience.succeeded(this.#slowestMs);
     this.#end();
   }
 
   #answer(from: NodeId, request: SyncRequest, now: number): void {
     this.#counts.answered_total++;
     const parts = { replica: this.#replica, messageBytesMax: this.#options.messageBytesMax };
-    this.#send(from, { $case: "answer", value: answerRequest(request, from, parts, now) });
+    const answer = answerRequest(request, from, parts, now);
+    if (this.#session?.isCatchingUp) answer.catchingUp = true;
+    this.#send(from, { $case: "answer", value: answer });
   }
 
   /** The peer reports that this node now has the peer's complete state. Ignored if the peer does not trust this node. */
@@ -117,6 +189,10 @@ export class AntiEntropyCore implements Core<SyncMessage, never, never> {
 
   #end(): void {
     this.#session = undefined;
+    this.#hasProgressed = undefined;
+    this.#window = windowFirst;
+    this.#fastestMs = Number.POSITIVE_INFINITY;
+    this.#slowestMs = 0;
     this.#sessionEnds = Number.POSITIVE_INFINITY;
   }
 

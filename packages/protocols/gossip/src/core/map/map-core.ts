@@ -5,7 +5,12 @@ import type { Entry, ReplicaRecord } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
 import { RumorCore, type RumorCoreOptions, type RumorMessage } from "../dissemination/rumor-core.ts";
 import { listOf, type Peers } from "../peers.ts";
-import { AntiEntropyCore, type AntiEntropyOptions, type SyncMessage } from "./anti-entropy-core.ts";
+import {
+  AntiEntropyCore,
+  type AntiEntropyOptions,
+  type SlowPeer,
+  type SyncMessage,
+} from "./anti-entropy-core.ts";
 import { entryBytes, writeId } from "./entry.ts";
 import { MapClock } from "./map-clock.ts";
 import { Replica } from "./replica.ts";
@@ -15,6 +20,7 @@ export type MapMessage = { readonly $case: "rumors"; readonly value: RumorMessag
 
 /** Effects of the core besides sending and persisting. */
 export type MapOwn =
+  | SlowPeer
   /** The value of a key has changed, or the key was deleted. */
   | { readonly type: "changed"; readonly entry: Entry }
   /** All writes of this node up to this ticket are on its disk. */
@@ -88,6 +94,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       id,
       peers,
       random: random.fork("rumors"),
+      links: options.links,
       idOf: writeId,
       bytesOf: entryBytes,
       classify: (entry, _, at) => this.#learn(entry, at),
@@ -175,8 +182,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       if (effect.type === "send")
         effects.push({ type: "send", to: effect.to, message: { $case: "rumors", value: effect.message } });
     for (const effect of this.#sync.drain()) {
-      if (effect.type !== "send") continue;
-      const { syncState } = effect.message.value;
+      const syncState = effect.type === "send" && effect.message.value.syncState;
       if (syncState) syncState.wallMs = Math.floor(this.#machine.wall());
       effects.push(effect);
     }

@@ -16,6 +16,15 @@ import type { Replica } from "./replica.ts";
 const digestsMax = 64;
 const wantsMax = 256;
 
+/** What an unanswered request has asked for. */
+interface Asked {
+  readonly nodes: readonly number[];
+  readonly wants: readonly string[];
+  /** Number of entries in the request. */
+  readonly gave: number;
+  readonly at: number;
+}
+
 /** The peer's state in its first answer. The session is abandoned if the peer garbage-collects a tombstone during it. */
 interface Terms {
   readonly peer: SyncStateRecord;
@@ -25,8 +34,8 @@ interface Terms {
 
 /**
  * One anti-entropy exchange, on the side that started it. It descends the digest trees from the root where they differ, compares
- * the versions in each leaf that differs, and transfers only missing values. The peer keeps no state. There is one request at a
- * time, limited in size. If a request or its answer is lost, the session ends.
+ * the versions in each leaf that differs, and transfers only missing values. The peer keeps no state. Requests are limited in
+ * size and independent of each other, so several can be in flight. If one is lost, the session cannot complete.
  */
 export class Session {
   readonly peer: NodeId;
@@ -40,11 +49,14 @@ export class Session {
   readonly #revision: number;
   readonly #forgotten: number;
   /** Tree nodes that are still to be compared, deepest last. */
-  #frontier: number[] = [0];
+  readonly #frontier: number[] = [0];
   readonly #wants: string[] = [];
   readonly #gives: string[] = [];
-  /** Number of entries in the last request. */
-  #gave = 0;
+  /** Unanswered requests by step. */
+  readonly #asked: Map<number, Asked> = new Map();
+  /** How many keys to ask for in one request: about as many as fit into an answer. */
+  #wantsAtOnce = wantsMax;
+  #fetchedBytes = 0;
   #step = 0;
   #terms: Terms | undefined;
   /** Whether the peer's last answer shows that it has synced since this node's last garbage collection. */
@@ -68,14 +80,34 @@ export class Session {
     parts.replica.trackOldest();
   }
 
+  get inFlight(): number {
+    return this.#asked.size;
+  }
+
+  /** Whether there is anything for a further request. */
+  get hasWork(): boolean {
+    return this.#frontier.length + this.#wants.length + this.#gives.length > 0;
+  }
+
+  /** Whether this node is fetching more entries than fit into one message. */
+  get isCatchingUp(): boolean {
+    return !this.#unable && (this.#fetchedBytes > this.#messageBytesMax || this.#wants.length > wantsMax);
+  }
+
+  /** When an unanswered request was sent. */
+  askedAt(step: number): number | undefined {
+    return this.#asked.get(step)?.at;
+  }
+
   request(now: number): SyncRequest {
     const { tree } = this.#replica;
-    const compare = this.#frontier
-      .slice(-digestsMax)
-      .map((node): Digest => ({ node, high: tree.high(node), low: tree.low(node) }));
+    const nodes = this.#frontier.splice(-digestsMax);
+    const compare = nodes.map((node): Digest => ({ node, high: tree.high(node), low: tree.low(node) }));
     const give = this.#takeGives(now);
-    this.#gave = give.length;
-    return { ...this.#emptyRequest(), compare, give, want: this.#wants.slice(0, wantsMax) };
+    const want = this.#wants.splice(-this.#wantsAtOnce);
+    const request = { ...this.#emptyRequest(), compare, give, want };
+    this.#asked.set(this.#step++, { nodes, wants: want, gave: give.length, at: now });
+    return request;
   }
 
   /** The final message, which tells the peer that it now has this node's complete state. `undefined` if it is not needed. */
@@ -89,15 +121,16 @@ export class Session {
     return { ...this.#emptyRequest(), done: this.#revision, doneTo: terms.peer.revision };
   }
 
-  /** `again`: send the next request. `done`: nothing is left. `off`: abandon the session. `stale`: ignore the answer. */
+  /** `again`: continue. `done`: nothing is left. `off`: abandon the session. `stale`: ignore the answer. */
   receiveAnswer(answer: SyncAnswer, now: number): "again" | "done" | "off" | "stale" {
-    if (answer.session !== this.number || answer.step !== this.#step || !answer.syncState) return "stale";
+    const asked = this.#asked.get(answer.step);
+    if (answer.session !== this.number || asked === undefined || !answer.syncState) return "stale";
     if (!this.#isUnchanged(answer.syncState)) return "off";
     this.#peerTrusted = this.#replica.syncState.trusts(answer.syncState);
-    this.#step++;
+    this.#asked.delete(answer.step);
     // A misconfigured or malicious peer must not cause endless requests.
-    if (!this.#apply(answer, now)) return "off";
-    if (this.#frontier.length + this.#wants.length + this.#gives.length > 0) return "again";
+    if (!this.#apply(answer, asked, now)) return "off";
+    if (this.hasWork || this.inFlight > 0) return answer.catchingUp && !this.isCatchingUp ? "off" : "again";
     this.#finish();
     return "done";
   }
@@ -112,13 +145,17 @@ export class Session {
   }
 
   /** Applies an answer. Returns whether the session made progress. */
-  #apply(answer: SyncAnswer, now: number): boolean {
-    const asked = new Set(this.#frontier.slice(-digestsMax));
+  #apply(answer: SyncAnswer, { nodes, wants, gave }: Asked, now: number): boolean {
+    const asked = new Set(nodes);
     const settled = new Set<number>();
     for (const entry of answer.entries)
       if (this.#replica.merge(entry, this.#peerTrusted, now, false) === "unable") this.#unable = true;
     if (answer.unable) this.#peerUnable = true;
-    const served = this.#wants.splice(0, Math.min(answer.wantsServed, wantsMax)).length;
+    for (const entry of answer.entries) this.#fetchedBytes += entryBytes(entry);
+    const served = Math.min(answer.wantsServed, wants.length);
+    this.#wants.push(...wants.slice(served));
+    if (served < wants.length) this.#wantsAtOnce = Math.max(1, served);
+    else if (served >= this.#wantsAtOnce) this.#wantsAtOnce = Math.min(wantsMax, 2 * served);
     for (const node of answer.same) if (asked.has(node)) settled.add(node);
     const deeper: number[] = [];
     for (const children of answer.children)
@@ -131,8 +168,9 @@ export class Session {
         settled.add(leaf.node);
         this.#compareLeaf(leaf, now);
       }
-    this.#frontier = [...this.#frontier.filter((node) => !settled.has(node)), ...deeper];
-    return settled.size + served + this.#gave > 0;
+    this.#frontier.push(...nodes.filter((node) => !settled.has(node)));
+    for (const node of deeper) this.#frontier.push(node);
+    return settled.size + served + gave > 0;
   }
 
   #descend({ node, digests }: Children, deeper: number[]): void {

@@ -17,6 +17,8 @@ export class BroadcastQueue<Item> {
   readonly #tiers: Map<string, Broadcast<Item>>[] = [];
   readonly #times = new Map<string, number>();
   readonly #itemsMax: number;
+  /** Total size of the items. */
+  bytes = 0;
   /** Number of items removed because the queue was full. */
   dropped = 0;
 
@@ -35,13 +37,14 @@ export class BroadcastQueue<Item> {
   /** Queues an item as if it had been sent `times` times. If the queue is full, the item sent most often is removed. */
   add(name: string, item: Item, bytes: number, times = 0): void {
     this.remove(name);
-    if (this.size >= this.#itemsMax) this.#dropMostSent();
+    if (this.size >= this.#itemsMax) this.dropMostSent();
     this.#put({ name, item, bytes }, times);
   }
 
   remove(name: string): void {
     const times = this.#times.get(name);
     if (times === undefined) return;
+    this.bytes -= this.#tiers[times]!.get(name)!.bytes;
     this.#tiers[times]!.delete(name);
     this.#times.delete(name);
   }
@@ -49,6 +52,7 @@ export class BroadcastQueue<Item> {
   clear(): void {
     this.#tiers.length = 0;
     this.#times.clear();
+    this.bytes = 0;
   }
 
   /** Returns up to `bytesMax` bytes of items. Each item is returned `transmitsMax` times in total. */
@@ -77,9 +81,10 @@ export class BroadcastQueue<Item> {
     while (this.#tiers.length <= times) this.#tiers.push(new Map());
     this.#tiers[times]!.set(broadcast.name, broadcast);
     this.#times.set(broadcast.name, times);
+    this.bytes += broadcast.bytes;
   }
 
-  #dropMostSent(): void {
+  dropMostSent(): void {
     const first = this.#tiers
       .findLast(({ size }) => size > 0)
       ?.keys()

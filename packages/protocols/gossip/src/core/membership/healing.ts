@@ -17,17 +17,21 @@ export interface HealingParts {
 const lonelyFactor = 10;
 /** How many seeds such a node contacts at once. */
 const lonelySeedsMax = 8;
+/** Each attempt costs several dials. So a node pauses for this share of the time since the failure, up to some intervals. */
+const pauseShare = 0.2;
+const pauseIntervalsMax = 6;
 
 /**
  * Heals partitions. Dead members are not probed, so the two halves of a split cluster would never find each other again.
  * Therefore dead members and seeds are contacted occasionally. Each member does so with a probability that depends on the
- * cluster's size, so that the whole cluster makes about one attempt per dead member and interval.
+ * cluster's size, so that the whole cluster makes at most about two attempts per dead member and interval.
  */
 export class Healing {
   readonly #parts: HealingParts;
   readonly #seeds: string[] = [];
   #nextAt: number;
   #hasTried = false;
+  #triedDeadAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: HealingParts, seeds: readonly string[], now: number) {
     this.#parts = parts;
@@ -53,16 +57,20 @@ export class Healing {
     const interval = lonely ? intervalMs / lonelyFactor : intervalMs;
     this.#nextAt = now + interval * (0.75 + 0.5 * random.float());
     states.removeExpired(now);
-    this.#tryTheDead();
+    this.#tryTheDead(now);
     this.#tryASeed(lonely);
   }
 
-  #tryTheDead(): void {
-    const { states, random, syncWith } = this.#parts;
+  #tryTheDead(now: number): void {
+    const { states, random, syncWith, intervalMs } = this.#parts;
     const dead = [...states.members.gone].filter(({ record }) => record.state === State.DEAD);
     if (random.float() * (dead.length + states.size) >= dead.length * 2) return;
     const one = dead[random.between(0, dead.length - 1)];
-    if (one !== undefined) syncWith(one.record.id);
+    if (one === undefined) return;
+    const pauseMs = Math.min(pauseIntervalsMax * intervalMs, pauseShare * (now - one.since));
+    if (now - this.#triedDeadAt < pauseMs) return;
+    this.#triedDeadAt = now;
+    syncWith(one.record.id);
   }
 
   /** Contacts a random seed unless it is in service. If a node is still alone after that, some seeds are down, so it contacts several. */

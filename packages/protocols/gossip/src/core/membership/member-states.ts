@@ -1,5 +1,6 @@
 import { compareBytes, type NodeId, type Random } from "@coterie/host";
 import { type MemberRecord, State } from "../../gen/membership.ts";
+import type { DetectorContext } from "../failure-detector/failure-detector.ts";
 import type { LocalHealth } from "../failure-detector/local-health.ts";
 import { BroadcastQueue } from "./broadcast-queue.ts";
 import type { Change, OwnEffect } from "./effects.ts";
@@ -27,6 +28,17 @@ const queueMax = 65_536;
 /** A member skips up to this many incarnations when it overrides an earlier process. */
 const skippedMax = 65_536;
 
+/** About this many members ask a suspected member directly once the suspicion is confirmed. They gossip its refutation. */
+const askersMax = 32;
+
+/** How the states reach other members. */
+export interface MemberContacts extends Pick<DetectorContext, "replyMs" | "watch"> {
+  /** Asks a member for its own record. */
+  requestRecord(id: NodeId): void;
+  /** Called when a member has failed or left. */
+  gone?(id: NodeId): void;
+}
+
 /** How a record was received. */
 export type Source =
   | "gossip"
@@ -47,14 +59,14 @@ export class MemberStates {
   readonly #flapping: FlapDamping;
   readonly #random: Random;
   readonly #emit: (effect: OwnEffect) => void;
-  readonly #requestRecord: (id: NodeId) => void;
+  readonly #contacts: MemberContacts;
   readonly #suspected = new Set<Member>();
   /** Flapping members, with the time until which they are not reported to the application. */
   readonly #flappingUntil = new Map<Member, number>();
   own: MemberRecord;
   /** When the next suspicion ends, or the next flapping member is reported again. */
   deadline: number = Number.POSITIVE_INFINITY;
-  /** Counts new members, and records received in syncs. */
+  /** Counts new and returning members, and records received in syncs. */
   learned = 0;
   readonly counts = {
     refused_total: 0,
@@ -71,7 +83,7 @@ export class MemberStates {
     health: LocalHealth,
     random: Random,
     emit: (effect: OwnEffect) => void,
-    requestRecord: (id: NodeId) => void,
+    contacts: MemberContacts,
   ) {
     this.own = own;
     this.#settings = settings;
@@ -79,7 +91,7 @@ export class MemberStates {
     this.#random = random;
     this.#flapping = new FlapDamping(settings.flapsMax, settings.flapHalfLifeMs);
     this.#emit = emit;
-    this.#requestRecord = requestRecord;
+    this.#contacts = contacts;
     this.members = new MemberList(random);
     this.#gossip(own);
   }
@@ -106,9 +118,9 @@ export class MemberStates {
   /** A member sent a message with its current incarnation. */
   heard(from: NodeId, incarnation: number): void {
     const member = this.members.get(from);
-    if (member === undefined) return this.#requestRecord(from);
+    if (member === undefined) return this.#contacts.requestRecord(from);
     member.selfReported = Math.max(member.selfReported, incarnation);
-    if (incarnation > member.record.incarnation) this.#requestRecord(from);
+    if (incarnation > member.record.incarnation) this.#contacts.requestRecord(from);
   }
 
   merge(record: MemberRecord, from: NodeId, source: Source, now: number): void {
@@ -122,7 +134,7 @@ export class MemberStates {
     const member = this.members.get(record.id);
     if (record.id !== from && !isBelievable(record.incarnation, member?.selfReported ?? 0)) {
       this.counts.unbelievable_total++;
-      if (member !== undefined) this.#requestRecord(record.id);
+      if (member !== undefined) this.#contacts.requestRecord(record.id);
       return;
     }
     if (member === undefined) return this.#addMember(record, from, source, now);
@@ -130,11 +142,12 @@ export class MemberStates {
     const order = compareRecords(record, member.record);
     if (order === 0 && record.state === State.SUSPECT) this.#confirm(member, record);
     if (order <= 0) return;
-    if (source !== "gossip") this.learned++;
-    // After a partition, each side reports the other's members as dead. Suspecting them first gives them time to refute that.
-    if (source !== "gossip" && record.state === State.DEAD && isInService(member))
-      this.merge({ ...record, state: State.SUSPECT, accuser: from }, from, "gossip", now);
-    else this.#replace(member, record, from, now);
+    if (source !== "gossip" || (!isInService(member) && record.state === State.ALIVE)) this.learned++;
+    if (record.state !== State.DEAD || from === this.own.id || !isInService(member))
+      return this.#replace(member, record, from, now);
+    // The accuser may be badly connected, or on the other side of a partition. So its verdict counts only as a suspicion.
+    const accuser = (source === "gossip" && record.accuser) || from;
+    this.merge({ ...record, state: State.SUSPECT, accuser }, from, "gossip", now);
   }
 
   #addMember(record: MemberRecord, from: NodeId, source: Source, now: number): void {
@@ -142,8 +155,11 @@ export class MemberStates {
       this.counts.refused_total++;
       return;
     }
+    // Without the age, members that forget at different times would keep teaching each other the record.
+    const goneMs = record.state >= State.DEAD ? (record.goneMs ?? 0) : 0;
+    if (goneMs >= this.#settings.forgetAfterMs) return;
     this.learned++;
-    const member = this.members.add(record, now);
+    const member = this.members.add(record, now - goneMs);
     if (record.id === from) member.selfReported = record.incarnation;
     if (source !== "bulk") this.#gossipNewcomer(record);
     this.#emit({ type: "connect", id: record.id, address: record.address });
@@ -175,6 +191,7 @@ export class MemberStates {
     if (!member.announced) this.#emit({ type: "unannounced", id: member.record.id });
     this.#change(member, state === State.LEFT ? "left" : "failed");
     member.announced = false;
+    this.#contacts.gone?.(member.record.id);
   }
 
   #returnToService(member: Member, from: State, now: number): void {
@@ -199,6 +216,12 @@ export class MemberStates {
   suspect(id: NodeId, now: number): void {
     const member = this.members.get(id);
     if (member && isInService(member)) this.#accuse(member, State.SUSPECT, now);
+  }
+
+  /** Declares that a member has left. If it still runs, it refutes that. */
+  remove(id: NodeId, now: number): void {
+    const member = this.members.get(id);
+    if (member) this.#accuse(member, State.LEFT, now);
   }
 
   /** Merges this node's own claim about a member. */
@@ -236,8 +259,7 @@ export class MemberStates {
 
   advance(now: number): void {
     if (now < this.deadline) return;
-    for (const member of [...this.#suspected])
-      if (member.suspicion && member.suspicion.deadline <= now) this.#accuse(member, State.DEAD, now);
+    for (const member of [...this.#suspected]) this.#review(member, member.suspicion!, now);
     for (const [member, until] of [...this.#flappingUntil]) {
       if (until > now) continue;
       this.#flappingUntil.delete(member);
@@ -246,9 +268,25 @@ export class MemberStates {
     this.#rearm();
   }
 
+  /** Asks a suspected member directly, and declares it dead once the network has had enough time for its refutation. */
+  #review(member: Member, suspicion: Suspicion, now: number): void {
+    const { id } = member.record;
+    if (now >= suspicion.checkAt) {
+      suspicion.hasProgressed = this.#contacts.watch(id);
+      if (!suspicion.isConfirmed || this.#random.float() * this.size < askersMax)
+        this.#contacts.requestRecord(id);
+    }
+    if (now < suspicion.deadline) return;
+    suspicion.networkMs = this.#contacts.replyMs(id) * Math.max(1, Math.log10(this.size));
+    if (now < suspicion.deadline) return;
+    if (suspicion.hasProgressed?.()) suspicion.postpone(this.#settings.probeIntervalMs);
+    else this.#accuse(member, State.DEAD, now);
+  }
+
   #rearm(): void {
     this.deadline = Number.POSITIVE_INFINITY;
-    for (const { suspicion } of this.#suspected) this.deadline = Math.min(this.deadline, suspicion!.deadline);
+    for (const { suspicion } of this.#suspected)
+      this.deadline = Math.min(this.deadline, suspicion!.checkAt, suspicion!.deadline);
     for (const until of this.#flappingUntil.values()) this.deadline = Math.min(this.deadline, until);
   }
 
@@ -275,6 +313,11 @@ export class MemberStates {
 
   update(metadata: Uint8Array): void {
     this.#changeOwn({ metadata, incarnation: this.own.incarnation + 1 });
+  }
+
+  /** Tells all members how long this member's replies may take, because most of them have no recent measurement. */
+  publishReplyMs(replyMs: number | undefined): void {
+    this.#changeOwn({ replyMs, incarnation: this.own.incarnation + 1 });
   }
 
   leave(): void {
@@ -346,8 +389,10 @@ export class MemberStates {
 }
 
 /** An upper bound of a record's bytes in a packet: all strings are ASCII, and numbers have their longest encoding. */
-export function recordBytes({ id, address, metadata, accuser }: MemberRecord): number {
-  return id.length + address.length + metadata.length + accuser.length + 26;
+export function recordBytes({ id, address, metadata, accuser, replyMs, goneMs }: MemberRecord): number {
+  return (
+    id.length + address.length + metadata.length + accuser.length + 26 + (replyMs ? 6 : 0) + (goneMs ? 9 : 0)
+  );
 }
 
 /** Whether the application can see a difference between the two records. */

@@ -3,14 +3,18 @@ import { type MemberRecord, type Message, State, type UserEvent } from "../../ge
 import type { DetectorContext, FailureDetector, MessageKind } from "../failure-detector/failure-detector.ts";
 import { LocalHealth } from "../failure-detector/local-health.ts";
 import { ProbeRelays } from "../failure-detector/probe-relays.ts";
+import { ReplyTimes, replyMsMax } from "../failure-detector/reply-times.ts";
+import { type Links, noLinks, watchProgress } from "../links.ts";
+import { SendWindow } from "../send-window.ts";
+import type { BroadcastQueue } from "./broadcast-queue.ts";
 import type { MembershipEffect, OwnEffect } from "./effects.ts";
 import { Healing } from "./healing.ts";
 import { firstIncarnation } from "./incarnation.ts";
 import type { Member } from "./member-list.ts";
-import { MemberStates, recordBytes } from "./member-states.ts";
+import { type MemberContacts, MemberStates, recordBytes } from "./member-states.ts";
 import { isBulk, RecordSync } from "./record-sync.ts";
 import type { MembershipSettings } from "./settings.ts";
-import { UserEvents } from "./user-events.ts";
+import { packetsOf, UserEvents } from "./user-events.ts";
 
 export interface MembershipParts {
   readonly id: NodeId;
@@ -24,6 +28,7 @@ export interface MembershipParts {
   readonly seedsAtOnce?: number;
   readonly settings: MembershipSettings;
   readonly random: Random;
+  readonly links?: Links;
   readonly detector: (
     context: DetectorContext,
     health: LocalHealth,
@@ -36,6 +41,10 @@ export interface MembershipParts {
 const stallsInRowMax = 3;
 /** Size of a message without its gossip, in bytes. */
 const overheadBytes = 64;
+/** Maximum size of the events for one member in one round of gossip. */
+const batchBytesMax = 32 * 1_024;
+/** For how many periods moving data extends a probe, and then a suspicion. */
+const progressPeriodsMax = 16;
 
 /** One member's pure core: membership, failure detection and gossip, by SWIM with Lifeguard. */
 export class MembershipCore implements Core<Message, never, OwnEffect> {
@@ -45,6 +54,8 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
   readonly #health: LocalHealth;
   readonly #detector: FailureDetector;
   readonly #relays: ProbeRelays;
+  readonly #replyTimes: ReplyTimes;
+  readonly #window: SendWindow;
   readonly #recordSync: RecordSync;
   readonly #healing: Healing;
   readonly #context: DetectorContext;
@@ -62,7 +73,7 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
   readonly #counts = { stalls_total: 0, packets_sent_total: 0, strangers_total: 0 };
 
   constructor(parts: MembershipParts, now: number) {
-    const { id, address, metadata, settings, random } = parts;
+    const { id, address, metadata, settings, random, links = noLinks } = parts;
     this.#now = now;
     this.#cluster = parts.cluster;
     this.#settings = settings;
@@ -70,12 +81,17 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
     const incarnation = firstIncarnation(parts.epoch, now);
     this.#events = new UserEvents(id, incarnation + parts.random.fork("events").between(0, 2 ** 30));
     const own: MemberRecord = { id, address, incarnation, state: State.ALIVE, metadata, accuser: "" };
+    this.#replyTimes = new ReplyTimes(links);
+    this.#window = new SendWindow(links);
     const emit = (effect: OwnEffect): void => void this.#effects.push(effect);
-    const members = random.fork("members");
-    this.states = new MemberStates(own, settings, this.#health, members, emit, (from) =>
-      this.#requestRecord(from),
-    );
-    this.#context = this.#detectorContext();
+    const contacts: MemberContacts = {
+      requestRecord: (from) => this.#requestRecord(from),
+      gone: (peer) => this.#replyTimes.forget(peer),
+      replyMs: (peer) => this.replyMs(peer),
+      watch: (peer) => watchProgress(links, peer, progressPeriodsMax),
+    };
+    this.states = new MemberStates(own, settings, this.#health, random.fork("members"), emit, contacts);
+    this.#context = this.#detectorContext(contacts);
     this.#relays = new ProbeRelays(this.#context, settings.probeTimeoutMs * 0.8);
     this.#detector = parts.detector(this.#context, this.#health, random.fork("detector"), now);
     const send = (to: NodeId, kind: MessageKind): void => this.#send(to, kind);
@@ -91,7 +107,7 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
     this.#healing = new Healing(healing, parts.seeds, now);
   }
 
-  #detectorContext(): DetectorContext {
+  #detectorContext({ replyMs, watch }: MemberContacts): DetectorContext {
     const { members } = this.states;
     return {
       get inService() {
@@ -101,6 +117,8 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
       helpers: (count, except) => members.sample(count, except).map(({ record }) => record.id),
       successors: (count) => members.successors(this.states.own.id, count),
       isInService: (id) => (members.get(id)?.place ?? -1) >= 0,
+      replyMs,
+      watch,
       sequence: () => ++this.#sequence,
       send: (to, kind) => this.#send(to, kind),
       suspect: (id, now) => this.states.suspect(id, now),
@@ -123,7 +141,8 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
 
   get #gossipDeadline(): number {
     const { members, gossipQueue } = this.states;
-    const silent = gossipQueue.size === 0 && this.#events.queue.size === 0;
+    const { queue, forSuccessor } = this.#events;
+    const silent = gossipQueue.size + queue.size + forSuccessor.size === 0;
     const alone = members.inService === 0 && members.gone.size === 0;
     return silent || alone ? Number.POSITIVE_INFINITY : this.#gossipAt;
   }
@@ -158,6 +177,7 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
     this.#counts.stalls_total++;
     if (lateMs >= this.#settings.forgetAfterMs) this.#startOver(now);
     this.#health.worsen(1 + Math.floor(lateMs / this.#settings.probeIntervalMs));
+    this.#replyTimes.stalled();
     this.#detector.postpone(lateMs);
     this.#relays.postpone(lateMs);
     this.states.postpone(lateMs);
@@ -172,6 +192,32 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
   #startOver(now: number): void {
     this.#ignoreUntil = now + this.#settings.probeTimeoutMs;
     this.#healing.addSeeds(this.states.removeAll());
+  }
+
+  /** How long a reply of a member may take, by this node's measurements and by the member's own. */
+  replyMs(id: NodeId): number {
+    const { members, own } = this.states;
+    const published = Math.max(own.replyMs ?? 0, members.get(id)?.record.replyMs ?? 0);
+    return Math.min(replyMsMax, Math.max(published, this.#replyTimes.of(id)));
+  }
+
+  #measure(from: NodeId, sequence: number, now: number): void {
+    const expectedMs = Math.max(this.#settings.probeTimeoutMs, this.replyMs(from));
+    const tookMs = this.#replyTimes.replied(from, sequence, now);
+    if (tookMs === undefined) return;
+    // A second ping tells a slow network from a pause that has ended.
+    if (tookMs > expectedMs) return this.#ping(from, false);
+    const published = this.states.own.replyMs ?? 0;
+    if (published === 0 && this.#replyTimes.of(from) < this.#settings.probeTimeoutMs) return;
+    const usualMs = this.#replyTimes.enoughFor(2 / 3);
+    // Jitter must not change the record.
+    if (usualMs > 1.2 * published || this.#replyTimes.enoughFor(0.9) < 0.7 * published)
+      this.#publishReplyMs(usualMs);
+  }
+
+  #publishReplyMs(ms: number): void {
+    const replyMs = ms < this.#settings.probeTimeoutMs ? undefined : Math.min(replyMsMax, Math.ceil(ms));
+    if (replyMs !== this.states.own.replyMs) this.states.publishReplyMs(replyMs);
   }
 
   // --- Messages ----------------------------------------------------------------------------------------------------
@@ -219,6 +265,7 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
   }
 
   #acknowledged(from: NodeId, sequence: number, now: number): void {
+    this.#measure(from, sequence, now);
     if (!this.#relays.acknowledged(from, sequence)) this.#detector.acknowledged(from, sequence, now);
   }
 
@@ -230,11 +277,16 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
     }
     if (this.#asked.has(id) || this.#asked.size >= this.#settings.membersMax) return;
     this.#asked.add(id);
-    this.#send(id, { $case: "ping", value: { sequence: ++this.#sequence, introduce: true } });
+    this.#ping(id, true);
+  }
+
+  #ping(to: NodeId, introduce: boolean): void {
+    this.#send(to, { $case: "ping", value: { sequence: ++this.#sequence, introduce } });
   }
 
   /** Sends a message with as much gossip as fits, beginning with a suspicion of the receiver (Lifeguard §IV-C). */
   #send(to: NodeId, kind: Message["kind"], first: readonly MemberRecord[] = []): void {
+    if (kind?.$case === "ping") this.#replyTimes.pinged(to, kind.value.sequence, this.#now);
     const records = [...first];
     const held = this.states.members.get(to)?.record;
     if (this.#settings.buddy && held !== undefined && held.state !== State.ALIVE) records.push(held);
@@ -252,17 +304,27 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
     const events = this.#events.queue.take(room - gossip.bytes, times).items;
     records.push(...gossip.items);
     if (kind === undefined && records.length === 0 && events.length === 0) return false;
+    this.#emit(to, kind, records, events);
+    return true;
+  }
+
+  #emit(to: NodeId, kind: Message["kind"], records: MemberRecord[], events: UserEvent[]): void {
     this.#counts.packets_sent_total++;
     const { incarnation } = this.states.own;
     const message = { incarnation, records, events, kind, cluster: this.#cluster };
     this.#effects.push({ type: "send", to, message });
-    return true;
   }
 
   /** Gossips to some random members and to a recently failed member, so that it can refute its death. */
   #gossip(now: number): void {
     this.#gossipAt = now + this.#settings.gossipIntervalMs;
     const targets: Member[] = this.states.members.sample(this.#settings.gossipFanout);
+    if (this.states.isLeaving) {
+      // The process may end before a new connection has opened.
+      const linked = this.states.members.get(this.#replyTimes.latest ?? "");
+      if (linked && !targets.includes(linked)) targets[0] = linked;
+    }
+    this.#gossipEvents(targets, now);
     for (const member of this.states.members.gone) {
       if (targets.length > this.#settings.gossipFanout) break;
       const lately = now - member.since < this.#settings.gossipToTheDeadMs;
@@ -272,12 +334,39 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
       if (!this.#post(record.id, undefined, [], this.#settings.packetBytesMax - overheadBytes)) return;
   }
 
+  /** Passes new events to the successor, and sends a backlog in batches, as fast as the links take them. */
+  #gossipEvents(targets: readonly Member[], now: number): void {
+    const { queue, forSuccessor } = this.#events;
+    const { members, own, transmitsMax } = this.states;
+    this.#window.refresh(now);
+    const [successor] = forSuccessor.size > 0 ? members.successors(own.id, 1) : [];
+    if (successor !== undefined) this.#sendBatch(successor, forSuccessor, 1, now);
+    else forSuccessor.clear();
+    for (const { record } of targets)
+      if (queue.bytes > this.#settings.packetBytesMax) this.#sendBatch(record.id, queue, transmitsMax, now);
+  }
+
+  #sendBatch(to: NodeId, queue: BroadcastQueue<UserEvent>, times: number, now: number): void {
+    if (!this.#window.hasRoom(to)) return;
+    const { items, bytes } = queue.take(batchBytesMax, times);
+    this.#window.sent(to, bytes, now);
+    for (const events of packetsOf(items, this.#settings.packetBytesMax - overheadBytes))
+      this.#emit(to, undefined, [], events);
+  }
+
   // --- Calls of the node -------------------------------------------------------------------------------------------
 
-  /** Syncs with a node that was found at a seed's address. This is how a node joins. */
-  syncWith(id: NodeId, now: number): void {
+  /** Syncs with a node that was found at a seed's address within `tookMs`. This is how a node joins. */
+  syncWith(id: NodeId, now: number, tookMs = 0): void {
     this.#checkStall(now);
+    // Members probe a newcomer before it has measured anything else. The search opened one connection, and a probe needs two.
+    if (this.states.size === 1 && !this.states.isLeaving) this.#publishReplyMs(2 * tookMs);
     if (id !== this.states.own.id) this.#recordSync.start(id);
+  }
+
+  /** Returns whether there is room to publish an event. */
+  admitEvent(): boolean {
+    return this.#events.admit(this.states.size);
   }
 
   /** Sends an event to all members, including this one. An event with a timeout is a query. */
@@ -318,6 +407,8 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
       health_multiplier: this.#health.multiplier,
       news_waiting: states.gossipQueue.size,
       news_dropped_total: states.gossipQueue.dropped,
+      events_waiting: this.#events.queue.size,
+      events_dropped_total: this.#events.queue.dropped + this.#events.forSuccessor.dropped,
       ...this.#counts,
       ...states.counts,
       ...this.#events.counts,

@@ -1,7 +1,7 @@
 import type { NodeId, Random } from "@coterie/host";
 import type { Digest, Holdings, MemberRecord, Message, Page } from "../../gen/membership.ts";
 import type { MessageKind } from "../failure-detector/failure-detector.ts";
-import { bucketCount, bucketOf } from "./member-list.ts";
+import { bucketCount, bucketOf, isInService } from "./member-list.ts";
 import { type HashedRecord, type MemberStates, recordBytes } from "./member-states.ts";
 import type { MembershipSettings } from "./settings.ts";
 import { TokenBucket } from "./token-bucket.ts";
@@ -163,6 +163,11 @@ export class RecordSync {
     this.#sendPages(from, held, [], now);
   }
 
+  #withAge(record: MemberRecord, now: number): MemberRecord {
+    const member = this.#states.members.get(record.id);
+    return member && !isInService(member) ? { ...record, goneMs: Math.ceil(now - member.since) } : record;
+  }
+
   #sendPages(to: NodeId, held: readonly HashedRecord[], wanted: number[], now: number): void {
     let records: MemberRecord[] = [];
     let bytes = 0;
@@ -174,7 +179,8 @@ export class RecordSync {
       bytes = 0;
       asked = [];
     };
-    for (const { record } of this.#rotated(held)) {
+    for (const one of this.#rotated(held)) {
+      const record = this.#withAge(one.record, now);
       const more = recordBytes(record);
       if (!this.#bandwidth.take(more, now)) {
         this.counts.comparisons_cut_short_total++;

@@ -40,6 +40,10 @@ export class Suspicion {
   readonly #terms: SuspicionTerms;
   readonly #accusers: Set<NodeId>;
   #startedAt: number;
+  /** The time added for a slow network. */
+  networkMs = 0;
+  /** Set at `checkAt`. Tells whether data has moved to or from the member since the previous call. */
+  hasProgressed: (() => boolean) | undefined;
 
   constructor(terms: SuspicionTerms, accuser: NodeId, now: number) {
     this.#terms = terms;
@@ -49,6 +53,19 @@ export class Suspicion {
 
   /** When the member is declared dead unless it has refuted the suspicion. */
   get deadline(): number {
+    return this.#endsAt + this.networkMs;
+  }
+
+  /** When to ask the member directly, in case gossip has lost its refutation. Infinity afterwards. */
+  get checkAt(): number {
+    return this.hasProgressed ? Number.POSITIVE_INFINITY : this.#endsAt - this.#terms.minMs / 2;
+  }
+
+  get isConfirmed(): boolean {
+    return this.#accusers.size > 1;
+  }
+
+  get #endsAt(): number {
     return this.#startedAt + suspicionTimeoutMs(this.#terms, this.#accusers.size - 1);
   }
 
@@ -59,7 +76,7 @@ export class Suspicion {
     return true;
   }
 
-  /** Extends the suspicion by the time that this process was stalled. */
+  /** Extends the suspicion by a time in which the refutation could not arrive. */
   postpone(ms: number): void {
     this.#startedAt += ms;
   }

@@ -2,27 +2,25 @@ import { isNodeId, type NodeId, utf8Length } from "@coterie/host";
 import type { UserEvent } from "../../gen/membership.ts";
 import { BroadcastQueue } from "./broadcast-queue.ts";
 import { isBelievable } from "./incarnation.ts";
+import { SeenNumbers } from "./seen-numbers.ts";
 
 /** Maximum size of an event's name and payload together. */
 export const eventBytesMax = 512;
-const queueMax = 4_096;
+/** Maximum number of events that a member holds for gossip. */
+const queueMax = 65_536;
+/** The limits of a member's share of that queue. */
+const shareMin = 256;
+const shareMax = 4_096;
 /** Maximum number of origins whose event numbers are kept. */
 const originsMax = 20_000;
-/** How many out-of-order events of one origin can still be told apart from duplicates. */
-const windowSize = 256;
 export const queryTimeoutMsMax = 600_000;
-
-/** Event numbers received from one origin. */
-interface Heard {
-  greatest: number;
-  /** Sequence numbers of recent events, to detect duplicates. Numbers far below `greatest` are dropped. */
-  readonly numbers: Set<number>;
-}
 
 /** Application events, gossiped like membership changes. Each member delivers an event at most once. */
 export class UserEvents {
   readonly queue: BroadcastQueue<UserEvent> = new BroadcastQueue(queueMax);
-  readonly #heard = new Map<string, Heard>();
+  /** Each event also goes once to the next member on the circle of id hashes, which reaches members that chance has skipped. */
+  readonly forSuccessor: BroadcastQueue<UserEvent> = new BroadcastQueue(queueMax);
+  readonly #heard = new Map<string, SeenNumbers>();
   readonly #own: NodeId;
   #number: number;
   readonly counts = { events_received_total: 0, events_repeated_total: 0, events_refused_total: 0 };
@@ -31,6 +29,19 @@ export class UserEvents {
   constructor(own: NodeId, first: number) {
     this.#own = own;
     this.#number = first;
+  }
+
+  /**
+   * Returns whether this node may publish an event in a cluster of this size. Every member relays every event, so the queue
+   * must hold what all members accept at the same moment.
+   */
+  admit(members: number): boolean {
+    if (this.queue.size < Math.min(shareMax, Math.max(shareMin, Math.floor(queueMax / members)))) return true;
+    if (members > 1) return false;
+    // No member waits for the events of a node that is alone.
+    this.queue.dropMostSent();
+    this.forSuccessor.dropMostSent();
+    return true;
   }
 
   /** Creates and queues an event of this node. */
@@ -63,31 +74,46 @@ export class UserEvents {
     return true;
   }
 
-  /** Returns false for duplicates, and for numbers so far below the greatest one that they are no longer tracked. */
   #isNew(event: UserEvent): boolean {
-    const { number } = event;
     let heard = this.#heard.get(keyOf(event));
     if (heard === undefined) {
-      heard = { greatest: number, numbers: new Set() };
+      heard = new SeenNumbers();
       this.#heard.set(keyOf(event), heard);
       const [oldest] = this.#heard.keys();
       if (this.#heard.size > originsMax && oldest !== undefined) this.#heard.delete(oldest);
     }
-    if (heard.numbers.has(number) || number <= heard.greatest - windowSize) return false;
-    heard.numbers.add(number);
-    heard.greatest = Math.max(heard.greatest, number);
-    if (heard.numbers.size > 2 * windowSize)
-      for (const one of heard.numbers) if (one <= heard.greatest - windowSize) heard.numbers.delete(one);
-    return true;
+    return heard.add(event.number);
   }
 
   #enqueue(event: UserEvent): void {
-    const bytes = event.origin.length + utf8Length(event.name) + event.payload.length + 30;
-    this.queue.add(`${event.origin}/${event.number}`, event, bytes);
+    const bytes = eventBytes(event);
+    const name = `${event.origin}/${event.number}`;
+    this.queue.add(name, event, bytes);
+    this.forSuccessor.add(name, event, bytes);
   }
 }
 
-/** Each range of numbers has its own window, because a node with an empty disk may begin below its earlier numbers. */
+/** An upper bound of an event's bytes in a packet. */
+export function eventBytes({ origin, name, payload }: UserEvent): number {
+  return origin.length + utf8Length(name) + payload.length + 30;
+}
+
+export function packetsOf(events: readonly UserEvent[], bytesMax: number): UserEvent[][] {
+  const packets: UserEvent[][] = [];
+  let room = 0;
+  for (const event of events) {
+    const bytes = eventBytes(event);
+    if (bytes > room) {
+      packets.push([]);
+      room = bytesMax;
+    }
+    packets.at(-1)!.push(event);
+    room -= bytes;
+  }
+  return packets;
+}
+
+/** Each range of numbers has its own set, because a node with an empty disk may begin below its earlier numbers. */
 function keyOf({ origin, number }: UserEvent): string {
   return `${origin}/${Math.floor(number / 2 ** 16)}`;
 }
