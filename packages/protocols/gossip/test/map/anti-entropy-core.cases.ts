@@ -151,12 +151,24 @@ test("late answers lengthen the wait and cause one warning, but a silent peer do
   const rounds = [false, false, true, true, true, true].map((answers) => {
     const now = a.core.deadline;
     a.core.advance(now);
-    const { deadline } = a.core;
-    const { message } = a.core.drain().at(-1);
-    a.core.advance(deadline);
+    const [{ message }] = a.core.drain();
+    let deadline = now;
+    while (a.core.deadline < now + 5_000) {
+      deadline = a.core.deadline;
+      a.core.advance(deadline);
+    }
+    a.core.drain();
     if (answers) b.core.receive("a", message, deadline);
     for (const effect of b.core.drain()) a.core.receive("b", effect.message, deadline);
     return [Math.round(deadline - now), ...a.core.drain().map(({ type }) => type)].join(" ");
   });
   t.deepEqual(rounds, ["50", "50", "50", "100", "200 slow", "400"]);
+});
+
+test("a lost request ends its sync long before the time limit of a slow link", (t) => {
+  const { a, b } = pair({ links: () => ({ roundTripMs: 100 }) });
+  a.core.advance(0);
+  a.core.drain();
+  t.deepEqual(exchange(a, b, 50), ["a>b request: ", "b>a answer: nothing"]);
+  t.is(a.core.metrics().abandoned_total, 1);
 });

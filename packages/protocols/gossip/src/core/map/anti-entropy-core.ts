@@ -46,6 +46,8 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   readonly #replica: Replica;
   #session: Session | undefined;
   #sessionEnds = Number.POSITIVE_INFINITY;
+  /** When to find out whether a request was lost, so that a long time limit does not delay the next sync. */
+  #markAt = Number.POSITIVE_INFINITY;
   #nextAt: number;
   readonly #links: Links;
   readonly #patience: Patience;
@@ -75,11 +77,12 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   }
 
   get deadline(): number {
-    return this.#session ? this.#sessionEnds : this.#nextAt;
+    return this.#session ? Math.min(this.#sessionEnds, this.#markAt) : this.#nextAt;
   }
 
   advance(now: number): void {
     if (now >= this.#sessionEnds) this.#timedOut(this.#session!, now);
+    if (this.#session && now >= this.#markAt) this.#mark(this.#session, now);
     if (!this.#session && now >= this.#nextAt) this.#begin(now);
   }
 
@@ -110,6 +113,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   }
 
   #ask(session: Session, now: number): void {
+    this.#markAt = now + this.#options.answerTimeoutMs;
     this.#wait(session, now);
     const window = Math.min(this.#window, windowBytesMax / this.#options.messageBytesMax);
     while (session.hasWork && session.inFlight < window)
@@ -123,6 +127,11 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
       replyMsOf(this.#links(peer), this.#fastestMs),
     );
     this.#sessionEnds = now + Math.min(ms, timeoutsMax * this.#options.answerTimeoutMs);
+  }
+
+  #mark(session: Session, now: number): void {
+    this.#markAt = now + this.#options.answerTimeoutMs;
+    this.#send(session.peer, { $case: "request", value: session.marker() });
   }
 
   #timedOut(session: Session, now: number): void {

@@ -57,6 +57,8 @@ export class Session {
   /** How many keys to ask for in one request: about as many as fit into an answer. */
   #wantsAtOnce = wantsMax;
   #fetchedBytes = 0;
+  /** The steps of unanswered markers. */
+  readonly #markers: Set<number> = new Set();
   #step = 0;
   #terms: Terms | undefined;
   /** Whether the peer's last answer shows that it has synced since this node's last garbage collection. */
@@ -110,6 +112,13 @@ export class Session {
     return request;
   }
 
+  /** An empty request. Messages keep their order, so its answer shows that earlier requests without one were lost. */
+  marker(): SyncRequest {
+    const request = this.#emptyRequest();
+    this.#markers.add(this.#step++);
+    return request;
+  }
+
   /** The final message, which tells the peer that it now has this node's complete state. `undefined` if it is not needed. */
   finalRequest(): SyncRequest | undefined {
     const { syncState } = this.#replica;
@@ -123,6 +132,8 @@ export class Session {
 
   /** `again`: continue. `done`: nothing is left. `off`: abandon the session. `stale`: ignore the answer. */
   receiveAnswer(answer: SyncAnswer, now: number): "again" | "done" | "off" | "stale" {
+    if (answer.session === this.number && this.#markers.delete(answer.step))
+      return Math.min(...this.#asked.keys()) < answer.step ? "off" : "stale";
     const asked = this.#asked.get(answer.step);
     if (answer.session !== this.number || asked === undefined || !answer.syncState) return "stale";
     if (!this.#isUnchanged(answer.syncState)) return "off";
