@@ -45,3 +45,5 @@ export {
 export type { Fate, NodeStep } from "./world/machine.ts";
 export type { MachineModel } from "./world/machine-model.ts";
 export { type CrashKind, type NodeFailure, World, type WorldOptions } from "./world/world.ts";
+export { wideAreaNetwork, wideAreaSettings } from "./network/wide-area.ts";
+export { checkHeavyLoad, type HeavyLoad } from "./workloads/heavy-load.ts";

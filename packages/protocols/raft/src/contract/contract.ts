@@ -15,6 +15,7 @@ export { Losses, type TriedCore } from "./cores/table.ts";
 export { type CreateGroups, type GroupsCall, GroupsNode, groupsSuite } from "./groups-suite.ts";
 export { lastingInvariants, leaderInvariants } from "./invariants.ts";
 export * from "./members-suites.ts";
+export { networksSuite } from "./networks-suite.ts";
 export type { Inspectable } from "./watch.ts";
 export { namedCrashCase } from "./worlds/crashes.ts";
 export { groupsCrashCases } from "./worlds/groups-world.ts";

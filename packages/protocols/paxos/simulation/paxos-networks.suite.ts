@@ -1,0 +1,5 @@
+import { networksSuite, type RegistersMember } from "@coterie/raft/contract";
+import type { RegisterCall, Suite } from "@coterie/simulation";
+import { tried } from "./paxos.suite.ts";
+
+export const suite: Suite<RegistersMember, RegisterCall> = networksSuite(tried);
