@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Figures, load } from "./group/load.ts";
 import { freePorts } from "./ports.ts";
+import type { LinkProxy } from "./proxy/link-proxy.ts";
 import { listening } from "./servers.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
@@ -24,29 +25,33 @@ export class EtcdGroup implements AsyncDisposable {
   #directory = "";
   #program = "";
 
-  /** `command` starts a server that takes etcd's flags. */
+  /** `command` starts a server that takes etcd's flags. With `proxy`, the servers a, b and c reach each other through it. */
   static async start(
     etcd3: { Etcd3: new (options: object) => Etcd3 },
     command: readonly [string, ...string[]] = ["etcd", "--log-level", "error"],
+    proxy?: LinkProxy,
   ): Promise<EtcdGroup> {
     const group = new EtcdGroup();
     group.#program = command[0];
     group.#directory = await mkdtemp(join(tmpdir(), "coterie-bench-etcd-"));
     const ports = await freePorts(6);
-    const nodes = ["a", "b", "c"].map((name, i) => ({ name, peer: ports[i]!, port: ports[3 + i]! }));
-    const cluster = nodes.map(({ name, peer }) => `${name}=http://127.0.0.1:${peer}`).join(",");
-    for (const { name, peer, port } of nodes) {
+    const nodes = ["a", "b", "c"].map((name, i) => ({ name, peer: ports[i]!, front: ports[i]!, port: ports[3 + i]! }));
+    if (proxy) for (const node of nodes) node.front = await proxy.front(node.name, node.peer);
+    const cluster = nodes.map(({ name, front }) => `${name}=http://127.0.0.1:${front}`).join(",");
+    for (const { name, peer, front, port } of nodes) {
       const args = [
         command.slice(1),
         ["--name", name],
         ["--data-dir", join(group.#directory, name)],
         ["--listen-peer-urls", `http://127.0.0.1:${peer}`],
-        ["--initial-advertise-peer-urls", `http://127.0.0.1:${peer}`],
+        ["--initial-advertise-peer-urls", `http://127.0.0.1:${front}`],
         ["--listen-client-urls", `http://127.0.0.1:${port}`],
         ["--advertise-client-urls", `http://127.0.0.1:${port}`],
         ["--initial-cluster", cluster],
       ].flat();
-      group.#servers.push({ args, process: spawn(group.#program, args, { stdio: "ignore" }) });
+      const process = spawn(group.#program, args, { stdio: "ignore" });
+      group.#servers.push({ args, process });
+      await proxy?.identify(name, process.pid!);
     }
     group.#clients = nodes.map(({ port }) => new etcd3.Etcd3({ hosts: `http://127.0.0.1:${port}` }));
     try {

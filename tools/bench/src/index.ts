@@ -8,6 +8,7 @@ export { type Answer, type Order, serve, type Usage } from "./group/orders.ts";
 export { opsPerSecond } from "./micro.ts";
 export { type PgBoss, startPgBoss } from "./pg-boss.ts";
 export { freePorts } from "./ports.ts";
+export { LinkProxy } from "./proxy/link-proxy.ts";
 export { untilQuiet } from "./quiet.ts";
 export { redisVersion, startRedis } from "./redis.ts";
 export { freePort, listening, Servers } from "./servers.ts";

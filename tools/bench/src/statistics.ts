@@ -14,7 +14,10 @@ export function ratioToBest(
 ): number | undefined {
   const figures = Object.values(peers).filter((figure) => figure !== undefined);
   if (figures.length === 0) return undefined;
-  return better === "higher" ? ours / Math.max(...figures) : Math.min(...figures) / ours;
+  const best = better === "higher" ? Math.max(...figures) : Math.min(...figures);
+  // Both may be 0.
+  if (ours === best) return 1;
+  return better === "higher" ? ours / best : best / ours;
 }
 
 /** A copy in random order (Fisher and Yates). */

@@ -1,0 +1,95 @@
+import type { ChildProcess } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { EtcdGroup, type LinkProxy } from "@coterie/bench";
+import { Processes, reply } from "../deployed/processes.ts";
+
+/** Three nodes behind a proxy. The callers reach the first leader directly. */
+export interface System {
+  readonly firstLeader: string;
+  put(key: string, bytes: number, timeoutMs: number): Promise<unknown>;
+  /** Whether another node knows another leader. */
+  hasNewLeader(): Promise<boolean>;
+  /** The sum of the terms of all groups. */
+  terms(): Promise<number>;
+  /** Takes a lock. The returned function tells whether it is still held. */
+  lock(): Promise<() => Promise<boolean>>;
+}
+
+export type Start = (proxy: LinkProxy, stack: AsyncDisposableStack) => Promise<System>;
+
+const ids = ["a", "b", "c"];
+/** With these variables, a process needs no built packages. */
+export const fromSource: NodeJS.ProcessEnv = { NODE_OPTIONS: "--conditions=@coterie/source" };
+
+export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack): Promise<System> {
+  const processes = stack.use(new Processes());
+  const variables = await processes.variablesOf(ids);
+  const fronts: string[] = [];
+  for (const [i, id] of ids.entries())
+    fronts.push(`tcp://127.0.0.1:${await proxy.front(id, Number(new URL(variables[i]!["COTERIE_LISTEN"]!).port))}`);
+  const children = variables.map((own, i) =>
+    processes.start(new URL("./node.ts", import.meta.url), [], { ...own, ...fromSource, COTERIE_ADVERTISE: fronts[i], COTERIE_SEEDS: fronts.join() }),
+  );
+  for (const [i, id] of ids.entries()) await proxy.identify(id, children[i]!.pid!);
+  await Promise.all(children.map(reply));
+  const [a, b] = [callerOf(children[0]!), callerOf(children[1]!)];
+  await a("lead", "a");
+  return {
+    firstLeader: "a",
+    put: (...args) => a("put", ...args),
+    hasNewLeader: async () => ((await b("leader")) ?? "a") !== "a",
+    terms: async () => Math.max(await a<number>("terms"), await b<number>("terms")),
+    lock: () => a("lock").then(() => () => a<boolean>("hasLock")),
+  };
+}
+
+function callerOf(child: ChildProcess): <Value>(name: string, ...args: unknown[]) => Promise<Value> {
+  const open = new Map<number, { resolve(value: never): void; reject(error: Error): void }>();
+  let lastId = 0;
+  child.on("message", ({ id, value, error }: { id: number; value: never; error?: string }) => {
+    if (error === undefined) open.get(id)?.resolve(value);
+    else open.get(id)?.reject(new Error(error));
+    open.delete(id);
+  });
+  child.on("exit", () => {
+    for (const { reject } of open.values()) reject(new Error("a node has exited"));
+  });
+  return (name, ...args) =>
+    new Promise((resolve, reject) => {
+      open.set(++lastId, { resolve, reject });
+      child.send([lastId, name, ...args], (error) => error && reject(error));
+    });
+}
+
+export function etcdStarter(etcd3: Parameters<typeof EtcdGroup.start>[0]): Start {
+  const noise = randomBytes(1_000_000);
+  // The callers retry by themselves. The client's circuit breaker would stop all calls for seconds.
+  const direct = { execute: (call: () => unknown) => call() };
+  class Etcd3 extends etcd3.Etcd3 {
+    constructor(options: object) {
+      super({ ...options, faultHandling: { global: direct, host: () => direct } });
+    }
+  }
+  return async (proxy, stack) => {
+    const group = stack.use(await EtcdGroup.start({ Etcd3 }, undefined, proxy));
+    const status = (n: number) => group.client(n).maintenance.status();
+    const all = await Promise.all(ids.map((_, n) => status(n)));
+    const first = all.findIndex(({ header, leader }) => header.member_id === leader);
+    const client = group.client(first);
+    return {
+      firstLeader: ids[first]!,
+      put: (key, bytes, timeoutMs) => client.put(key).value(noise.subarray(0, bytes)).options({ deadline: Date.now() + timeoutMs }).exec(),
+      hasNewLeader: async () => !["0", all[first].leader].includes((await status(first + 1)).leader),
+      terms: async () => Number((await status(first + 1)).raftTerm),
+      async lock() {
+        let isHeld = true;
+        const lease = stack.adopt(client.lease(10), (one) => one.release());
+        lease.on("lost", () => {
+          isHeld = false;
+        });
+        await lease.put("lock").value("");
+        return async () => isHeld;
+      },
+    };
+  };
+}

@@ -1,0 +1,33 @@
+// Transports with a secret. For a number, opens so many peers that answer every message. For addresses, talks to each once.
+import { serve } from "@coterie/bench";
+import { bytesCodec, createZmqTransport, keysFromSecret } from "@coterie/transport";
+
+const security = await keysFromSecret(process.env["COTERIE_SECRET"]!);
+
+async function open(id: string) {
+  const transport = await createZmqTransport({ id, listen: "tcp://127.0.0.1:*", security });
+  return { transport, channel: transport.open("echo", bytesCodec) };
+}
+
+async function openPeers(count: number): Promise<string[]> {
+  const addresses: string[] = [];
+  for (let i = 0; i < count; i++) {
+    const { transport, channel } = await open(`p${i}`);
+    channel.receive((from, message) => channel.send(from, message));
+    addresses.push(transport.address);
+  }
+  return addresses;
+}
+
+async function talkTo(addresses: readonly string[]): Promise<null> {
+  const { transport, channel } = await open("hub");
+  for (const [i, address] of addresses.entries())
+    await new Promise((resolve) => {
+      channel.receive(resolve);
+      transport.connect(`p${i}`, address);
+      channel.send(`p${i}`, new Uint8Array(100));
+    });
+  return null;
+}
+
+serve((order: number | string[]) => (typeof order === "number" ? openPeers(order) : talkTo(order)));

@@ -1,0 +1,88 @@
+import type { Socket } from "node:net";
+
+export interface Shape {
+  /** For each direction. Default: no limit. */
+  readonly megabits?: number;
+  /** Default: 0. */
+  readonly roundTripMs?: number;
+}
+
+export const packetBytes = 1_500;
+/** The burst that the token bucket allows, which makes up for late timers. */
+const burstMsMax = 10;
+
+interface Flow {
+  readonly from: Socket;
+  readonly to: Socket;
+  queued: boolean;
+}
+
+/** One direction between two nodes. Its connections take turns, packet by packet, as with Linux's queues fq and fq_codel. */
+export class Wire {
+  readonly #shape: () => Shape;
+  readonly #flows: Flow[] = [];
+  /** Without a packet, the connection ends. */
+  readonly #inFlight: { readonly at: number; readonly to: Socket; readonly packet?: Buffer }[] = [];
+  #freeAt = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(shape: () => Shape) {
+    this.#shape = shape;
+  }
+
+  get delayMs(): number {
+    return (this.#shape().roundTripMs ?? 0) / 2;
+  }
+
+  carry(from: Socket, to: Socket): void {
+    const flow: Flow = { from, to, queued: false };
+    const queue = (): void => {
+      if (!flow.queued) this.#flows.push(flow);
+      flow.queued = true;
+      this.#serve();
+    };
+    from.on("readable", queue).on("close", () => {
+      this.#inFlight.push({ at: performance.now() + this.delayMs, to });
+      this.#serve();
+    });
+    to.on("drain", queue);
+  }
+
+  #serve(): void {
+    const now = performance.now();
+    this.#send(now);
+    this.#deliver(now);
+    const never = Number.POSITIVE_INFINITY;
+    const at = Math.min(this.#flows.length > 0 ? this.#freeAt : never, this.#inFlight[0]?.at ?? never);
+    clearTimeout(this.#timer);
+    if (at < never) this.#timer = setTimeout(() => this.#serve(), Math.ceil(at - now));
+  }
+
+  #send(now: number): void {
+    const { megabits = Number.POSITIVE_INFINITY } = this.#shape();
+    const at = now + this.delayMs;
+    this.#freeAt = Math.max(this.#freeAt, now - burstMsMax);
+    while (this.#freeAt <= now && this.#flows.length > 0) {
+      const flow = this.#flows.shift()!;
+      const { from, to } = flow;
+      const packet = to.writableNeedDrain ? null : (from.read(Math.min(packetBytes, from.readableLength)) as Buffer | null);
+      flow.queued = packet !== null;
+      if (packet === null) continue;
+      this.#inFlight.push({ at, to, packet });
+      this.#freeAt += packet.length / (125 * megabits);
+      this.#flows.push(flow);
+    }
+  }
+
+  #deliver(now: number): void {
+    while (this.#inFlight.length > 0 && this.#inFlight[0]!.at <= now) {
+      const { to, packet } = this.#inFlight.shift()!;
+      if (!to.writableCorked) {
+        to.cork();
+        process.nextTick(() => to.uncork());
+      }
+      if (packet === undefined) to.destroySoon();
+      else if (to.writable) to.write(packet);
+    }
+  }
+}
