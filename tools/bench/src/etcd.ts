@@ -35,7 +35,12 @@ export class EtcdGroup implements AsyncDisposable {
     group.#program = command[0];
     group.#directory = await mkdtemp(join(tmpdir(), "coterie-bench-etcd-"));
     const ports = await freePorts(6);
-    const nodes = ["a", "b", "c"].map((name, i) => ({ name, peer: ports[i]!, front: ports[i]!, port: ports[3 + i]! }));
+    const nodes = ["a", "b", "c"].map((name, i) => ({
+      name,
+      peer: ports[i]!,
+      front: ports[i]!,
+      port: ports[3 + i]!,
+    }));
     if (proxy) for (const node of nodes) node.front = await proxy.front(node.name, node.peer);
     const cluster = nodes.map(({ name, front }) => `${name}=http://127.0.0.1:${front}`).join(",");
     for (const { name, peer, front, port } of nodes) {

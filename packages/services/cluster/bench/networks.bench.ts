@@ -19,7 +19,10 @@ const trials: Readonly<Record<string, readonly [title: string, trial: Trial]>> =
 
 export async function run(bench: Bench): Promise<void> {
   if (process.platform !== "linux") throw new Error("this suite needs Linux");
-  const { values } = parseArgs({ args: [...bench.args], options: { only: { type: "string" }, "without-etcd": { type: "boolean" } } });
+  const { values } = parseArgs({
+    args: [...bench.args],
+    options: { only: { type: "string" }, "without-etcd": { type: "boolean" } },
+  });
   const all = [...Object.keys(trials), "idle"];
   const parts = values.only?.split(",") ?? all;
   if (parts.some((part) => !all.includes(part))) throw new Error(`--only takes some of ${all.join(",")}`);
@@ -27,7 +30,9 @@ export async function run(bench: Bench): Promise<void> {
   for (const [part, [title, trial]] of Object.entries(trials)) {
     if (!parts.includes(part)) continue;
     const ours = await measure(startCoterie, trial);
-    const etcd = startEtcd && (await measure(startEtcd, trial).catch((error) => void bench.note(`etcd failed: ${error}`)));
+    const etcd =
+      startEtcd &&
+      (await measure(startEtcd, trial).catch((error) => void bench.note(`etcd failed: ${error}`)));
     report(bench, title, ours, etcd);
   }
   if (parts.includes("idle")) report(bench, "idle after 1,000 peers", await idleLinks(1_000));
@@ -46,7 +51,18 @@ async function measure(start: Start, trial: Trial): Promise<Record<string, numbe
   return await trial(await start(proxy, stack), proxy);
 }
 
-function report(bench: Bench, title: string, figures: Record<string, number>, etcd?: Record<string, number>): void {
+function report(
+  bench: Bench,
+  title: string,
+  figures: Record<string, number>,
+  etcd?: Record<string, number>,
+): void {
   for (const [unit, ours] of Object.entries(figures))
-    bench.report({ case: title, unit, better: unit.startsWith("%") ? "higher" : "lower", ours, peers: etcd ? { etcd: etcd[unit] } : {} });
+    bench.report({
+      case: title,
+      unit,
+      better: unit.startsWith("%") ? "higher" : "lower",
+      ours,
+      peers: etcd ? { etcd: etcd[unit] } : {},
+    });
 }

@@ -119,7 +119,7 @@ test("an open link hears its peer without any event, but not through a fault", a
     await world.runFor(15_000);
     end();
     between(t, link().silentMs, 15_000, 16_000);
-    await world.runFor(3_000);
+    await world.runFor(6_000);
     between(t, link().silentMs, 0, 1_000);
   }
 });

@@ -2,7 +2,10 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import type { Socket } from "node:net";
 
 /** Which of these processes has opened an accepted connection. On loopback, the address does not tell. It needs Linux. */
-export function ownerOf({ remotePort = 0, localPort = 0 }: Socket, pids: ReadonlyMap<string, number>): string | undefined {
+export function ownerOf(
+  { remotePort = 0, localPort = 0 }: Socket,
+  pids: ReadonlyMap<string, number>,
+): string | undefined {
   if (pids.size === 0) return undefined;
   const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, "0");
   const line = new RegExp(`:${hex(remotePort)} \\w+:${hex(localPort)}(?: +\\S+){6} +(\\d+)`);

@@ -18,7 +18,8 @@ const options = { noDelay: true, highWaterMark: 4 * packetBytes };
 
 function wireOf(from: string, to: string): Wire {
   const name = `${from}>${to}`;
-  if (!wires.has(name)) wires.set(name, new Wire(() => shapes.get(from) ?? shapes.get(to) ?? shapes.get(undefined) ?? {}));
+  if (!wires.has(name))
+    wires.set(name, new Wire(() => shapes.get(from) ?? shapes.get(to) ?? shapes.get(undefined) ?? {}));
   return wires.get(name)!;
 }
 

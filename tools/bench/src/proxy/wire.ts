@@ -65,7 +65,9 @@ export class Wire {
     while (this.#freeAt <= now && this.#flows.length > 0) {
       const flow = this.#flows.shift()!;
       const { from, to } = flow;
-      const packet = to.writableNeedDrain ? null : (from.read(Math.min(packetBytes, from.readableLength)) as Buffer | null);
+      const packet = to.writableNeedDrain
+        ? null
+        : (from.read(Math.min(packetBytes, from.readableLength)) as Buffer | null);
       flow.queued = packet !== null;
       if (packet === null) continue;
       this.#inFlight.push({ at, to, packet });

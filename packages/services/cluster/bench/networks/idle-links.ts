@@ -13,7 +13,8 @@ export async function idleLinks(count: number): Promise<Record<string, number>> 
   hub.send(await reply<string[]>(peers));
   await reply(hub);
   await sleep(20_000);
-  const written = (): number => Number(/wchar: (\d+)/.exec(readFileSync(`/proc/${hub.pid}/io`, "latin1"))![1]);
+  const written = (): number =>
+    Number(/wchar: (\d+)/.exec(readFileSync(`/proc/${hub.pid}/io`, "latin1"))![1]);
   const before = written();
   await sleep(10_000);
   return { "KB/s": (written() - before) / 10_000, descriptors: readdirSync(`/proc/${hub.pid}/fd`).length };

@@ -10,7 +10,8 @@ const noise = randomBytes(750_000).toString("base64");
 let lock: AbortSignal | undefined;
 
 const calls = {
-  put: async (key: string, bytes: number, timeoutMs: number) => void (await store.put(key, noise.slice(0, bytes), { timeoutMs })),
+  put: async (key: string, bytes: number, timeoutMs: number) =>
+    void (await store.put(key, noise.slice(0, bytes), { timeoutMs })),
   lead: async (to: string) => void (await cluster.transferLeadership({ to, timeoutMs: 20_000 })),
   leader: async () => cluster.status().groups["store"]?.leader,
   terms: async () => Object.values(cluster.status().groups).reduce((sum, { term }) => sum + term, 0),

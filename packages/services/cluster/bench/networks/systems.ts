@@ -26,9 +26,16 @@ export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack
   const variables = await processes.variablesOf(ids);
   const fronts: string[] = [];
   for (const [i, id] of ids.entries())
-    fronts.push(`tcp://127.0.0.1:${await proxy.front(id, Number(new URL(variables[i]!["COTERIE_LISTEN"]!).port))}`);
+    fronts.push(
+      `tcp://127.0.0.1:${await proxy.front(id, Number(new URL(variables[i]!["COTERIE_LISTEN"]!).port))}`,
+    );
   const children = variables.map((own, i) =>
-    processes.start(new URL("./node.ts", import.meta.url), [], { ...own, ...fromSource, COTERIE_ADVERTISE: fronts[i], COTERIE_SEEDS: fronts.join() }),
+    processes.start(new URL("./node.ts", import.meta.url), [], {
+      ...own,
+      ...fromSource,
+      COTERIE_ADVERTISE: fronts[i],
+      COTERIE_SEEDS: fronts.join(),
+    }),
   );
   for (const [i, id] of ids.entries()) await proxy.identify(id, children[i]!.pid!);
   await Promise.all(children.map(reply));
@@ -78,7 +85,12 @@ export function etcdStarter(etcd3: Parameters<typeof EtcdGroup.start>[0]): Start
     const client = group.client(first);
     return {
       firstLeader: ids[first]!,
-      put: (key, bytes, timeoutMs) => client.put(key).value(noise.subarray(0, bytes)).options({ deadline: Date.now() + timeoutMs }).exec(),
+      put: (key, bytes, timeoutMs) =>
+        client
+          .put(key)
+          .value(noise.subarray(0, bytes))
+          .options({ deadline: Date.now() + timeoutMs })
+          .exec(),
       hasNewLeader: async () => !["0", all[first].leader].includes((await status(first + 1)).leader),
       terms: async () => Number((await status(first + 1)).raftTerm),
       async lock() {

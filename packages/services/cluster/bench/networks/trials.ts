@@ -12,7 +12,11 @@ const timeoutMs = 10_000;
 const patienceMs = 45_000;
 const never = Number.POSITIVE_INFINITY;
 
-const succeeds = (call: Promise<unknown>): Promise<boolean> => call.then(() => true, () => false);
+const succeeds = (call: Promise<unknown>): Promise<boolean> =>
+  call.then(
+    () => true,
+    () => false,
+  );
 
 /** The percentage of a link that the growth of a count of bytes takes. */
 async function shareOf(megabits: number, forMs: number, bytes: () => number): Promise<number> {
@@ -35,7 +39,11 @@ export function importAt(megabits: number): Trial {
     for (let i = 0; i < 64; i++) void call(`product/${i}`);
     const share = await shareOf(megabits, 22_000, () => bytes);
     isOver = true;
-    return { "% of the link": share, elections: (await system.terms()) - terms, "lost locks": (await hasLock()) ? 0 : 1 };
+    return {
+      "% of the link": share,
+      elections: (await system.terms()) - terms,
+      "lost locks": (await hasLock()) ? 0 : 1,
+    };
   };
 }
 
@@ -43,7 +51,9 @@ export const largeWrite: Trial = async (system, proxy) => {
   const terms = await system.terms();
   await proxy.shape({ megabits: 2, roundTripMs });
   const began = performance.now();
-  const seconds = (await succeeds(system.put("large", 900_000, patienceMs))) ? (performance.now() - began) / 1_000 : never;
+  const seconds = (await succeeds(system.put("large", 900_000, patienceMs)))
+    ? (performance.now() - began) / 1_000
+    : never;
   await sleep(1_000);
   return { seconds, elections: (await system.terms()) - terms };
 };
@@ -80,7 +90,10 @@ export const burst: Trial = async (system, proxy) => {
   await offer(0.4, () => Math.min(normalAt(), endsAt + patienceMs) + 4_000);
   isOver = true;
   const tookMs = normalAt() - endsAt;
-  return { "% of the link": await share, "seconds until normal": tookMs < patienceMs ? tookMs / 1_000 : never };
+  return {
+    "% of the link": await share,
+    "seconds until normal": tookMs < patienceMs ? tookMs / 1_000 : never,
+  };
 };
 
 export const slowLeader: Trial = async (system, proxy) => {

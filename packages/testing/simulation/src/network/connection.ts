@@ -1,16 +1,14 @@
+import { keptLinks, unusedMs, Window } from "@coterie/transport/link";
 import { drawDelay, happens } from "../time/chance.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";
 import type { Event, Machine } from "../world/machine.ts";
-import { Outbox, type Parcel, smallBytes } from "./outbox.ts";
-import { Window } from "./window.ts";
+import { Outbox, type Parcel } from "./outbox.ts";
 import { latecomerFactor, type Wire } from "./wire.ts";
 
+// The defaults of the real transport. It joins the messages of a turn into frames, so their number is no limit here.
+const limits = { bytes: 4 << 20, frames: Number.POSITIVE_INFINITY };
 const askEveryMs = 1_000;
 const silenceMs = 10_000;
-/** Unused connections close after `idleMs`, unless their machine has only a few. */
-const idleMs = 10_000;
-const keptMax = 16;
-const dialingMs = 60_000;
 /** TCP repeats a lost packet after this time. */
 const repeatMs = 200;
 /** Of the heartbeats that nobody has looked at, only so many are computed. */
@@ -23,7 +21,8 @@ const never = Number.POSITIVE_INFINITY;
  * its own only while messages wait. Without a limit on the bandwidth, no message waits for the window.
  */
 export class Connection {
-  window: Window = new Window();
+  window: Window = new Window(limits);
+  roundTripMs: number | undefined;
   deliveredBytes = 0;
   readonly #timeline: Timeline;
   readonly #there: Wire;
@@ -80,14 +79,14 @@ export class Connection {
   }
 
   hasRoom(bytes: number, queue: Parcel["queue"]): boolean {
-    const own = this.#outbox?.bytesOf(queue);
-    if (own !== undefined && own + bytes <= smallBytes) return true;
-    const waiting = queue === undefined ? (own ?? 0) : this.waitingBytes;
+    if (this.#outbox?.staysSmall(queue, bytes) ?? queue === undefined) return true;
+    const waiting = this.waitingBytes;
     return waiting === 0 || waiting + bytes <= this.#there.model.linkBytesMax;
   }
 
   /** Whether messages of a channel wait, or pieces of one are in flight. */
   isSending(channel: string): boolean {
+    if (this.#phase !== "up") return false;
     return (
       this.#outbox?.has(channel) === true || this.#splits.some((split) => split.parcel.channel === channel)
     );
@@ -103,9 +102,10 @@ export class Connection {
   /** Keeps the connection open, or opens it. */
   use(): void {
     const { now } = this.#timeline;
+    const isStranded = this.#hasFailed && now - this.#usedAt >= unusedMs && this.#outbox === undefined;
+    const isReset = this.#phase === "up" && !this.#back.sender.leads(this.#incarnation);
     this.#usedAt = now;
-    if (this.#phase === "closed" || (this.#phase === "up" && !this.#back.sender.leads(this.#incarnation)))
-      this.#open(now);
+    if (this.#phase === "closed" || isStranded || isReset) this.#open(now);
   }
 
   send(parcel: Parcel): void {
@@ -134,7 +134,7 @@ export class Connection {
     this.#outbox = undefined;
     this.#close();
     this.#planWake();
-    this.window = new Window();
+    this.roundTripMs = undefined;
     this.deliveredBytes = 0;
   }
 
@@ -142,7 +142,10 @@ export class Connection {
 
   get #isReady(): boolean {
     if (this.#phase !== "up" && this.#there.model.openingRoundTrips) return false;
-    return this.#there.bytesPerMs === never || this.window.open;
+    return (
+      this.#there.bytesPerMs === never ||
+      (this.#outbox?.hasSmall ? this.window.openForSmall : this.window.open)
+    );
   }
 
   get #pieceBytes(): number {
@@ -151,11 +154,12 @@ export class Connection {
 
   #pump(): void {
     while (this.#outbox && this.#isReady) {
-      const { bytes, parcel } = this.#outbox.take(this.#pieceBytes);
+      const { bytes, parcel } = this.#outbox.take(this.#pieceBytes, this.window.open);
       if (this.#outbox.isEmpty) this.#outbox = undefined;
       this.#transmit(bytes, parcel);
     }
-    if (this.#outbox && this.#answers.length === 0) this.#ask(this.#timeline.now);
+    if (this.#outbox && (this.#answers.length === 0 || this.window.questionDue))
+      this.#ask(this.#timeline.now);
     this.#planWake();
   }
 
@@ -181,7 +185,7 @@ export class Connection {
     const wire = this.#there;
     const { model, random, factor } = wire;
     this.#leavesAt = wire.queue(now, bytes);
-    this.window.sent(bytes, now, wire.bytesPerMs < never);
+    this.window.sent(bytes, now);
     if (wire.isCut) last?.depart(undefined);
     else {
       let at = this.#leavesAt + (last?.lateMs ?? 0) + drawDelay(random, model.delay) * factor;
@@ -235,12 +239,12 @@ export class Connection {
     this.#phase = "closed";
     this.#answers.length = 0;
     this.#askAt = never;
-    this.window.broken();
+    this.window = new Window(limits);
   }
 
   #beat(at: number): void {
     const closesAt =
-      this.#outbox || this.#there.uplink.connections <= keptMax ? never : this.#usedAt + idleMs;
+      this.#outbox || this.#there.uplink.connections <= keptLinks ? never : this.#usedAt + unusedMs;
     if (at >= closesAt) return this.#close();
     const unseen = Math.floor((Math.min(this.#timeline.now, closesAt) - at) / askEveryMs);
     this.#askAt = at + askEveryMs * Math.max(1, unseen - heartbeatsMax + 1);
@@ -253,7 +257,7 @@ export class Connection {
     const leavesAt = Math.max(this.#leavesAt, askedAt + this.#there.waitMs(now));
     const arrivesAt = Math.max(this.#lastArrival, leavesAt + this.#there.drawLatency());
     this.window.asked(askedAt);
-    if (this.#isPassable) this.#expect(arrivesAt, 0);
+    if (this.#phase === "up" && this.#isPassable) this.#expect(arrivesAt, 0);
     this.#answers.push({ askedAt, at: arrivesAt + this.#back.waitMs(now) + this.#back.drawLatency() });
   }
 
@@ -274,8 +278,8 @@ export class Connection {
 
   #retry(at: number): void {
     this.#hasFailed = this.#phase === "opening";
-    if (!this.#outbox && at >= this.#usedAt + dialingMs) this.#close();
-    else this.#open(at + repeatMs);
+    const idleMs = this.#outbox ? 0 : at - this.#usedAt;
+    this.#open(at + (this.#hasFailed && idleMs >= unusedMs ? idleMs / 4 : repeatMs));
   }
 
   #accept(at: number): void {
@@ -283,12 +287,20 @@ export class Connection {
     const before = this.window.bytes;
     answers.shift();
     if (answers[0]) answers[0].at = Math.max(answers[0].at, at);
-    this.window.answered(at);
-    this.deliveredBytes += before - this.window.bytes;
+    const isHandshake =
+      this.#phase === "opening" && answers.length === 0 && this.#there.model.openingRoundTrips;
     this.#back.arrived(at, 0);
     this.#phase = "up";
     this.#hasFailed = false;
     this.#incarnation = this.#back.sender.incarnation;
+    if (isHandshake) {
+      // The first question precedes all data, so it measures the bare round trip.
+      this.window = new Window(limits);
+      return this.#ask(at);
+    }
+    this.window.answered(at);
+    this.deliveredBytes += before - this.window.bytes;
+    this.roundTripMs = this.window.pace.roundTripMs;
   }
 }
 

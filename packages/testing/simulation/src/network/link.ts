@@ -3,6 +3,9 @@ import type { Timeline } from "../time/timeline.ts";
 import { Connection } from "./connection.ts";
 import type { Wire } from "./wire.ts";
 
+/** The rates of two lanes add up if they were measured within this time. */
+const togetherMs = 500;
+
 /** What one process has for one peer: a connection for each lane that it has used. */
 export class Link {
   readonly wire: Wire;
@@ -68,23 +71,22 @@ export class Link {
     this.catchUp();
     const { now } = this.#timeline;
     const { arrivedAt, arrivedBytes } = this.reverse.wire;
-    let roundTripMs: number | undefined;
-    let bytesPerSecond: number | undefined;
-    let [queuedBytes, deliveredBytes] = [0, 0];
-    for (const connection of this.#connections) {
-      const { window } = connection;
-      const rate = window.bytesPerSecond(now);
-      if (rate !== undefined) bytesPerSecond = (bytesPerSecond ?? 0) + rate;
-      roundTripMs ??= window.roundTripMs;
-      queuedBytes += connection.queuedBytes;
-      deliveredBytes += connection.deliveredBytes;
-    }
+    const connections = this.#connections;
+    const paces = connections.map(({ window }) => window.pace);
+    const roundTrips = paces.map((pace) => pace.roundTripMs).filter((ms) => ms !== undefined);
+    const roundTripMs =
+      roundTrips.length > 0
+        ? Math.min(...roundTrips)
+        : (connections[0]?.roundTripMs ?? connections[1]?.roundTripMs);
+    const rates = Number.isFinite(this.wire.bytesPerMs) ? paces.flatMap((pace) => pace.rate(now) ?? []) : [];
+    const since = Math.max(...rates.map(({ at }) => at)) - togetherMs - 2 * (roundTripMs ?? 0);
+    const rate = rates.reduce((sum, { at, bytesPerSecond }) => (at < since ? sum : sum + bytesPerSecond), 0);
     return {
       silentMs: now - arrivedAt,
       roundTripMs,
-      bytesPerSecond,
-      queuedBytes,
-      deliveredBytes,
+      bytesPerSecond: rates.length > 0 ? rate : undefined,
+      queuedBytes: connections.reduce((sum, one) => sum + one.queuedBytes, 0),
+      deliveredBytes: connections.reduce((sum, one) => sum + one.deliveredBytes, 0),
       receivedBytes: arrivedBytes,
       isOpening: this.lanes.control?.isOpening ?? false,
     };

@@ -16,14 +16,20 @@ interface Queue {
   bytes: number;
   /** The bytes that the queue has sent in its turn. */
   turnBytes: number;
+  /** A queue that was not small stays so until it is empty. */
+  isSmall: boolean;
 }
 
 /** A queue is small up to this size. */
-export const smallBytes = 4_096;
+const smallBytesOf = (queue: Parcel["queue"]): number => (queue === undefined ? 65_536 : 4_096);
+/** Small queues may send so many pieces before another queue gets a turn. */
+const smallTurnsMax = 4;
 
-/** The messages that wait for one connection. Urgent messages and small queues go first. The others take turns, piece by piece. */
+/** The messages that wait for one connection. Small queues go first, and the others take turns, piece by piece. */
 export class Outbox {
   bytes = 0;
+  /** The bytes of small queues since the last turn of another one. */
+  #overtaken = 0;
   /** In the order of their turns. */
   readonly #queues = new Map<Parcel["queue"], Queue>();
 
@@ -32,15 +38,17 @@ export class Outbox {
   }
 
   get hasSmall(): boolean {
-    return this.#small !== undefined;
+    return this.#first(true) !== undefined;
   }
 
-  get #small(): Queue | undefined {
-    return this.#queues.get(undefined) ?? [...this.#queues.values()].find(({ bytes }) => bytes <= smallBytes);
+  #first(isSmall: boolean): Queue | undefined {
+    for (const queue of this.#queues.values()) if (queue.isSmall === isSmall) return queue;
+    return undefined;
   }
 
-  bytesOf(queue: Parcel["queue"]): number {
-    return this.#queues.get(queue)?.bytes ?? 0;
+  staysSmall(name: Parcel["queue"], bytes: number): boolean {
+    const queue = this.#queues.get(name);
+    return queue?.isSmall !== false && (queue?.bytes ?? 0) + bytes <= smallBytesOf(name);
   }
 
   has(channel: string): boolean {
@@ -48,18 +56,21 @@ export class Outbox {
   }
 
   add(parcel: Parcel): void {
-    const queue = this.#queues.get(parcel.queue) ?? { parcels: [], bytes: 0, turnBytes: 0 };
+    const queue = this.#queues.get(parcel.queue) ?? { parcels: [], bytes: 0, turnBytes: 0, isSmall: true };
     this.#queues.set(parcel.queue, queue);
+    queue.isSmall = this.staysSmall(parcel.queue, parcel.bytes);
     queue.parcels.push(parcel);
     queue.bytes += parcel.bytes;
     this.bytes += parcel.bytes;
   }
 
   /** Takes the next piece from an outbox that is not empty. */
-  take(bytesMax: number): { readonly bytes: number; readonly parcel: Parcel } {
-    const queue = this.#small ?? this.#queues.values().next().value!;
+  take(bytesMax: number, isWindowOpen = true): { readonly bytes: number; readonly parcel: Parcel } {
+    const isLargeDue = isWindowOpen && this.#overtaken >= smallTurnsMax * bytesMax;
+    const queue = this.#first(!isLargeDue) ?? this.#queues.values().next().value!;
     const parcel = queue.parcels[0]!;
     const bytes = Math.min(parcel.bytes, bytesMax);
+    this.#overtaken = queue.isSmall ? this.#overtaken + bytes : 0;
     parcel.bytes -= bytes;
     queue.bytes -= bytes;
     queue.turnBytes += bytes;
