@@ -17,6 +17,7 @@ export {
 } from "./health.ts";
 export type { Host } from "./host.ts";
 export { findJsonLoss, type JsonLossOptions } from "./json-loss.ts";
+export { allowingForLinks, LateAnswers } from "./late-answers.ts";
 export { fieldsOfError, type Log, type LogFields, type Logger, type LogLevel, openLog } from "./log.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";
 export { checkNode } from "./node-version.ts";

@@ -1,4 +1,5 @@
 import type { Cancel, Channel, Clock, NodeId, Wait } from "@coterie/ports";
+import type { LateAnswers } from "../late-answers.ts";
 import { CallTable } from "./call-table.ts";
 import { type Envelope, envelope, kinds, readBody } from "./envelope.ts";
 import {
@@ -16,14 +17,31 @@ const sweepMs = 4;
 /** The response time is measured for one call in this many. */
 const sampling = 16;
 
+/** The default timeout of a call with `silenceMs`. */
+const progressingMsMax = 600_000;
+
 export interface CallOptions extends Wait {
   /** The W3C trace context (`traceparent`) for the handler. */
   readonly trace?: string;
   /**
    * Repeats the call whenever this time passes without a response, until the deadline, in case a message was lost. The call may
-   * then be executed more than once, unless the method is served with `once`. Default: never.
+   * then be executed more than once, unless the method is served with `once`. The call is not repeated while a slow link
+   * still carries it or its response. Default: never.
    */
   readonly retryMs?: number;
+  /**
+   * Gives up after this time without a response, unless a slow link still carries the call or its response. `timeoutMs` then
+   * defaults to ten minutes. Default: only `timeoutMs` counts.
+   */
+  readonly silenceMs?: number;
+}
+
+/** A repeated check whether a call's response is overdue. */
+interface Check {
+  readonly everyMs: number;
+  at: number;
+  /** When the awaited request was sent. */
+  sentAt: number;
 }
 
 /** A pending call. The same object is the request's envelope, which saves an allocation for each call. */
@@ -35,20 +53,24 @@ interface Call extends Envelope {
   readonly deadline: number;
   readonly resolve: (response: unknown) => void;
   readonly reject: (reason: unknown) => void;
-  /** The retry interval and the time of the next retry. */
-  retry: { readonly everyMs: number; at: number } | undefined;
+  readonly sentAt: number;
+  retry: Check | undefined;
+  silence: Check | undefined;
   unwatch: (() => void) | undefined;
 }
 
 /** When the call must next be checked. */
-function dueAt({ deadline, retry }: Call): number {
-  return retry === undefined ? deadline : Math.min(deadline, retry.at);
+function dueAt({ deadline, retry, silence }: Call): number {
+  return Math.min(deadline, retry?.at ?? deadline, silence?.at ?? deadline);
 }
 
 export class Calls {
   readonly #self: NodeId;
   readonly #channel: Channel<Envelope>;
   readonly #clock: Clock;
+  readonly #late: LateAnswers;
+  /** The number of pending calls with a check. Without any, responses need not be recorded. */
+  #checked = 0;
   readonly #max: number;
   readonly #incarnation: number;
   readonly #timeoutMs: number;
@@ -59,7 +81,15 @@ export class Calls {
   roundTripMs = 0;
   #closed = false;
 
-  constructor(self: NodeId, channel: Channel<Envelope>, clock: Clock, max: number, timeoutMs: number) {
+  constructor(
+    self: NodeId,
+    channel: Channel<Envelope>,
+    clock: Clock,
+    max: number,
+    timeoutMs: number,
+    late: LateAnswers,
+  ) {
+    this.#late = late;
     this.#self = self;
     this.#channel = channel;
     this.#clock = clock;
@@ -84,7 +114,8 @@ export class Calls {
     if (this.#waiting.size >= this.#max) return Promise.reject(new TooManyCallsError(this.#max));
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const now = this.#clock.now();
-    const waitMs = options?.timeoutMs ?? this.#timeoutMs;
+    const waitMs =
+      options?.timeoutMs ?? (options?.silenceMs === undefined ? this.#timeoutMs : progressingMsMax);
     const call: Call = {
       kind: kinds.request,
       incarnation: this.#incarnation,
@@ -101,11 +132,13 @@ export class Calls {
       deadline: now + waitMs,
       resolve,
       reject,
-      retry: undefined,
+      sentAt: now,
+      retry: checkAfter(options?.retryMs, now),
+      silence: checkAfter(options?.silenceMs, now),
       unwatch: undefined,
     };
     try {
-      if (this.#channel.send(to, call)) this.#wait(call, now, signal, options?.retryMs);
+      if (this.#channel.send(to, call)) this.#wait(call, signal);
       else reject(new UnreachableError(to, method.name));
     } catch (error) {
       // The codec threw an error.
@@ -121,6 +154,7 @@ export class Calls {
     const call = this.#waiting.get(id);
     if (call === undefined || call.to !== from) return;
     this.#settle(call);
+    if (this.#checked > 0) this.#late.answered(from, call.sentAt, this.#clock.now());
     const { called, resolve, reject } = call;
     if (id % sampling === 0) this.#sample(call);
     if (kind === kinds.failure) {
@@ -142,9 +176,9 @@ export class Calls {
     for (const call of this.#waiting) this.#giveUp(call, new TransportClosedError(this.#self));
   }
 
-  #wait(call: Call, now: number, signal: AbortSignal | undefined, retryMs: number | undefined): void {
+  #wait(call: Call, signal: AbortSignal | undefined): void {
     this.#waiting.add(call);
-    if (retryMs !== undefined) call.retry = { everyMs: retryMs, at: now + retryMs };
+    if (call.retry || call.silence) this.#checked++;
     if (signal !== undefined) {
       const abort = (): void => this.#giveUp(call, signal.reason);
       signal.addEventListener("abort", abort, { once: true });
@@ -155,6 +189,7 @@ export class Calls {
 
   #settle(call: Call): void {
     this.#waiting.delete(call);
+    if (call.retry || call.silence) this.#checked--;
     call.unwatch?.();
   }
 
@@ -166,9 +201,9 @@ export class Calls {
   }
 
   /** Smooths the response time like TCP (RFC 6298). */
-  #sample({ deadline, waitMs }: Call): void {
+  #sample({ sentAt, waitMs }: Call): void {
     if (waitMs === Number.POSITIVE_INFINITY) return;
-    const tripMs = this.#clock.now() - (deadline - waitMs);
+    const tripMs = this.#clock.now() - sentAt;
     this.roundTripMs = this.roundTripMs === 0 ? tripMs : this.roundTripMs * 0.875 + tripMs * 0.125;
   }
 
@@ -181,21 +216,37 @@ export class Calls {
   #sweep(): void {
     const now = this.#clock.now();
     let next = Number.POSITIVE_INFINITY;
+    // Nothing is sent during the checks, because the channel would then look busy.
+    const expired: Call[] = [];
+    const repeated: Call[] = [];
     for (const call of this.#waiting) {
-      if (call.deadline <= now) {
-        this.#giveUp(call, new CallTimeoutError(call.to, call.called.name, call.waitMs));
-        continue;
+      if (call.deadline <= now || this.#isOverdue(call.to, call.silence, now)) expired.push(call);
+      else {
+        if (this.#isOverdue(call.to, call.retry, now)) repeated.push(call);
+        next = Math.min(next, dueAt(call));
       }
-      const { retry } = call;
-      if (retry !== undefined && retry.at <= now) {
-        this.#channel.send(call.to, call);
-        retry.at = now + retry.everyMs;
-      }
-      next = Math.min(next, dueAt(call));
+    }
+    for (const call of expired) {
+      const waitedMs = call.deadline <= now ? call.waitMs : Math.round(now - call.sentAt);
+      this.#giveUp(call, new CallTimeoutError(call.to, call.called.name, waitedMs));
+    }
+    for (const call of repeated) {
+      this.#channel.send(call.to, call);
+      call.retry!.sentAt = now;
     }
     this.#sweepAt = Number.POSITIVE_INFINITY;
     if (next < Number.POSITIVE_INFINITY) this.#armSweep(Math.max(next, now + sweepMs));
   }
+
+  #isOverdue(to: NodeId, check: Check | undefined, now: number): boolean {
+    if (check === undefined || now < check.at) return false;
+    check.at = now + check.everyMs;
+    return !this.#late.mayArrive(to, check.sentAt, check.everyMs, now);
+  }
+}
+
+function checkAfter(everyMs: number | undefined, now: number): Check | undefined {
+  return everyMs === undefined ? undefined : { everyMs, at: now + everyMs, sentAt: now };
 }
 
 /** Rounds up to milliseconds. 0 means no timeout, and is also sent for timeouts that do not fit in 32 bits (49 days). */

@@ -1,4 +1,5 @@
 import type { Clock, NodeId, Transport } from "@coterie/ports";
+import { LateAnswers } from "../late-answers.ts";
 import { type CallOptions, Calls } from "./calls.ts";
 import { envelopeCodec, kinds } from "./envelope.ts";
 import { InvalidOptionError } from "./errors.ts";
@@ -56,7 +57,14 @@ export function createRpc({ transport, clock }: RpcDependencies, options: RpcOpt
   for (const [name, value] of Object.entries({ timeoutMs, callsMax, servingMax, answersMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
   const channel = transport.open(options.channel ?? "rpc", envelopeCodec);
-  const calls = new Calls(transport.id, channel, clock, callsMax, timeoutMs);
+  const calls = new Calls(
+    transport.id,
+    channel,
+    clock,
+    callsMax,
+    timeoutMs,
+    new LateAnswers(transport, channel),
+  );
   const server = new Server(channel, clock, servingMax, answersMax);
   channel.receive((from, envelope) => {
     if (envelope.kind === kinds.request) server.request(from, envelope);

@@ -6,7 +6,7 @@ import { release } from "../wire/release.ts";
 export interface IncomingBounds {
   /** The bytes of one stream that may be in flight or waiting to be read. Default: 1 MiB. */
   readonly windowBytes: number;
-  /** After this time without a message from the other end, a stream is resumed or ended. Default: 5,000 ms. */
+  /** After this time without a message from the other end, a stream is resumed or ended, unless the link is busy with it. Default: 5,000 ms. */
   readonly silenceMs: number;
   /** How many times in a row a stream may be resumed without receiving a new byte. Default: 5. */
   readonly resumesMax: number;
@@ -21,6 +21,8 @@ export interface IncomingParts extends IncomingBounds {
   open(offset: number, credit: number): number;
   credit(id: number, credit: number): void;
   cancel(id: number): void;
+  /** Whether the next bytes may be on their way, although none have arrived since this time. */
+  mayArrive(since: number): boolean;
 }
 
 /** The reading end of a stream. It holds at most one window of bytes, and resumes the stream if a message was lost. */
@@ -50,7 +52,7 @@ export class IncomingStream {
 
   start(): void {
     this.#id = this.#parts.open(this.#received, this.#credit);
-    this.#watch();
+    this.#watch(this.#heardAt);
   }
 
   /** Handles a message from the writer. Messages for earlier attempts are ignored. */
@@ -133,15 +135,18 @@ export class IncomingStream {
   }
 
   /** Resumes the stream if the writer is silent, unless the reader is behind: the writer may then be waiting for credit. */
-  #watch(): void {
+  #watch(from: number): void {
     const { silenceMs } = this.#parts;
-    this.#cancelWake = this.#parts.clock.wake(this.#heardAt + silenceMs, () => {
+    this.#cancelWake = this.#parts.clock.wake(from + silenceMs, () => {
       if (this.#done) return;
       const now = this.#parts.clock.now();
       const readerIsSlow = this.#read < this.#received;
       if (readerIsSlow) this.#heardAt = now;
-      else if (now >= this.#heardAt + silenceMs) this.#resume();
-      if (!this.#done) this.#watch();
+      else if (now >= this.#heardAt + silenceMs) {
+        if (this.#parts.mayArrive(this.#heardAt)) return this.#watch(now);
+        this.#resume();
+      }
+      if (!this.#done) this.#watch(this.#heardAt);
     });
   }
 }

@@ -1,6 +1,7 @@
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
+import type { LateAnswers } from "../late-answers.ts";
 import { failureOf } from "../rpc/failure.ts";
 
 /** A message whose fields all have their defaults. */
@@ -23,6 +24,7 @@ export interface OutgoingParts {
   readonly id: number;
   readonly chunkBytes: number;
   readonly silenceMs: number;
+  readonly late: LateAnswers;
 }
 
 /** The writing end of a stream. It sends no more bytes than the reader has granted credit for. */
@@ -84,14 +86,17 @@ export class OutgoingStream {
     return channel.send(to, message);
   }
 
-  /** Waits for credit, and ends the stream if the reader grants none for `silenceMs`. */
+  /** Waits for credit, and ends the stream if the reader grants none for `silenceMs` after the bytes have arrived. */
   async #moreCredit(wanted: number): Promise<void> {
-    const { clock, silenceMs } = this.#parts;
+    const { clock, silenceMs, late, to } = this.#parts;
+    const since = clock.now();
     while (this.#credit < wanted && !this.#abort.signal.aborted) {
       let cancel: Cancel = () => {};
       await new Promise<void>((resolve) => {
         this.#creditGrown = resolve;
-        cancel = clock.wake(clock.now() + silenceMs, () => this.cancel());
+        cancel = clock.wake(clock.now() + silenceMs, () =>
+          late.mayArrive(to, since, silenceMs, clock.now()) ? resolve() : this.cancel(),
+        );
       });
       this.#creditGrown = undefined;
       cancel();

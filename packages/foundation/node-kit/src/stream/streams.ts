@@ -1,6 +1,7 @@
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
+import { LateAnswers } from "../late-answers.ts";
 import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../rpc/errors.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
 import { emptyMessage, OutgoingStream, type StreamSource } from "./outgoing.ts";
@@ -42,6 +43,9 @@ export interface Streams extends Disposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
+/** A reader's messages overtake the streams that its own node writes. */
+const urgent = { urgent: true } as const;
+
 /** Opens the channel for streams. A transport can open each channel name only once at a time. */
 export function createStreams(
   { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
@@ -62,6 +66,7 @@ export function createStreams(
     );
 
   const channel = transport.open(options.channel ?? "stream", StreamMessage, { lane: "bulk", lend: true });
+  const late = new LateAnswers(transport, channel);
   const sources = new Map<string, StreamSource>();
   const outgoing = new Map<string, OutgoingStream>();
   const incoming = new Map<number, { from: NodeId; stream: IncomingStream }>();
@@ -77,7 +82,7 @@ export function createStreams(
     if (outgoing.size >= outgoingMax)
       return refuse("ERR_OVERLOADED", `${outgoingMax} streams are being read`);
     const key = `${from} ${id}`;
-    const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs });
+    const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs, late });
     outgoing.set(key, stream);
     void withoutContext(() => stream.run(source, offset)).then(() => outgoing.delete(key));
   };
@@ -100,7 +105,7 @@ export function createStreams(
     if (closed) throw new TransportClosedError(transport.id);
     signal?.throwIfAborted();
     const say = (fields: Partial<StreamMessage>): void =>
-      void channel.send(from, { ...emptyMessage, ...fields });
+      void channel.send(from, { ...emptyMessage, ...fields }, urgent);
     const ids: number[] = [];
     const bounds = { windowBytes, silenceMs, resumesMax };
     const stream = new IncomingStream(offset, {
@@ -115,6 +120,7 @@ export function createStreams(
         say({ kind: StreamKind.OPEN, id, name, offset: at, credit });
         return id;
       },
+      mayArrive: (since) => late.mayArrive(from, since, silenceMs, clock.now()),
       credit: (id, credit) => say({ kind: StreamKind.CREDIT, id, credit }),
       cancel(id) {
         incoming.delete(id);

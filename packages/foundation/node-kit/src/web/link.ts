@@ -1,3 +1,4 @@
+import { Patience } from "../patience.ts";
 import { ORIGIN_COOKIE, POLICY, WRONG_ORIGIN } from "./handshake.ts";
 
 const PING_MS = 20_000;
@@ -67,6 +68,9 @@ export class WebSocketLink {
   /** Cancels the next ping, or the deadline for a connection or an answer. */
   #cancelTimer: (() => void) | undefined;
   #isPinging = false;
+  /** A browser does not show a message that has arrived in part, so a slow download looks like a dead connection. */
+  readonly #patience = new Patience(ANSWER_MS);
+  #pingedAt = 0;
   /** Number of tries since a connection was last open. */
   #failures = 0;
   #answersHttp = false;
@@ -134,6 +138,7 @@ export class WebSocketLink {
     this.#setTimer(CONNECT_MS, () => this.reconnect());
     socket.onopen = () => this.#opened(socket);
     socket.onmessage = ({ data }) => {
+      if (this.#isPinging) this.#patience.succeeded(Date.now() - this.#pingedAt);
       this.#schedulePing();
       this.#diagnose(undefined);
       this.#settings.received(data);
@@ -174,6 +179,7 @@ export class WebSocketLink {
   ping(): void {
     if (this.#isPinging) return;
     this.#isPinging = true;
+    this.#pingedAt = Date.now();
     this.#settings.sendPing();
     this.#awaitAnswer();
   }
@@ -181,11 +187,11 @@ export class WebSocketLink {
   /** On a slow network, the ping waits behind other data. The connection is alive as long as that data is leaving. */
   #awaitAnswer(): void {
     const unsent = this.#settings.unsentBytes();
-    this.#setTimer(ANSWER_MS, () =>
-      this.#settings.unsentBytes() < unsent - this.#settings.progressBytes
-        ? this.#awaitAnswer()
-        : this.reconnect(),
-    );
+    this.#setTimer(this.#patience.ms, () => {
+      if (this.#settings.unsentBytes() < unsent - this.#settings.progressBytes) return this.#awaitAnswer();
+      this.#patience.expired();
+      this.reconnect();
+    });
   }
 
   #setTimer(ms: number, run: () => void): void {

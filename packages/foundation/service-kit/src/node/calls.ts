@@ -1,6 +1,6 @@
 // The calls that nodes make to each other about their groups. They are rare, so they use JSON.
-import type { Host, NodeId, Wait } from "@coterie/host";
-import { createRpc, jsonCodec, type Method, type Rpc } from "@coterie/transport";
+import type { Host, NodeId } from "@coterie/host";
+import { type CallOptions, createRpc, jsonCodec, type Method, type Rpc } from "@coterie/transport";
 import { type GroupStatus, type OpenGroups, statusOfAll } from "./groups.ts";
 
 /** What a node has reported about itself. */
@@ -51,7 +51,7 @@ export function serveGroups(rpc: Rpc, groups: OpenGroups, elsewhere?: () => Node
 export async function collectReports(
   rpc: Rpc,
   nodes: readonly NodeId[],
-  wait: Wait,
+  wait: CallOptions,
 ): Promise<Map<NodeId, NodeReport>> {
   const calls = await Promise.allSettled(nodes.map((id) => rpc.call(id, report, null, wait)));
   wait.signal?.throwIfAborted();

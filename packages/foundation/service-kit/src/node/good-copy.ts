@@ -65,7 +65,7 @@ async function othersHaveMajority({
   others,
   signal,
 }: GoodCopySearch): Promise<boolean> {
-  const wait = { signal, timeoutMs: answerMs };
+  const wait = { signal, silenceMs: answerMs };
   const reports = [...(await collectReports(rpc, others(), wait))];
   const reported = needsAll ? reports.flatMap(([, { groups }]) => Object.keys(groups)) : [];
   const confirmations = [...new Set([group, ...reported])].map((name) => {
