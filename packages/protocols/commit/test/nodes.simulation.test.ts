@@ -12,3 +12,4 @@ import "./suite.simulation.cases.ts";
 import "./three-phase.simulation.cases.ts";
 import "./timeline.simulation.cases.ts";
 import "./tree.simulation.cases.ts";
+import "./slow-links.simulation.cases.ts";

@@ -262,3 +262,18 @@ test("a document of 4 MiB reaches all replicas at 10 % message loss, each from a
   // 64 parts for each of the two replicas, plus lost and duplicated ones.
   t.true(parts < 1.7 * 128, `${parts} parts`);
 });
+
+test("a long text crosses a link of 0.25 Mbit/s with few repeated parts", async (t) => {
+  const start = (host, all) => {
+    const text = createText({ replica: host.id });
+    if (host.id === "n1")
+      text.insert(0, Array.from({ length: 60_000 }, () => host.random.float().toString(36)).join(""));
+    const channel = host.transport.open("text", bytesCodec);
+    const peers = all.filter((id) => id !== host.id);
+    return { text, exchange: createAntiEntropy(host, { channel, source: sequenceSource(text), peers }) };
+  };
+  const world = new World({ seed: 1, nodes: 2, network: { bytesPerMs: 31 }, start });
+  t.true(await world.until(() => world.node("n2")?.text.length > 0, 40_000));
+  const { partsSent, partsRepeated } = world.node("n1").exchange.metrics();
+  t.true(partsSent > 5 && partsRepeated <= 1, `${partsRepeated} of ${partsSent}`);
+});

@@ -47,7 +47,7 @@ export interface DhtOptions<Value> {
   readonly zoneOf?: (id: NodeId) => string;
   /** Default timeout for calls. Default: 10,000. */
   readonly timeoutMs?: number;
-  /** How long to wait for a node's reply before asking another node. Default: 200. */
+  /** How long to wait for a node's reply before asking another node. A long or busy link gets more time. Default: 200. */
   readonly requestTimeoutMs?: number;
   /** How often to poll the `members` function. Default: 200. */
   readonly membersIntervalMs?: number;

@@ -8,3 +8,4 @@ import "./multicast.simulation.cases.ts";
 import "./survival.simulation.cases.ts";
 import "./table.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
+import "./slow-links.simulation.cases.ts";

@@ -15,10 +15,11 @@ export class Nodes {
   hanging = new Set<string>();
   world: World<Cluster>;
 
-  constructor(seed, ids) {
+  constructor(seed, ids, network = {}) {
     this.world = new World({
       seed,
       nodes: ids,
+      network,
       start: async (host) => {
         host.warn = (text) => this.warnings.push(text);
         host.health = new NodeHealth({ clock: host.clock, warn: host.warn });

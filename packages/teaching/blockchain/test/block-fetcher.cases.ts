@@ -21,7 +21,7 @@ function fetcherOf() {
     overdue: (at, triesMax = 2) => heightsOf(fetcher.overdue(at, triesMax)).sort((a, b) => a - b),
     receive(height) {
       const ready = heightsOf(
-        fetcher.receive(hashAt(height), hashAt(height - 1), none).map(({ hash }) => hash),
+        fetcher.receive(hashAt(height), hashAt(height - 1), none, 0).map(({ hash }) => hash),
       );
       for (const each of ready) stored.add(hashAt(each));
       return ready;

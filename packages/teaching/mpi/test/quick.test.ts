@@ -13,3 +13,4 @@ import "./operators.cases.ts";
 import "./peer-link.cases.ts";
 import "./random-programs.cases.ts";
 import "./records.cases.ts";
+import "./slow-links.simulation.cases.ts";

@@ -13,3 +13,4 @@ import "./simulate.cases.ts";
 import "./world.cases.ts";
 import "./collection-sizes.cases.ts";
 import "./workloads.cases.ts";
+import "./slow-calls.cases.ts";

@@ -75,12 +75,12 @@ const methods = {
 const PAGE_MAX = 100;
 /** Longer updates are sent as streams, which do not delay other messages. */
 const SHORT_BYTES_MAX = 16_384;
-/** A stream can be started and resumed for this long. */
+/** A stream can be started for this long, and resumed for this long after its last reader has stopped. */
 const OFFER_MS = 30_000;
 const OFFERS_MAX = 64;
 /** How often a call checks that its server is still a peer. */
 const RECHECK_MS = 500;
-const callOptions = { timeoutMs: 30_000, retryMs: 500 };
+const callOptions = { silenceMs: 30_000, retryMs: 500 };
 
 /** The requests by which servers copy documents from each other. Only peers get an answer. */
 export class PeerCalls {
@@ -227,8 +227,14 @@ export class PeerCalls {
   #offer(peer: string, bytes: Uint8Array): string {
     const { clock } = this.#host;
     const name = `${this.#process}.${++this.#lastOffer}`;
-    const offer = this.#streams.offer(name, (offset, { from }) => {
+    let readers = 0;
+    const offer = this.#streams.offer(name, (offset, { from, signal }) => {
       if (from !== peer) throw new Error(`This stream is not for ${from}.`);
+      readers++;
+      cancel();
+      signal.addEventListener("abort", () => {
+        if (--readers === 0 && this.#offers.has(withdraw)) cancel = withdrawLater();
+      });
       return [bytes.subarray(offset)];
     });
     const withdraw = (): void => {
@@ -236,7 +242,8 @@ export class PeerCalls {
       offer[Symbol.dispose]();
       this.#offers.delete(withdraw);
     };
-    const cancel = clock.wake(clock.now() + OFFER_MS, withdraw);
+    const withdrawLater = (): (() => void) => clock.wake(clock.now() + OFFER_MS, withdraw);
+    let cancel = withdrawLater();
     this.#offers.add(withdraw);
     const [oldest] = this.#offers;
     if (this.#offers.size > OFFERS_MAX) oldest!();

@@ -50,6 +50,7 @@ export class Peers {
     const exchange = createAntiEntropy(this.#host, {
       channel: {
         send: (to, message) => this.#send(to, EXCHANGE, shared.name, (writer) => writer.raw(message)),
+        isTransferring: (peer) => this.#channel?.isTransferring?.(peer) ?? false,
         receive: (receiver) => {
           synced.receive = receiver;
         },

@@ -12,6 +12,17 @@ export class Alarm {
   }
 }
 
+export interface Pace {
+  readonly resendIntervalMs: number;
+  /** Returns the longest round trip to the nodes that this node works with. */
+  readonly roundTripMs?: () => number;
+}
+
+/** How long to wait for a reply. A decision takes two round trips, and must not be mistaken for a failed coordinator. */
+export function intervalOf({ resendIntervalMs, roundTripMs }: Pace): number {
+  return Math.max(resendIntervalMs, 2 * (roundTripMs?.() ?? 0));
+}
+
 /** Schedules retries with growing pauses, so that a peer that is down for a long time receives few messages. */
 export class Backoff {
   readonly #intervalMs: number;

@@ -7,6 +7,7 @@ import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { CoordinatorNode } from "./coordinator-node.ts";
 import { subordinateName } from "./subordinate.ts";
+import { Partners } from "./partners.ts";
 
 /** Serial numbers reserved for each start of a node, so that no number is reused. */
 const serialsPerStart = 2 ** 31;
@@ -40,12 +41,14 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
   // If the disk was wiped, the epoch starts again at 1. The random part keeps incarnations distinct even then.
   const incarnation = (host.random.uint32() % 2 ** 31) * 2 ** 21 + host.epoch;
   const skipped = (nextOpening(host, "commit").number * serialsPerOpening) % (serialsPerStart / 2);
+  const partners = new Partners(host);
   const core = new CommitCore(
     {
       node: host.id,
       log: log.name,
       firstSerial: host.epoch * serialsPerStart + skipped,
       resendIntervalMs: chosen.resendIntervalMs,
+      roundTripMs: () => partners.roundTripMs,
       alone: new Set(participants.filter((one) => one.commitAlone !== undefined).map(({ name }) => name)),
       undelivered: [...log.commits.values()],
       incarnation,
@@ -66,7 +69,7 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
   );
   const node: CoordinatorNode = new CoordinatorNode(host, chosen, {
     core,
-    channel,
+    channel: partners.watching(channel),
     log,
     incarnation,
     decisionLog,

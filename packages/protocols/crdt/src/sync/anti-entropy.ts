@@ -77,6 +77,7 @@ export function createAntiEntropy(host: SyncHost, options: AntiEntropyOptions): 
 
 class Exchange implements AntiEntropy {
   readonly #host: SyncHost;
+  readonly #channel: BytesChannel;
   readonly #messages: LongMessages;
   readonly #source: SyncSource;
   readonly #intervalMs: number;
@@ -104,6 +105,7 @@ class Exchange implements AntiEntropy {
   constructor(host: SyncHost, options: AntiEntropyOptions) {
     checkOptions(options, OPTIONS);
     this.#host = host;
+    this.#channel = options.channel;
     this.#source = options.source;
     this.#intervalMs = checkDuration("intervalMs", options.intervalMs ?? 1_000);
     this.#pushDelayMs = checkDuration("pushDelayMs", options.pushDelayMs ?? 20, 0);
@@ -193,7 +195,8 @@ class Exchange implements AntiEntropy {
 
   #ask(peer: string, state: Peer, now: number): void {
     // The data that is arriving may be all that is missing. If another peer were asked, it would send the same data again.
-    if (this.#messages.receiving()) {
+    const isAwaited = state.overdueMs !== undefined || state.unanswered > 0;
+    if (this.#messages.receiving() || (isAwaited && this.#channel.isTransferring?.(peer))) {
       state.nextMs = now + this.#intervalMs / 4;
       return;
     }

@@ -4,6 +4,8 @@ export interface BytesChannel {
   send(to: string, message: Uint8Array): boolean;
   /** Sets the receiver; there can be only one. The receiver may keep the messages, because their bytes are not reused. */
   receive(receiver: (from: string, message: Uint8Array) => void): void;
+  /** Whether a slow link still carries messages to or from this peer. Meanwhile, nothing is sent again or given up. */
+  isTransferring?(peer: string): boolean;
 }
 
 /** A clock and a random generator, as every `Host` has. */

@@ -60,6 +60,7 @@ export class DhtCore implements TableCore<DhtMessage> {
       attempts: 1,
       late: lateMax,
       after: options.after,
+      lateAnswers: options.lateAnswers,
       send: (to, number, kind) => this.#send(to, number, kind),
     });
     this.#rebalancer = new Rebalancer(options, this.replica, this.#placement, this.#requests, {

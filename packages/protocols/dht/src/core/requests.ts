@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { LateAnswers, NodeId } from "@coterie/host";
 
 /** Called with the reply, or with undefined after the last timeout. A late reply may still follow. */
 type Settle<Answer> = (answer: Answer | undefined, now: number) => void;
@@ -20,6 +20,7 @@ interface Open<Question, Answer> {
   readonly patience: Patience;
   /** Number of timeouts that have passed. */
   readonly waited: number;
+  readonly askedAt: number;
   readonly dueAt: number;
 }
 
@@ -31,6 +32,8 @@ export interface RequestsOptions<Question> {
   readonly late?: number;
   /** Request numbers start after this one, so that replies to an earlier process of this node are not accepted. */
   readonly after: number;
+  /** A timeout does not count while a slow link carries the request or its reply. */
+  readonly lateAnswers?: LateAnswers | undefined;
   readonly send: (to: NodeId, number: number, question: Question) => void;
 }
 
@@ -54,7 +57,15 @@ export class Requests<Question, Answer> {
   ask(to: NodeId, question: Question, now: number, settle: Settle<Answer>, more?: Patience): void {
     const { attempts, timeoutMs, late = 0 } = this.#options;
     const patience = more ?? { attempts, waits: 1, late };
-    this.#send(++this.#last, { to, question, settle, patience, waited: 0, dueAt: now + timeoutMs });
+    this.#send(++this.#last, {
+      to,
+      question,
+      settle,
+      patience,
+      waited: 0,
+      askedAt: now,
+      dueAt: now + timeoutMs,
+    });
   }
 
   /** Handles a reply. Unexpected replies are ignored. */
@@ -62,14 +73,20 @@ export class Requests<Question, Answer> {
     const open = this.#open.get(number);
     if (open?.to !== from) return;
     this.#open.delete(number);
+    this.#options.lateAnswers?.answered(from, open.askedAt, now);
     open.settle(answer, now);
   }
 
   advance(now: number): void {
-    const dueAt = now + this.#options.timeoutMs;
+    const { timeoutMs, lateAnswers } = this.#options;
+    const dueAt = now + timeoutMs;
     for (const [number, open] of this.#open) {
       if (open.dueAt > now) return;
       this.#open.delete(number);
+      if (lateAnswers?.mayArrive(open.to, open.askedAt, timeoutMs, now)) {
+        this.#open.set(number, { ...open, dueAt });
+        continue;
+      }
       const { attempts, waits, late } = open.patience;
       const next = { ...open, waited: open.waited + 1, dueAt };
       const isOver = next.waited >= attempts * waits;

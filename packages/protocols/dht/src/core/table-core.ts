@@ -1,5 +1,5 @@
 import type { HybridClock } from "@coterie/clocks";
-import type { Core, NodeId } from "@coterie/host";
+import type { Core, LateAnswers, NodeId } from "@coterie/host";
 import type { Contact, DhtRecord } from "../gen/dht.ts";
 import type { QuorumCall } from "./calls/quorum-call.ts";
 import type { Identifier } from "./identifiers.ts";
@@ -22,6 +22,7 @@ export interface TableCoreOptions extends ReplicaOptions {
   readonly clock: HybridClock;
   /** Request numbers start after this one: see `Requests`. */
   readonly after: number;
+  readonly lateAnswers?: LateAnswers;
   /** The records found on disk. */
   readonly found: readonly DhtRecord[];
 }

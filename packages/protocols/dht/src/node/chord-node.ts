@@ -1,12 +1,13 @@
 import {
   type Channel,
-  type Chosen,
   chooseOptions,
-  type Driver,
+  type Chosen,
   drive,
+  type Driver,
   type Host,
-  type NodeId,
+  LateAnswers,
   nextOpening,
+  type NodeId,
   OptionError,
   processIdOf,
   TimeoutError,
@@ -66,6 +67,8 @@ class ChordNode implements Ring {
       after: host.epoch * 2 ** 31 + processIdOf(nextOpening(host, `chord:${name}`)),
       founders: this.#founders(self),
       seeds: known,
+      // A ring's messages are small, so only the round trips matter.
+      lateAnswers: new LateAnswers(host.transport, {}),
     });
     const channel = host.transport.open(`chord:${name}`, chordCodec(successors));
     this.#driver = drive<ChordMessage, never, ChordOwn>(host, {

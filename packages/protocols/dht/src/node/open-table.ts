@@ -7,6 +7,7 @@ import {
   guarded,
   type Host,
   journalExtent,
+  LateAnswers,
   nextOpening,
   processIdOf,
 } from "@coterie/host";
@@ -90,6 +91,7 @@ export async function openTable<Value, Message extends TableMessage>(
     // An expiry time is only found after "#" and digits, so a later opening adds its number in that form.
     writer: `${host.id}#${host.epoch}${opening.number > 0 ? `#${opening.number}` : ""}`,
     batchBytesMax,
+    lateAnswers: new LateAnswers(host.transport, channel),
     after: host.epoch * 2 ** 31 + processIdOf(opening),
     wall,
     clock: createHybridClock(host.clock, { last: latestOf(found), driftMaxMs: Number.POSITIVE_INFINITY }),

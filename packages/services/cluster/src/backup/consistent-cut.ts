@@ -1,4 +1,4 @@
-import type { Deadline, NodeId } from "@coterie/host";
+import { allowingForLinks, type Deadline, type Host, type NodeId } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/node";
@@ -11,9 +11,15 @@ const pauseMs = 1_000;
 const answerMs = 3_000;
 
 export interface CutParts {
+  readonly host: Host;
   readonly rpc: Rpc;
   readonly raft: RaftGroupsHandle;
   readonly groups: OpenGroups;
+}
+
+/** Lengthens the time limit of a step for distant voters. */
+function limitOf({ host, groups }: Pick<CutParts, "host" | "groups">, ms: number): number {
+  return allowingForLinks(host.transport, groups.get(recordGroup)!.status().voters, ms, 4);
 }
 
 /** The states of groups at one moment. */
@@ -46,16 +52,17 @@ export async function copyGroups(
 }
 
 async function tryToCopy(
-  { rpc, raft, groups }: CutParts,
+  parts: CutParts,
   names: readonly string[],
   deadline: Deadline,
   copies: Map<string, StateCopy>,
 ): Promise<void> {
-  await Promise.all(names.map((name) => groups.get(name)!.barrier(deadline.rest(answerMs))));
-  const { leader, confirm } = await commonLeader({ rpc, groups }, names, deadline);
+  const { rpc, raft, groups } = parts;
+  await Promise.all(names.map((name) => groups.get(name)!.barrier(deadline.rest(limitOf(parts, answerMs)))));
+  const { leader, confirm } = await commonLeader(parts, names, deadline);
   const pauses = names.map((name) => raft.pause(name));
   try {
-    const paused = deadline.step(pauseMs);
+    const paused = deadline.step(limitOf(parts, pauseMs));
     const status = await rpc.call(leader, report, null, paused.rest());
     const copying = names.map(async (name, i) => {
       const copy = await pauses[i]!.copyAt(status[name]!.commitIndex);
@@ -71,7 +78,7 @@ async function tryToCopy(
 
 /** The commit indexes that these groups had at one moment. Makes one try, and throws if the leaders change. */
 export async function commitIndexes(
-  parts: Pick<CutParts, "rpc" | "groups">,
+  parts: Omit<CutParts, "raft">,
   names: readonly string[],
   deadline: Deadline,
 ): Promise<Map<string, number>> {
@@ -84,32 +91,35 @@ export async function commitIndexes(
         role === "leader" && members[i]!.inspect().log.term(commitIndex) === term,
     )
   ) {
-    await Promise.all(members.map((member) => member.verifyLeader(deadline.rest(answerMs))));
+    await Promise.all(members.map((member) => member.verifyLeader(deadline.rest(limitOf(parts, answerMs)))));
     if (members.some((member, i) => member.status().term !== own[i]!.term))
       throw new Error("The leader has changed.");
     return new Map(names.map((name, i) => [name, own[i]!.commitIndex]));
   }
   const { leader, confirm } = await commonLeader(parts, names, deadline);
-  const status = await parts.rpc.call(leader, report, null, deadline.rest(answerMs));
+  const status = await parts.rpc.call(leader, report, null, deadline.rest(limitOf(parts, answerMs)));
   await confirm();
   return new Map(names.map((name) => [name, status[name]!.commitIndex]));
 }
 
 /** Moves the leaders of these groups to one node. `confirm` throws unless that node has led them all the time since. */
 async function commonLeader(
-  { rpc, groups }: Pick<CutParts, "rpc" | "groups">,
+  parts: Omit<CutParts, "raft">,
   names: readonly string[],
   deadline: Deadline,
 ): Promise<{ readonly leader: NodeId; readonly confirm: () => Promise<void> }> {
+  const { rpc, groups } = parts;
   const leaders = names.map((name) => groups.get(name)!.status().leader);
   // Backups on several nodes must choose the same leader.
   const leader = new Set(leaders).size === 1 ? leaders[0] : groups.get(recordGroup)!.status().leader;
   if (!leader) throw new Error("The cluster has no leader.");
-  await Promise.all(names.map((name) => moveLeader(rpc, groups, name, leader, deadline.step(answerMs))));
+  await Promise.all(
+    names.map((name) => moveLeader(rpc, groups, name, leader, deadline.step(limitOf(parts, answerMs)))),
+  );
   // A new leader's commit index is only complete once it has committed an entry of its own term.
-  const terms = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
+  const terms = await rpc.call(leader, confirmLeader, names, deadline.rest(limitOf(parts, answerMs)));
   const confirm = async (): Promise<void> => {
-    const later = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
+    const later = await rpc.call(leader, confirmLeader, names, deadline.rest(limitOf(parts, answerMs)));
     if (terms.some((term, i) => term !== later[i])) throw new Error("The leader has changed.");
   };
   return { leader, confirm };

@@ -8,9 +8,8 @@ import { values } from "@coterie/state-machine";
 import { bytesCodec, type Codec, type Method, type Rpc } from "@coterie/transport";
 import { discard } from "./consistent-cut.ts";
 
-/** Writes wait at most this long if the other leaders, or the node that has asked, do not answer. */
+/** Writes wait at most this long, and two round trips, if the other leaders, or the node that has asked, do not answer. */
 export const holdMs = 250;
-export const answerMs = 3_000;
 /** Copies are released once their reader has been silent for this long. */
 export const keepMs = 60_000;
 export const pieceBytes: number = 2 ** 20;
@@ -30,6 +29,8 @@ export interface HoldRequest {
   readonly names: readonly string[];
   /** Without an id, the leader only reports its logs. */
   readonly id?: string;
+  /** How long the leader waits for the release. Earlier releases leave it out. */
+  readonly forMs?: number;
   readonly copies?: boolean;
   readonly known?: Readonly<Record<string, number>>;
 }
@@ -164,7 +165,7 @@ export class CutServer implements Disposable {
     return cut;
   }
 
-  #hold({ names, id, copies, known = {} }: HoldRequest): Record<string, LogMark> {
+  #hold({ names, id, copies, known = {}, forMs = holdMs }: HoldRequest): Record<string, LogMark> {
     const marks: Record<string, LogMark> = {};
     const held = new Map<string, HeldGroup>();
     if (id !== undefined) this.#end(id);
@@ -183,7 +184,7 @@ export class CutServer implements Disposable {
     }
     if (held.size > 0) {
       this.#cuts.set(id!, { groups: held, cancel: () => {} });
-      this.#endIn(id!, holdMs);
+      this.#endIn(id!, forMs);
     }
     return marks;
   }
@@ -192,7 +193,7 @@ export class CutServer implements Disposable {
     const { groups } = this.#cut(id);
     for (const group of groups.values()) group.resume();
     this.#endIn(id, keepMs);
-    const deadline = new Deadline(this.#host.clock, { signal, timeoutMs: answerMs });
+    const deadline = new Deadline(this.#host.clock, { signal, timeoutMs: keepMs });
     const heads: Record<string, CopyHead> = {};
     try {
       for (const [name, head] of await Promise.all(

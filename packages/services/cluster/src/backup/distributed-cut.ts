@@ -1,11 +1,17 @@
 import type { Membership } from "@coterie/gossip";
-import { type Cancel, type Deadline, errorText, type Host, type NodeId } from "@coterie/host";
+import {
+  allowingForLinks,
+  type Cancel,
+  type Deadline,
+  errorText,
+  type Host,
+  type NodeId,
+} from "@coterie/host";
 import type { CommittedLog, StateCopy } from "@coterie/log-engine";
 import type { Rpc } from "@coterie/transport";
 import { ClusterBackupError } from "../errors.ts";
 import type { Copies } from "./consistent-cut.ts";
 import {
-  answerMs,
   type CopyHead,
   entries,
   type HoldRequest,
@@ -18,6 +24,7 @@ import {
   release,
 } from "./cut-server.ts";
 
+const answerMs = 3_000;
 const pieceMs = 30_000;
 
 /** The log of a group on its leader, as of a cut. `term` knows only the cut's index and the index that was known before. */
@@ -54,7 +61,7 @@ export class DistributedCut {
   #ask(request: HoldRequest, deadline: Deadline): Promise<Marks> {
     const { membership, rpc } = this.#parts;
     const marks = new Map<string, LogMark & { readonly leader: NodeId }>();
-    const wait = deadline.rest(request.id === undefined ? answerMs : holdMs);
+    const wait = { ...deadline.rest(request.forMs), silenceMs: answerMs };
     return new Promise((resolve, reject) => {
       const calls = membership.alive().map(async ({ id: leader }) => {
         for (const [name, mark] of Object.entries(await rpc.call(leader, hold, request, wait)))
@@ -74,20 +81,18 @@ export class DistributedCut {
     request: HoldRequest,
     deadline: Deadline,
   ): Promise<{ id: string; marks: Marks; heads: Record<string, CopyHead> }> {
-    const { membership, rpc } = this.#parts;
+    const { host, membership, rpc } = this.#parts;
+    const nodes = membership.alive().map((member) => member.id);
+    const forMs = allowingForLinks(host.transport, nodes, holdMs, 2);
     const id = `${this.#prefix} ${++this.#count}`;
     try {
-      const marks = await this.#ask({ ...request, id }, deadline);
+      const marks = await this.#ask({ ...request, id, forMs }, deadline);
       const answers = leadersIn(marks).map((leader) =>
-        rpc.call(leader, release, id, deadline.rest(answerMs)),
+        rpc.call(leader, release, id, { ...deadline.rest(), silenceMs: answerMs }),
       );
       return { id, marks, heads: Object.assign({}, ...(await Promise.all(answers))) };
     } catch (error) {
-      this.#keep(
-        id,
-        false,
-        membership.alive().map((member) => member.id),
-      );
+      this.#keep(id, false, nodes);
       throw error;
     }
   }
@@ -116,7 +121,7 @@ export class DistributedCut {
         ...{ index, baseIndex, version },
         term: (at) => (at === index ? term : at === known[name] ? knownTerm : undefined),
         read: (from, to) =>
-          this.#parts.rpc.call(leader, entries, { name, from, to }, { timeoutMs: answerMs }),
+          this.#parts.rpc.call(leader, entries, { name, from, to }, { silenceMs: answerMs }),
       });
     return logs;
   }
@@ -147,7 +152,7 @@ export class DistributedCut {
   async *#pieces(leader: NodeId, id: string, name: string): AsyncIterable<Uint8Array> {
     for (let number = 0; ; number++) {
       const bytes = await this.#parts.rpc
-        .call(leader, piece, { id, name, number }, { timeoutMs: pieceMs, retryMs: answerMs })
+        .call(leader, piece, { id, name, number }, { silenceMs: pieceMs, retryMs: answerMs })
         .catch((cause: unknown) => {
           throw new ClusterBackupError(
             `${leader} has not sent its copy of ${name}. Take the backup again. ${errorText(cause)}`,

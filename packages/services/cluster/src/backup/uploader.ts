@@ -1,5 +1,5 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
-import { Deadline, type Host, type Wait } from "@coterie/host";
+import { allowingForLinks, Deadline, type Host, type Wait } from "@coterie/host";
 import type { CommittedLog, Entry } from "@coterie/log-engine";
 import { committedLogOf } from "@coterie/raft/leader";
 import { publicMarkOf } from "@coterie/service-kit/remote";
@@ -139,7 +139,9 @@ export class Uploader implements Disposable {
   }
 
   #deadline(): Deadline {
-    return new Deadline(this.#parts.host.clock, { signal: this.#stop.signal, timeoutMs: stepMs });
+    const { host, record } = this.#parts;
+    const timeoutMs = allowingForLinks(host.transport, record.status().voters, stepMs, 10);
+    return new Deadline(host.clock, { signal: this.#stop.signal, timeoutMs });
   }
 
   #refusal(): Error {

@@ -2,6 +2,7 @@ import type { Coordination } from "@coterie/coordination";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import {
+  allowingForLinks,
   type Chosen,
   Deadline,
   Events,
@@ -409,7 +410,8 @@ export class ClusterNode implements ClusterHandle {
   }
 
   async reports(wait: Wait = {}): Promise<ReadonlyMap<NodeId, NodeReport>> {
-    return collectReports(this.#parts.rpc, this.#alive(), this.#begin(wait, 1_000).rest());
+    const defaultMs = allowingForLinks(this.host.transport, this.#alive(), 1_000, 2);
+    return collectReports(this.#parts.rpc, this.#alive(), this.#begin(wait, defaultMs).rest());
   }
 
   ready(options: ReadyOptions = {}): Promise<void> {

@@ -148,7 +148,7 @@ async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction 
     // The first release of this package does not answer, and publishes only these two values.
     if (metadata.epoch !== undefined && metadata.version === undefined)
       return [id, { disk: "", founders: [], isMember: true }];
-    const wait = { signal, timeoutMs: answerMs, retryMs: repeatMs };
+    const wait = { signal, silenceMs: answerMs, retryMs: repeatMs };
     return [id, await rpc.call(id, introduce, null, wait).catch(() => undefined)];
   });
   return new Map([[host.id, introduction(origin, intent)], ...(await Promise.all(answers))]);

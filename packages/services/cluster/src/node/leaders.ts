@@ -31,7 +31,7 @@ export async function moveLeader(
       );
     if (leader !== null)
       await rpc
-        .call(leader, transfer, { group: name, to }, deadline.rest(answerMs))
+        .call(leader, transfer, { group: name, to }, { ...deadline.rest(), silenceMs: answerMs })
         .catch((error: unknown) => {
           problem = error instanceof RemoteError ? error.remoteMessage : errorText(error);
         });

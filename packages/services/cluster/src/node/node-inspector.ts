@@ -52,7 +52,8 @@ export class NodeInspector implements Inspector {
     request: Request,
   ): Promise<(readonly [NodeId, Response | undefined])[]> {
     const { rpc, peers } = this.#parts;
-    const ask = (id: NodeId): Promise<Response> => rpc.call(id, method, request, { timeoutMs: peersMs });
+    const ask = (id: NodeId): Promise<Response> =>
+      rpc.call(id, method, request, { silenceMs: peersMs, timeoutMs: defaultMs });
     return Promise.all(peers().map(async (id) => [id, await ask(id).catch(() => undefined)] as const));
   }
 

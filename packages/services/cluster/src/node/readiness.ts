@@ -103,7 +103,7 @@ export class Readiness {
     const votersOf = (name: string): readonly NodeId[] =>
       (groups.get(name)?.status() ?? elsewhere[name])?.voters ?? [];
     const asked = [...new Set(names.flatMap(votersOf))].filter((id) => id !== host.id);
-    const reports = await collectReports(rpc, asked, deadline.rest(answerMs));
+    const reports = await collectReports(rpc, asked, { ...deadline.rest(), silenceMs: answerMs });
     const takesPart = (id: NodeId, name: string): boolean => {
       const { leader = null, voters = [], isChanging } = reports.get(id)?.groups[name] ?? {};
       if (problemsOf(membership.member(id)?.metadata ?? {}).length > 0) return false;

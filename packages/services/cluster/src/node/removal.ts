@@ -1,4 +1,4 @@
-import { type Deadline, type NodeId, TimeoutError } from "@coterie/host";
+import { allowingForLinks, type Deadline, type NodeId, TimeoutError } from "@coterie/host";
 import type { Group } from "@coterie/service-kit/node";
 import type { Cluster } from "../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
@@ -94,7 +94,9 @@ export class Removal {
 
   /** Whether the leaders of all groups have committed members without this node. */
   async #isOut(id: NodeId, deadline: Deadline): Promise<boolean> {
-    const reports = [...(await this.#parts.cluster.reports(deadline.rest(1_000))).values()];
+    const { cluster, record } = this.#parts;
+    const answerMs = allowingForLinks(cluster.host.transport, record.status().voters, 1_000, 2);
+    const reports = [...(await cluster.reports(deadline.rest(answerMs))).values()];
     return [...this.#parts.groups.keys(), ...this.#parts.shards.names].every((name) =>
       reports.some(({ groups }) => {
         const { role, isChanging, voters = [], learners = [] } = groups[name] ?? {};

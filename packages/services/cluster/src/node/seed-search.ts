@@ -1,5 +1,5 @@
 import { addressesOfSeed } from "@coterie/gossip";
-import type { Host, NodeId } from "@coterie/host";
+import { endsWithin, type Host, type NodeId } from "@coterie/host";
 
 /** The addresses that a node's seeds give at one moment. */
 export interface SeedAddresses {
@@ -9,6 +9,7 @@ export interface SeedAddresses {
   readonly listed?: readonly string[] | undefined;
 }
 
+/** How long one search waits. A later answer counts for the next search. */
 const answerMs = 1_000;
 /** Nodes that start together find each other within this time. */
 const settleMs = 5_000;
@@ -22,6 +23,9 @@ const outdatedMs = 35_000;
 export class SeedSearch {
   readonly #host: Host;
   readonly #addresses: () => Promise<SeedAddresses>;
+  readonly #questions = new Map<string, Promise<NodeId | undefined>>();
+  /** The last answer from each address. */
+  readonly #answers = new Map<string, NodeId | undefined>();
   /** When the search is over. Infinite while the seeds give no addresses. */
   #endsAt: number = Number.POSITIVE_INFINITY;
 
@@ -43,7 +47,8 @@ export class SeedSearch {
     const { fixed, listed } = await this.#addresses();
     const nodeAt = async (address: string): Promise<NodeId[]> => {
       if (address === transport.address) return [own];
-      const id = await transport.discover(address, { signal, timeoutMs: answerMs }).catch(() => undefined);
+      await endsWithin(clock, this.#ask(address, signal), { signal, timeoutMs: answerMs });
+      const id = this.#answers.get(address);
       if (id !== undefined && id !== own) transport.connect(id, address);
       return id === undefined ? [] : [id];
     };
@@ -55,6 +60,21 @@ export class SeedSearch {
     if (!isCurrent && listed.length === 0) this.#endsAt = Number.POSITIVE_INFINITY;
     else this.#endsAt = Math.min(this.#endsAt, began + (isCurrent ? settleMs : outdatedMs));
     return others;
+  }
+
+  #ask(address: string, signal: AbortSignal): Promise<NodeId | undefined> {
+    const question =
+      this.#questions.get(address) ??
+      this.#host.transport
+        .discover(address, { signal })
+        .catch(() => undefined)
+        .then((id) => {
+          this.#questions.delete(address);
+          this.#answers.set(address, id);
+          return id;
+        });
+    this.#questions.set(address, question);
+    return question;
   }
 }
 

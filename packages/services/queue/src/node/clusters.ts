@@ -27,6 +27,7 @@ const pass: Method<Uint8Array, Uint8Array> = { name: "Pass", request: bytesCodec
 const forwardedCodec = values<ForwardedMessages>();
 const numberCodec = values<number>();
 const patienceMs = 5_000;
+const patienceMsMax = 60_000;
 
 /** Forwards messages to queues of other clusters, and receives messages from other clusters for queues here. */
 export class Clusters implements Disposable {
@@ -53,7 +54,7 @@ export class Clusters implements Disposable {
     this.#clusters = clusters;
     if (cluster === null) return;
     this.#callsOn(host, group).serve(pass, async (bytes, { deadline }) => {
-      const timeoutMs = Math.min(patienceMs, Math.max(0, deadline - host.clock.now()));
+      const timeoutMs = Math.min(patienceMsMax, Math.max(0, deadline - host.clock.now()));
       return numberCodec.encode(await this.#receive(forwardedCodec.decode(bytes), { timeoutMs }));
     });
   }
@@ -111,7 +112,7 @@ export class Clusters implements Disposable {
     try {
       const calls = this.#callsOn(host, group);
       const request = forwardedCodec.encode(forwarded);
-      return numberCodec.decode(await calls.call(node, pass, request, { timeoutMs: patienceMs }));
+      return numberCodec.decode(await calls.call(node, pass, request, { silenceMs: patienceMs }));
     } catch (error) {
       this.#chosen.set(next, at + 1);
       throw error;

@@ -4,7 +4,7 @@ import type { QueuesMachine } from "../core/machine.ts";
 import type { Addition } from "../core/operations.ts";
 import type { QueuesLog } from "../options.ts";
 
-/** How long the members may take to confirm the version. */
+/** How long the members may take to confirm the version, besides the round trips. */
 const confirmMs = 1_000;
 /** The time between two attempts. */
 const againMs = 10_000;
@@ -56,15 +56,17 @@ export class Upgrade {
   }
 
   async #try(): Promise<void> {
+    const began = this.#clock.now();
     // Without a majority, the attempt shows nothing about the members' versions.
     await this.#log.barrier({ timeoutMs: this.#timeoutMs });
+    const readMs = this.#clock.now() - began;
     try {
       const upgrade: Addition = { type: "upgrade", version: this.#version };
       const sessions = [...this.#machine.state.sessions.values()];
       // The log asks only members. Consumers without a vote apply the commands too.
       if (this.isDone || sessions.some(({ supports = 0 }) => supports < upgrade.version)) return;
       await this.#log.propose(upgrade as unknown as Command, {
-        timeoutMs: Math.min(confirmMs, this.#timeoutMs / 4),
+        timeoutMs: Math.min(confirmMs + 2 * readMs, this.#timeoutMs / 4),
       });
     } finally {
       this.#failedAt = this.#clock.now();

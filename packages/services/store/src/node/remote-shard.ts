@@ -1,4 +1,4 @@
-import { BusyError, type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
+import { BusyError, type Host, type NodeId, Patience, TimeoutError, type Wait } from "@coterie/host";
 import {
   type FollowChannels,
   type FollowedLog,
@@ -71,7 +71,7 @@ type Reply = Result | History | Extent | Cost | null;
 const historyMax = 500;
 /** Longer pages are truncated; the caller then requests the rest. */
 const pageBytesMax = 2 ** 22;
-/** A query without a response is repeated after this time, because messages may be lost. */
+/** A query without a response is first repeated after this time, because messages may be lost. */
 const patienceMs = 2_000;
 
 const nothing: Query = { revision: 0, if: [], do: [], else: [] };
@@ -278,6 +278,7 @@ export interface RemoteShardParts {
 /** A shard without a replica on this node. */
 export class RemoteShard implements AsyncDisposable {
   readonly #host: Host;
+  readonly #patience = new Patience(patienceMs);
   readonly #timeoutMs: number;
   /** `voters` is empty until a member has responded. */
   readonly summary: ShardSummary & ReportedMembers & { readonly keys: number };
@@ -344,10 +345,16 @@ export class RemoteShard implements AsyncDisposable {
     const { clock } = this.#host;
     const deadline = clock.now() + timeoutMs;
     for (;;) {
-      const left = deadline - clock.now();
+      const [began, limitMs] = [clock.now(), this.#patience.ms];
       try {
-        return await this.#log.propose(question, { signal, timeoutMs: Math.min(left, patienceMs) });
+        const reply = await this.#log.propose(question, {
+          signal,
+          timeoutMs: Math.min(deadline - began, limitMs),
+        });
+        this.#patience.succeeded(clock.now() - began);
+        return reply;
       } catch (error) {
+        if (clock.now() - began >= limitMs) this.#patience.expired(limitMs);
         if (!(error instanceof TimeoutError) && !foundNoMember(error)) throw error;
         if (deadline - clock.now() <= 0)
           throw new LogTimeoutError("A read", timeoutMs, this.status().leader, false);

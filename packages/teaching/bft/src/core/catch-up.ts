@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import { type NodeId, Patience } from "@coterie/host";
 import { type Entry, type FetchEffect, LogReader } from "@coterie/log-engine";
 import type { Decision, Message } from "../gen/bft.ts";
 import { decisionOf } from "./blocks.ts";
@@ -12,12 +12,13 @@ interface Behind {
   entries: Entry[];
   readonly reader: LogReader;
   /** The time from which blocks that were already sent can be sent again. */
-  againAt: number;
+  readonly sentAt: number;
+  readonly patience: Patience;
 }
 
 /** Approximate size of messages with blocks. */
 const messageBytes = 262_144;
-/** A member that is behind repeats its request while the reply is in transit. Repeated requests are ignored for this time. */
+/** A member that is behind repeats its request while the reply is in transit. Repeated requests are ignored for at least this time. */
 const againMs = 1_000;
 
 /** Sends decided blocks, with their commits, to members that are missing them. */
@@ -40,9 +41,13 @@ export class CatchUp {
     const { first, last } = this.#chain.placeOf(wanted);
     if (last < first) return;
     const known = this.#behind.get(to);
-    if (known && wanted < known.height && now < known.againAt) return;
+    const patience = known?.patience ?? new Patience(againMs, 8 * againMs);
+    if (known && wanted < known.height) {
+      if (now < known.sentAt + patience.ms) return;
+      patience.expired();
+    } else if (known) patience.succeeded(wanted === known.height ? now - known.sentAt : 0);
     const reader = known?.reader ?? new LogReader(to);
-    this.#behind.set(to, { height: wanted, entries: [], reader, againAt: now + againMs });
+    this.#behind.set(to, { height: wanted, entries: [], reader, sentAt: now, patience });
     this.#send(to);
   }
 

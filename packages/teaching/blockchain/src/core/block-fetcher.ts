@@ -1,3 +1,4 @@
+import { Patience } from "@coterie/host";
 import { ancestorOf, type ChainHeader } from "./headers/chain-header.ts";
 import type { Hash } from "./headers/hash.ts";
 
@@ -18,18 +19,20 @@ const windowMax = 16;
 /** Selects the blocks to request once a header with more work is known. Fetches one branch at a time, oldest blocks first. */
 export class BlockFetcher {
   readonly #has: (hash: Hash) => boolean;
-  readonly #timeoutMs: number;
+  readonly #patience: Patience;
   #goal: ChainHeader | undefined;
   readonly #asked: Map<Hash, Request> = new Map();
   /** Blocks that arrived before their parent, by the parent's hash. */
   readonly #orphans: Map<Hash, ReceivedBlock> = new Map();
   /** Number of invalid copies received while fetching this branch. */
   #badCopies = 0;
+  /** When a block last arrived, or the first one was requested. */
+  #progressAt = 0;
 
-  /** `has` returns whether a block and all its ancestors are stored. After `timeoutMs`, a request is sent to another peer. */
+  /** `has` returns whether a block and all its ancestors are stored. After `timeoutMs` without a block, another peer is asked. */
   constructor(has: (hash: Hash) => boolean, timeoutMs: number) {
     this.#has = has;
-    this.#timeoutMs = timeoutMs;
+    this.#patience = new Patience(timeoutMs);
   }
 
   get size(): number {
@@ -74,6 +77,7 @@ export class BlockFetcher {
     const end = Math.min(this.#goal!.height, first.height + windowMax - 1);
     for (let entry = ancestorOf(this.#goal!, end)!; entry.height >= first.height; entry = entry.parent!)
       if (!this.#asked.has(entry.hash) && !this.#orphans.has(entry.header.previous)) hashes.push(entry.hash);
+    if (this.#asked.size === 0) this.#progressAt = now;
     for (const hash of hashes) this.#ask(hash, now, 1);
     return hashes.reverse();
   }
@@ -82,6 +86,7 @@ export class BlockFetcher {
   overdue(now: number, triesMax: number): Hash[] {
     const late = [...this.#asked].filter(([, { until }]) => until <= now);
     if (late.some(([, { tries }]) => tries >= triesMax)) {
+      this.#patience.expired();
       this.giveUp();
       return [];
     }
@@ -93,8 +98,12 @@ export class BlockFetcher {
    * Adds a received block. Returns the block, followed by the blocks that were waiting for it, or nothing if its parent is
    * missing. Ignores blocks that were not requested, so that peers cannot fill the memory.
    */
-  receive(hash: Hash, previous: Hash, bytes: Uint8Array): ReceivedBlock[] {
+  receive(hash: Hash, previous: Hash, bytes: Uint8Array, now: number): ReceivedBlock[] {
     if (!this.#asked.delete(hash)) return [];
+    this.#patience.succeeded(now - this.#progressAt);
+    this.#progressAt = now;
+    // The other blocks wait behind this one.
+    for (const [other, { until, tries }] of this.#asked) if (until > now) this.#ask(other, now, tries);
     this.#orphans.set(previous, { hash, bytes });
     const ready: ReceivedBlock[] = [];
     if (!this.#has(previous)) return ready;
@@ -113,6 +122,6 @@ export class BlockFetcher {
   }
 
   #ask(hash: Hash, now: number, tries: number): void {
-    this.#asked.set(hash, { until: now + this.#timeoutMs, tries });
+    this.#asked.set(hash, { until: now + this.#patience.ms, tries });
   }
 }

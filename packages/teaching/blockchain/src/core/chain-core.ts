@@ -246,7 +246,7 @@ export class ChainCore implements Core<Message, Stored, OwnEffect> {
   #onBlock(from: NodeId, value: Uint8Array, now: number): void {
     const header = parseHeader(value.subarray(0, headerBytes));
     this.#counts.blocks_received_total++;
-    for (const { hash, bytes } of this.#fetcher.receive(hashHeader(header), header.previous, value)) {
+    for (const { hash, bytes } of this.#fetcher.receive(hashHeader(header), header.previous, value, now)) {
       try {
         this.#addBlock(bytes, from, now);
       } catch (error) {

@@ -1,4 +1,4 @@
-import type { Chosen, Core, Effect, NodeId } from "@coterie/host";
+import type { Chosen, Core, Effect, LateAnswers, NodeId } from "@coterie/host";
 import type { Envelope, Frame, Piece } from "../gen/mpi.ts";
 import type { CommunicatorOptions } from "../options.ts";
 import { DeadlockDetector, type StuckEffect } from "./deadlock-detector.ts";
@@ -17,6 +17,7 @@ export interface MpiCoreOptions
    * pieces, before the message is complete.
    */
   readonly isReliable: boolean;
+  readonly lateAnswers?: LateAnswers | undefined;
 }
 
 export interface Sending {
@@ -104,10 +105,12 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   #effects: MpiEffect[] = [];
 
   constructor(options: MpiCoreOptions) {
-    const { nodes, rank, deadlockAfterMs, silenceMs, isReliable } = options;
+    const { nodes, rank, deadlockAfterMs, silenceMs, isReliable, lateAnswers } = options;
     const zeros = (): number[] => nodes.map(() => 0);
     this.#options = options;
-    this.#links = nodes.map(() => new PeerLink(isReliable));
+    this.#links = nodes.map(
+      (node) => new PeerLink(isReliable, lateAnswers?.mayArrive.bind(lateAnswers, node)),
+    );
     this.#shortSent = zeros();
     this.#shortTaken = zeros();
     this.#longSent = zeros();

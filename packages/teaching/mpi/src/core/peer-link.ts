@@ -2,6 +2,9 @@ import type { Frame } from "../gen/mpi.ts";
 
 type Kind = NonNullable<Frame["kind"]>;
 
+/** Whether a slow link may still carry the frames that were sent at this time, or their confirmation. */
+type MayArrive = (sentAt: number, limitMs: number, now: number) => boolean;
+
 interface Queued {
   readonly number: number;
   /** Undefined after it was sent over a reliable transport. */
@@ -36,8 +39,12 @@ export class PeerLink {
   #mustConfirm = false;
   #confirmAt = Number.POSITIVE_INFINITY;
   #resendAt = Number.POSITIVE_INFINITY;
+  /** When frames were last confirmed or repeated, or the first ones were sent. */
+  #progressAt = 0;
+  readonly #mayArrive: MayArrive;
 
-  constructor(isReliable: boolean) {
+  constructor(isReliable: boolean, mayArrive: MayArrive = () => false) {
+    this.#mayArrive = mayArrive;
     this.#isReliable = isReliable;
   }
 
@@ -87,6 +94,7 @@ export class PeerLink {
     const confirmed = this.#queue.findIndex((queued) => queued.number > number);
     const count = confirmed < 0 ? this.#queue.length : confirmed;
     if (count === 0) return;
+    this.#progressAt = now;
     for (const { bytes } of this.#queue.splice(0, count)) this.#inFlight -= bytes;
     this.#next = Math.max(0, this.#next - count);
     this.#inFlight = Math.max(0, this.#inFlight);
@@ -100,11 +108,8 @@ export class PeerLink {
 
   drain(taken: number, now: number): readonly Frame[] {
     if (this.#isIdle(now)) return none;
-    if (now >= this.#resendAt) {
-      this.#next = 0;
-      this.#inFlight = 0;
-      this.#resendAt = Number.POSITIVE_INFINITY;
-    }
+    if (now >= this.#resendAt) this.#goBack(now);
+    if (this.#next === 0) this.#progressAt = now;
     const frames: Frame[] = this.#loose.map((kind) => ({ number: 0, arrived: this.#arrived, taken, kind }));
     this.#loose = [];
     for (; this.#next < this.#queue.length; this.#next++) {
@@ -121,6 +126,14 @@ export class PeerLink {
     if (this.#mustConfirm || this.#unconfirmedBytes >= confirmAfterBytes || now >= this.#confirmAt)
       return this.#withConfirmation([{ number: 0, arrived: this.#arrived, taken, kind: undefined }]);
     return frames;
+  }
+
+  /** Lets `drain` repeat the unconfirmed frames, unless they are still on their way. */
+  #goBack(now: number): void {
+    this.#resendAt = Number.POSITIVE_INFINITY;
+    if (this.#mayArrive(this.#progressAt, resendAfterMs, now)) return;
+    this.#next = 0;
+    this.#inFlight = 0;
   }
 
   #isIdle(now: number): boolean {

@@ -1,4 +1,4 @@
-import { type Chosen, type DrivingHost, type Host, OptionError, type Wait } from "@coterie/host";
+import { type Chosen, type DrivingHost, type Host, LateAnswers, OptionError, type Wait } from "@coterie/host";
 import * as collectives from "../collectives.ts";
 import type {
   Combine,
@@ -23,7 +23,8 @@ export function createCommunicator(host: Host, options: CommunicatorOptions): Co
   const settings = settingsOf(host.id, options);
   const lane = { lane: "bulk", lend: true, borrow: true } as const;
   const channel = host.transport.open(`mpi:${settings.name}`, Frame, lane);
-  return communicatorOver({ channel, isReliable: false }, host, settings.nodes.indexOf(host.id), settings);
+  const transport = { channel, isReliable: false, lateAnswers: new LateAnswers(host.transport, channel) };
+  return communicatorOver(transport, host, settings.nodes.indexOf(host.id), settings);
 }
 
 /** Creates a communicator that uses `transport` instead of the host's transport. */

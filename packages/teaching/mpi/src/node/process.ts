@@ -1,10 +1,11 @@
 import {
   type Channel,
   type Chosen,
+  drive,
   type Driver,
   type DrivingHost,
-  drive,
   guarded,
+  type LateAnswers,
   sleep,
   type Wait,
   Waiting,
@@ -24,6 +25,7 @@ export interface ProcessTransport {
   readonly channel: Channel<Frame>;
   /** See `MpiCoreOptions`. */
   readonly isReliable: boolean;
+  readonly lateAnswers?: LateAnswers;
 }
 
 /** A caller that waits for a message without receiving it. */
@@ -60,11 +62,11 @@ export class Process implements AsyncDisposable {
     settings: Chosen<CommunicatorOptions>,
     transport: ProcessTransport,
   ) {
-    const { channel, isReliable } = transport;
+    const { channel, isReliable, lateAnswers } = transport;
     this.#host = host;
     this.rank = rank;
     this.#waiting = new Waiting(host.clock);
-    this.#core = new MpiCore({ ...settings, rank, isReliable });
+    this.#core = new MpiCore({ ...settings, rank, isReliable, lateAnswers });
     this.#driver = drive<Frame, never, OwnEffect>(host, {
       name: `mpi:${settings.name}`,
       core: this.#core,

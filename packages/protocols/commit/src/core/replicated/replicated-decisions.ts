@@ -1,13 +1,12 @@
 import type { NodeId } from "@coterie/host";
 import type { Message } from "../../gen/commit.ts";
-import { Alarm, Backoff } from "../alarm.ts";
+import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import { type CommitEffect, sendTo } from "../effects.ts";
 import type { TransactionId } from "../transaction-id.ts";
 
-export interface ReplicatedDecisionsOptions {
+export interface ReplicatedDecisionsOptions extends Pace {
   readonly node: NodeId;
   readonly voters: readonly NodeId[];
-  readonly resendIntervalMs: number;
   readonly learned: (transaction: TransactionId, commit: boolean, now: number) => void;
 }
 
@@ -50,10 +49,10 @@ export class ReplicatedDecisions {
   ask(id: TransactionId, commit: boolean, now: number): void {
     let question = this.#questions.get(id);
     if (question === undefined) {
-      const { node, voters, resendIntervalMs } = this.#options;
+      const { node, voters } = this.#options;
       // If this node is a member of the log, it asks itself first, to save a message.
       const turn = Math.max(0, voters.indexOf(node));
-      question = { commit, ended: [], turn, backoff: new Backoff(resendIntervalMs, now) };
+      question = { commit, ended: [], turn, backoff: new Backoff(intervalOf(this.#options), now) };
       this.#questions.set(id, question);
     } else if (question.commit || !commit) return;
     question.commit = commit;

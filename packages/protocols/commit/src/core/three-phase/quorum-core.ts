@@ -1,15 +1,14 @@
 import { invariant, type NodeId } from "@coterie/host";
 import type { Attempt, Membership, Message, Standing, Vote } from "../../gen/commit.ts";
-import { Alarm, Backoff } from "../alarm.ts";
+import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import { type CommitEffect, type MessageKind, sendTo } from "../effects.ts";
 import { getOrCreate } from "../maps.ts";
 import { AcceptorVotes } from "../paxos-commit/acceptor-votes.ts";
 import { arbiterOf, originOf, type Site, type TransactionId } from "../transaction-id.ts";
 import { Memberships, type MembershipsOptions } from "./memberships.ts";
 
-export interface QuorumOptions extends MembershipsOptions {
+export interface QuorumOptions extends MembershipsOptions, Pace {
   readonly node: NodeId;
-  readonly resendIntervalMs: number;
   /**
    * Decides with the nodes that respond in time, as textbooks describe three-phase commit. NOT SAFE UNDER PARTITIONS: each side
    * assumes that the other has crashed, and the two sides may decide differently.
@@ -118,7 +117,7 @@ export class QuorumCore {
   #lead(id: TransactionId, members: readonly NodeId[], number: number, now: number): Lead {
     const earlier = this.#leads.get(id);
     const defeats = earlier === undefined ? 0 : earlier.defeats + Number(earlier.highest > earlier.number);
-    const backoff = new Backoff(this.#options.resendIntervalMs, now, defeats);
+    const backoff = new Backoff(intervalOf(this.#options), now, defeats);
     const lead: Lead = {
       number,
       members,
@@ -235,7 +234,7 @@ export class QuorumCore {
     lead.phase = "attempting";
     lead.commit = latest.attempt > 0 && latest.commit;
     lead.answers = new Map();
-    lead.backoff = new Backoff(this.#options.resendIntervalMs, now, lead.defeats);
+    lead.backoff = new Backoff(intervalOf(this.#options), now, lead.defeats);
     this.#alarm.by(lead.backoff.at);
     this.#ask(id, lead);
   }

@@ -1,6 +1,6 @@
 import { invariant, type NodeId } from "@coterie/host";
 import type { Commit, LogRecord, Message } from "../../gen/commit.ts";
-import { Alarm, Backoff } from "../alarm.ts";
+import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import type { Arbiters } from "../arbiters.ts";
 import { type CommitEffect, type MessageKind, type Observe, sendTo } from "../effects.ts";
 import type { AbortReason, Ending } from "../outcome.ts";
@@ -24,13 +24,11 @@ import {
   unfinished,
 } from "./open-transaction.ts";
 
-export interface CoordinatorCoreOptions {
+export interface CoordinatorCoreOptions extends Pace {
   readonly node: NodeId;
   readonly log: string;
   /** The first serial number. It is greater than all numbers from the node's earlier incarnations. */
   readonly firstSerial: number;
-  /** Time after which an unanswered message is sent again. */
-  readonly resendIntervalMs: number;
   /** Participants of this node that support one-phase commit. */
   readonly alone: ReadonlySet<string>;
   /** The nodes that decide in place of the coordinator, if configured. They report through `learned`. */
@@ -73,7 +71,7 @@ export class CoordinatorCore {
       { site, operations: 0, incarnation: undefined, state: "prepared" },
     ]);
     // The first retry is due at once, because participants may have been waiting for a long time.
-    const backoff = new Backoff(this.#options.resendIntervalMs, Number.NEGATIVE_INFINITY);
+    const backoff = new Backoff(intervalOf(this.#options), Number.NEGATIVE_INFINITY);
     this.#open.set(id, { ...newTransaction(id, key, superior, backoff), phase, branches: new Map(branches) });
     this.#alarm.by(backoff.at);
   }
@@ -98,12 +96,12 @@ export class CoordinatorCore {
    * `superior`, the new transaction is the local part of another coordinator's transaction.
    */
   begin(key: string, startedAt: number, now: number, superior: TransactionId = ""): TransactionId {
-    const { node, resendIntervalMs, arbiter } = this.#options;
+    const { node, arbiter } = this.#options;
     // A retry with the same key must find the outcome in this node's own log.
     const isOwn = arbiter === undefined || key !== "" || superior !== "";
     const log = isOwn ? this.#options.log : `${this.#options.log}.${arbiter}`;
     const id = transactionId({ node, log, startedAt, serial: this.#serial++ });
-    this.#open.set(id, newTransaction(id, key, superior, new Backoff(resendIntervalMs, now)));
+    this.#open.set(id, newTransaction(id, key, superior, new Backoff(intervalOf(this.#options), now)));
     this.#options.observe(id, "working");
     return id;
   }
@@ -150,7 +148,7 @@ export class CoordinatorCore {
     const nodes = [...open.branches.values()].map(({ site }) => site.node);
     this.#enter(open, "voting");
     if (open.key === "" && open.superior === "") open.members = this.#options.arbiters.choose(id, nodes);
-    open.backoff = new Backoff(this.#options.resendIntervalMs, now);
+    open.backoff = new Backoff(intervalOf(this.#options), now);
     if (acceptorsDecide(open) && nodes.length > 0) {
       open.terminateAt = terminateAt;
       this.#alarm.by(terminateAt);
@@ -331,7 +329,7 @@ export class CoordinatorCore {
       `${id} was decided while it was ${open?.phase ?? "forgotten"}`,
     );
     this.#enter(open, "committing");
-    open.backoff = new Backoff(this.#options.resendIntervalMs, now);
+    open.backoff = new Backoff(intervalOf(this.#options), now);
     this.#alarm.by(open.backoff.at);
     this.#sendCommits(open);
     if (open.resolveEarly) this.#emit({ type: "ended", ending: committed(open) });
@@ -377,7 +375,7 @@ export class CoordinatorCore {
     for (const open of this.#open.values()) {
       if (open.phase !== "voting" && open.phase !== "committing") continue;
       if (open.phase === "voting" && now >= open.terminateAt) {
-        open.terminateAt = now + terminateAgainAfter * this.#options.resendIntervalMs;
+        open.terminateAt = now + terminateAgainAfter * intervalOf(this.#options);
         this.#options.arbiters.terminate(open.id, open.members, now);
       }
       if (open.phase === "voting") this.#alarm.by(open.terminateAt);

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import type { Heuristic, Message, Prepare } from "../../gen/commit.ts";
-import { Alarm, Backoff } from "../alarm.ts";
+import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import type { Arbiters } from "../arbiters.ts";
 import type { CommitEffect, Observe, Task } from "../effects.ts";
 import { setLimited } from "../maps.ts";
@@ -8,14 +8,13 @@ import { arbiterOf, originOf, type Site, siteKey, type TransactionId } from "../
 import { type Branch, type BranchOutcome, keyOf } from "./branches.ts";
 import { ParticipantMessages } from "./participant-messages.ts";
 
-export interface ParticipantsCoreOptions {
+export interface ParticipantsCoreOptions extends Pace {
   readonly node: NodeId;
   /** Identifies this start of the node. Work that was not prepared before the last restart is lost. */
   readonly incarnation: number;
   readonly names: readonly string[];
   /** Participants for which `recover` is called repeatedly, because other nodes or a server may add prepared transactions. */
   readonly shared: ReadonlySet<string>;
-  readonly resendIntervalMs: number;
   /** Number of ended transactions to remember, so that late messages have no effect. */
   readonly rememberedMax: number;
   /** The nodes that decide in place of the coordinator. */
@@ -56,7 +55,7 @@ export class ParticipantsCore {
     this.#emit = emit;
     this.#messages = new ParticipantMessages(options, emit);
     for (const name of options.names) {
-      const backoff = new Backoff(options.resendIntervalMs, now);
+      const backoff = new Backoff(intervalOf(options), now);
       this.#recovering.set(name, backoff);
       this.#alarm.by(backoff.at);
       this.#task(name, { type: "recover" });
@@ -120,7 +119,7 @@ export class ParticipantsCore {
       operations: 0,
       peers: [],
       expiresAt: now,
-      backoff: new Backoff(this.#options.resendIntervalMs, now),
+      backoff: new Backoff(intervalOf(this.#options), now),
       preparedAt: now,
       forcedTo: undefined,
       recovered: false,
@@ -286,7 +285,7 @@ export class ParticipantsCore {
     else {
       this.#enter(branch, "prepared");
       branch.preparedAt = now;
-      branch.backoff = new Backoff(this.#options.resendIntervalMs, now);
+      branch.backoff = new Backoff(intervalOf(this.#options), now);
       this.#sendVote(branch, now);
     }
   }
@@ -408,7 +407,7 @@ export class ParticipantsCore {
   }
 
   #restartTimer(branch: Branch, now: number): void {
-    branch.backoff = new Backoff(this.#options.resendIntervalMs, now);
+    branch.backoff = new Backoff(intervalOf(this.#options), now);
     this.#alarm.by(branch.backoff.at);
   }
 

@@ -138,7 +138,8 @@ class Long implements LongMessages {
     // Ignore messages without recent parts: a late part of an old message does not mean that more parts will follow.
     const sinceMs = this.#clock.now() - 5 * this.#options.retryMs;
     for (const [peer, { lastSeenMs }] of this.#incoming)
-      if ((from ?? peer) === peer && lastSeenMs >= sinceMs) return true;
+      if ((from ?? peer) === peer && (lastSeenMs >= sinceMs || this.#channel.isTransferring?.(peer)))
+        return true;
     return false;
   }
 
@@ -307,6 +308,14 @@ class Long implements LongMessages {
     this.#cancel = Number.isFinite(dueMs) ? this.#clock.wake(dueMs, () => this.#advance()) : undefined;
   }
 
+  /** Parts that wait in a busy link are not lost, and their peer is not silent. */
+  #waitForSlowLinks(now: number): void {
+    for (const [peer, incoming] of this.#incoming)
+      if (this.#channel.isTransferring?.(peer)) incoming.lastSeenMs = now;
+    for (const [peer, outgoing] of this.#outgoing)
+      if (this.#channel.isTransferring?.(peer)) outgoing.postpone(now);
+  }
+
   #advance(): void {
     if (this.#closed) return;
     const now = this.#clock.now();
@@ -316,6 +325,7 @@ class Long implements LongMessages {
     for (const each of [...this.#outgoing.values(), ...this.#incoming.values()]) each.lastSeenMs += lateMs;
     this.#wakeMs = Number.POSITIVE_INFINITY;
     this.#cancel = undefined;
+    this.#waitForSlowLinks(now);
     for (const [peer, incoming] of this.#incoming)
       if (now >= incoming.lastSeenMs + silenceMs) {
         this.#drop(peer);

@@ -84,6 +84,12 @@ export class Outgoing {
     return true;
   }
 
+  /** Restarts the timeouts. */
+  postpone(nowMs: number): void {
+    this.lastSeenMs = nowMs;
+    this.retryAtMs = nowMs + this.#retryMs;
+  }
+
   /** The parts to send now: first the parts that were overtaken, then new parts that fit into the window. */
   *next(nowMs: number): Generator<Part> {
     for (const [index, { order }] of this.#inFlight)

@@ -1,4 +1,4 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
+import type { Core, Effect, LateAnswers, NodeId } from "@coterie/host";
 import type { ChordMessage, Contact, Neighbour, Pointers as RemotePointers } from "../../gen/dht.ts";
 import type { Identifier } from "../identifiers.ts";
 import { Requests } from "../requests.ts";
@@ -25,6 +25,7 @@ export interface ChordOptions {
   readonly requestTimeoutMs: number;
   /** Request numbers start after this one: see `Requests`. */
   readonly after: number;
+  readonly lateAnswers?: LateAnswers;
   /** The pointers of a node that is already a member. */
   readonly pointers?: Pointers | undefined;
   /** The first members of the ring, including this node. Other nodes join. */
@@ -92,6 +93,7 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
       timeoutMs: options.requestTimeoutMs,
       attempts: 2,
       after: options.after,
+      lateAnswers: options.lateAnswers,
       send: (to, number, kind) => this.#send(to, number, kind),
     });
   }

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { LateAnswers, NodeId } from "@coterie/host";
 import type { Contact, KademliaMessage } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, identifierOf, xor } from "../identifiers.ts";
 import { type Patience, Requests } from "../requests.ts";
@@ -19,6 +19,7 @@ export interface RouterOptions {
   readonly requestTimeoutMs: number;
   /** Request numbers start after this one: see `Requests`. */
   readonly after: number;
+  readonly lateAnswers?: LateAnswers;
 }
 
 export interface RouterParts {
@@ -55,6 +56,7 @@ export class Router {
       timeoutMs: options.requestTimeoutMs,
       attempts: 2,
       after: options.after,
+      lateAnswers: options.lateAnswers,
       send: parts.send,
     });
   }
