@@ -52,7 +52,7 @@ for (const [direction, transfer] of Object.entries(transfers)) {
       await network.clock.pass(200);
       Object.assign(network.path, change);
       const ms = await renewDuring([call], link, network);
-      t.true(ms < 6_500 && call.ms < 30_000);
+      t.true(ms < 6_500 && call.ms < 30_000, `a renewal took ${ms} ms, and the call ${call.ms} ms`);
       t.deepEqual([call.name, network.dials], ["done", 1]);
     });
 

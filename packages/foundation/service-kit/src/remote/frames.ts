@@ -116,8 +116,8 @@ export class FrameWriter {
 
   flush(): void {
     if (this.#messages.length === 0) return;
-    const frame = new Uint8Array(this.#bytes);
-    const view = new DataView(frame.buffer);
+    const frame = Buffer.allocUnsafeSlow(this.#bytes);
+    const view = new DataView(frame.buffer, frame.byteOffset);
     let at = 0;
     for (const { kind, number, timeoutMs = 0, value } of this.#messages) {
       view.setUint8(at, kind);

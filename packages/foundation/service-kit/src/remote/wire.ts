@@ -178,7 +178,7 @@ export class Wire<Sent extends Parcel> {
     if (!this.#arriving.has(number)) {
       if (this.#arriving.size === laneCount || wholeBytes > this.#owner.bytesMax)
         throw new RangeError("The pieces are too many or too large.");
-      this.#arriving.set(number, { value: new Uint8Array(wholeBytes), length: 0 });
+      this.#arriving.set(number, { value: Buffer.allocUnsafeSlow(wholeBytes), length: 0 });
     }
     const whole = this.#arriving.get(number)!;
     whole.value.set(value, whole.length);
