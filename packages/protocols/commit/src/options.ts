@@ -48,7 +48,7 @@ export interface CoordinatorOptions {
   readonly voters?: readonly NodeId[];
   /** Time limit from the start of a transaction to its decision. Default: 10,000. */
   readonly timeoutMs?: number;
-  /** Time after which an unanswered message is sent again; the time grows with each repetition. Default: 200. */
+  /** Time after which an unanswered message is sent again. It is at least two round trips, and grows. Default: 200. */
   readonly resendIntervalMs?: number;
   /** Maximum number of open transactions of this node. Default: 10,000. */
   readonly transactionsMax?: number;
