@@ -134,6 +134,11 @@ export class OutgoingLink {
     this.#pauseMs = Math.min(this.#pauseMs * 2, this.#settings.pauseMsMax);
   }
 
+  /** Skips the short pauses. */
+  slowDown(): void {
+    this.#pauseMs = this.#settings.pauseMsMax;
+  }
+
   /** Ends the pause, for instance because another address is now known. */
   retryNow(): void {
     this.#pauseMs = this.#settings.pauseMs;

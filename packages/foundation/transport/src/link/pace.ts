@@ -4,6 +4,8 @@ export interface Sample {
   /** The bytes that were in flight when the question was asked, and the time over which they had been sent. */
   readonly bytes: number;
   readonly sendingMs: number;
+  /** The time over which they have arrived. 0 unless the link was busy. */
+  readonly arrivingMs: number;
 }
 
 /** The rate of a link while it was the limit, and when it was last measured. */
@@ -44,6 +46,18 @@ class Round {
   }
 }
 
+/** The least value of this period and the previous one. */
+class RecentMinimum {
+  value: number | undefined;
+  #ofPeriod: number | undefined;
+
+  add(value: number, isNewPeriod: boolean): number {
+    this.value = Math.min(value, (isNewPeriod ? this.#ofPeriod : this.value) ?? value);
+    this.#ofPeriod = isNewPeriod ? value : Math.min(value, this.#ofPeriod ?? value);
+    return this.value;
+  }
+}
+
 /**
  * Measures the round trip and the rate of a connection, and derives its window: what the link carries in one *span*, which is
  * 1.5 round trips plus 40 ms. That fills the link, and leaves the queue in the outbox, where small messages can overtake it.
@@ -61,11 +75,13 @@ export class Pace {
   #burstAt: number = Number.NEGATIVE_INFINITY;
   #burstBytes = 0;
   #period: number | undefined;
-  #shortestOfPeriodMs: number = Number.POSITIVE_INFINITY;
+  readonly #roundTrip = new RecentMinimum();
+  /** The delay of answers, plus the unknown difference between the two clocks. */
+  readonly #wayBack = new RecentMinimum();
   #drainsUntil: number = Number.NEGATIVE_INFINITY;
+  /** Until when, on the peer's clock, answers count as waiting behind data in the other direction. */
+  #heldUntil: number = Number.NEGATIVE_INFINITY;
   #rate: Rate | undefined;
-  /** The shortest round trip of this period and the previous one. */
-  roundTripMs: number | undefined;
   /** How many bytes may be in flight. */
   windowBytes: number;
 
@@ -74,6 +90,11 @@ export class Pace {
     this.#bytesMax = bytesMax;
     this.#wallOffsetMs = wallOffsetMs;
     this.windowBytes = Math.min(bytesMax, this.#bytes);
+  }
+
+  /** The shortest recent round trip. */
+  get roundTripMs(): number | undefined {
+    return this.#roundTrip.value;
   }
 
   /** What the link carries in about 10 ms, but at least a sixteenth of the window. */
@@ -95,20 +116,20 @@ export class Pace {
     return this.#rate !== undefined && now - this.#rate.at < rateLifeMs ? this.#rate : undefined;
   }
 
-  /** The peer has acknowledged `bytes` of the bytes in flight. */
-  acknowledged(now: number, bytes: number, inFlight: number, sample?: Sample): void {
+  /** The peer has acknowledged `bytes` of the bytes in flight, at `peerNow` on its own clock. */
+  acknowledged(now: number, peerNow: number, bytes: number, inFlight: number, sample?: Sample): void {
     const isBusy = inFlight >= this.windowBytes / 2;
-    if (sample !== undefined) this.#measureRoundTrip(now, sample.roundTripMs, isBusy);
+    if (sample !== undefined) this.#measureDelays(now, peerNow, sample.roundTripMs, isBusy);
     this.#round ??= new Round(now);
     const round = this.#round;
     const spanMs = this.#spanMs;
     round.bytes += bytes;
     if (isBusy) round.wasEverBusy = true;
     else round.wasAlwaysBusy = false;
-    let justified = this.#measureBurst(now, bytes);
+    let justified = this.#measureBurst(peerNow, bytes);
     if (sample !== undefined) {
       round.roundTripMs = Math.min(round.roundTripMs, sample.roundTripMs);
-      const tookMs = Math.max(sample.roundTripMs, sample.sendingMs, spanMs / growth);
+      const tookMs = Math.max(sample.roundTripMs, sample.sendingMs, sample.arrivingMs, spanMs / growth);
       justified = Math.max(justified, (sample.bytes / tookMs) * spanMs);
       // The link has become so slow that a part of the window fills it.
       if (sample.roundTripMs > spanMs && sample.bytes > this.#restingBytes) round.wasEverBusy = true;
@@ -120,32 +141,32 @@ export class Pace {
     this.windowBytes = Math.min(this.#bytesMax, Math.max(windowBytesMin, this.#bytes * share));
   }
 
-  #measureRoundTrip(now: number, ms: number, isBusy: boolean): void {
+  #measureDelays(now: number, peerNow: number, ms: number, isBusy: boolean): void {
     const period = Math.floor((now + this.#wallOffsetMs) / periodMs);
-    if (period !== this.#period) {
-      this.roundTripMs = this.#shortestOfPeriodMs;
-      this.#shortestOfPeriodMs = ms;
-      // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
-      if (isBusy && ms > this.roundTripMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
-    }
+    const isNewPeriod = period !== this.#period;
     this.#period = period;
-    this.#shortestOfPeriodMs = Math.min(this.#shortestOfPeriodMs, ms);
-    this.roundTripMs = Math.min(this.roundTripMs ?? ms, ms);
+    const bareMs = this.#roundTrip.add(ms, isNewPeriod);
+    // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
+    if (isNewPeriod && isBusy && ms > bareMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
     if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
+    const heldMs = now - peerNow - this.#wayBack.add(now - peerNow, isNewPeriod);
+    if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;
   }
 
   /**
    * Returns the window that the spacing of acknowledgements justifies. If they come in bursts, the link is fast, however long
    * the round trip is: the window is still small, or an event loop is busy. Links that share a bottleneck also see bursts, so
-   * only an underused link extends their rate to a whole span.
+   * only an underused link extends their rate to a whole span. The peer's clock counts, because acknowledgements also bunch
+   * up behind data on their way back.
    */
-  #measureBurst(now: number, bytes: number): number {
-    const spanMs = this.#emptyRounds >= emptyRoundsMin ? this.#spanMs : queueMs;
-    const tookMs = now - this.#burstAt;
+  #measureBurst(peerNow: number, bytes: number): number {
+    const isUnderused = this.#emptyRounds >= emptyRoundsMin || peerNow < this.#heldUntil;
+    const spanMs = isUnderused ? this.#spanMs : queueMs;
+    const tookMs = Math.abs(peerNow - this.#burstAt);
     this.#burstBytes += bytes;
     if (tookMs < spanMs / growth) return this.#burstBytes * growth;
     const justified = (this.#burstBytes / tookMs) * spanMs;
-    this.#burstAt = now;
+    this.#burstAt = peerNow;
     this.#burstBytes = 0;
     return justified;
   }

@@ -16,6 +16,7 @@ interface Question {
   readonly begunAt: number;
   readonly inFlight: number;
   readonly sendingMs: number;
+  readonly arrivedAt: number | undefined;
 }
 
 /** A buffer that can be reused once the peer has received this many frames. */
@@ -52,6 +53,8 @@ export class Window {
   #overdraft = 0;
   #overdraftTaken = 0;
   #begunAt: number | undefined;
+  /** The peer's clock at its last answer, unless that has left no question open. */
+  #arrivedAt: number | undefined;
   readonly pace: Pace;
 
   /** `wallOffsetMs` is the difference between the wall clock and `now`. */
@@ -137,27 +140,29 @@ export class Window {
       begunAt,
       inFlight: this.bytes,
       sendingMs,
+      arrivedAt: this.#arrivedAt,
     });
   }
 
   /** The peer has reported, without a question, how many bytes have arrived. */
-  progressed(receivedBytes: number, now: number): void {
+  progressed(receivedBytes: number, now: number, peerNow: number = now): void {
     const bytes = Math.min(receivedBytes - this.#bytesTaken, this.bytesBeforeAnswer);
     if (bytes <= 0) return;
-    this.pace.acknowledged(now, bytes, this.bytes);
+    this.pace.acknowledged(now, peerNow, bytes, this.bytes);
     this.#bytesTaken += bytes;
   }
 
-  /** A question was answered. Returns the buffers that can be reused, because the peer has received all their frames. */
-  answered(now: number): readonly Buffer[] {
+  /** A question was answered, at `peerNow` on the peer's clock. Returns the buffers whose frames have all arrived. */
+  answered(now: number, peerNow: number = now): readonly Buffer[] {
     const question = this.#questions.shift();
     if (question === undefined) return [];
     const sample = {
       roundTripMs: now - question.at,
       bytes: question.inFlight,
-      sendingMs: question.sendingMs,
+      sendingMs: question.sendingMs, arrivingMs: peerNow - (question.arrivedAt ?? peerNow),
     };
-    this.pace.acknowledged(now, question.bytes - this.#bytesTaken, this.bytes, sample);
+    this.pace.acknowledged(now, peerNow, question.bytes - this.#bytesTaken, this.bytes, sample);
+    this.#arrivedAt = this.#questions.length > 0 ? peerNow : undefined;
     this.#overdraftTaken = question.overdraft;
     this.#bytesTaken = question.bytes;
     this.#framesTaken = question.frames;

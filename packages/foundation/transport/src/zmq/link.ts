@@ -36,6 +36,8 @@ const transferBytesMin = 4 * 1024;
 /** The measurements to which all links of a peer contribute. */
 export interface Traffic {
   heardAt: number;
+  /** When a link was last closed because it could not connect. */
+  readonly givenUpAt: number;
   roundTripMs: number | undefined;
   deliveredBytes: number;
 }
@@ -113,6 +115,17 @@ export class ZmqLink implements ConnectionUser {
   /** Whether the link is up, and the peer has acknowledged every message. */
   get isSettled(): boolean {
     return this.#state.phase === "up" && this.outbox.records === 0 && this.#state.window.frames === 0;
+  }
+
+  /** Whether the link cannot connect and has nothing worth keeping. A peer that was given up before gets one attempt. */
+  get isFutile(): boolean {
+    return (this.isStranded || (this.#isStillGone && this.#state.phase === "pause")) && this.outbox.isDroppable;
+  }
+
+  /** An attempt that has timed out does not count, because the next one gets more time. */
+  get #isStillGone(): boolean {
+    const { givenUpAt, heardAt } = this.#target.traffic;
+    return givenUpAt > heardAt && this.#state.opening.connectMs === this.#parts.settings.connectTimeoutMs;
   }
 
   get isOpening(): boolean {
@@ -237,14 +250,15 @@ export class ZmqLink implements ConnectionUser {
       });
   }
 
-  #acknowledged({ kind, receivedBytes, crowded }: LinkMessage): void {
+  #acknowledged({ kind, receivedBytes, crowded, clockMs }: LinkMessage): void {
     const { window } = this.#state;
     const { traffic } = this.#target;
     const now = this.#state.heardAt;
+    const peerNow = Number.isFinite(clockMs) ? clockMs : now;
     const before = window.deliveredBytes;
-    if (kind === LinkKind.PROGRESS) window.progressed(receivedBytes, now);
+    if (kind === LinkKind.PROGRESS) window.progressed(receivedBytes, now, peerNow);
     else {
-      this.outbox.reuse(window.answered(now));
+      this.outbox.reuse(window.answered(now, peerNow));
       this.isPeerCrowded = crowded;
     }
     traffic.heardAt = now;
@@ -343,6 +357,7 @@ export class ZmqLink implements ConnectionUser {
       );
     const idleMs = hasFailed && !this.outbox.isAwaited ? now - this.usedAt : 0;
     this.isStranded = idleMs >= unusedMs;
+    if (this.#isStillGone) this.#state.slowDown();
     this.#state.broken(now, Math.random(), idleMs);
   }
 

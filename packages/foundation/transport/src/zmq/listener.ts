@@ -38,19 +38,9 @@ const libzmqPieceBytesMax = 384 * 1024;
 /** Handles the messages that the ROUTER socket of this node receives from all peers. */
 export class Listener {
   readonly #parts: ListenerParts;
-  /** The answer to every question except Hello: the id of this node. */
-  readonly #answer: Buffer;
-  readonly #crowdedAnswer: Buffer;
 
   constructor(parts: ListenerParts) {
     this.#parts = parts;
-    this.#answer = linkFrame({ kind: LinkKind.ANSWER, node: parts.settings.id, wire: 2 });
-    this.#crowdedAnswer = linkFrame({
-      kind: LinkKind.ANSWER,
-      node: parts.settings.id,
-      wire: 2,
-      crowded: true,
-    });
   }
 
   /** Handles one message. For a frame of an accepted connection, it returns a promise only if it replies. */
@@ -90,7 +80,7 @@ export class Listener {
     const { arrivals, from, wantsProgress } = connection;
     const now = this.#heard(from, arrivals.add(length, isComplete));
     if (!wantsProgress || !arrivals.takeReport(now)) return undefined;
-    const report = linkFrame({ kind: LinkKind.PROGRESS, receivedBytes: arrivals.bytes });
+    const report = linkFrame({ kind: LinkKind.PROGRESS, receivedBytes: arrivals.bytes, clockMs: now });
     return this.#parts.sockets.reply(route, report).then(() => {});
   }
 
@@ -114,10 +104,12 @@ export class Listener {
   }
 
   #onQuestion(route: string, connection: IncomingConnection | undefined): Promise<boolean> {
-    const { sockets, admission } = this.#parts;
+    const { sockets, admission, settings, clock } = this.#parts;
     if (connection !== undefined && connection.rejected === undefined) this.#heard(connection.from, 0);
     connection?.arrivals?.answered();
-    return sockets.reply(route, admission.incoming.isCrowded ? this.#crowdedAnswer : this.#answer);
+    const crowded = admission.incoming.isCrowded;
+    const clockMs = connection?.wantsProgress ? clock.now() : undefined;
+    return sockets.reply(route, linkFrame({ kind: LinkKind.ANSWER, node: settings.id, wire: 2, crowded, clockMs }));
   }
 
   async #onUnaccepted(

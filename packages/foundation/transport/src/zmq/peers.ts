@@ -15,6 +15,7 @@ export class Peer implements Traffic {
   /** Opened when needed. */
   readonly links: Partial<Record<"control" | "bulk", ZmqLink>> = {};
   heardAt: number = Number.NEGATIVE_INFINITY;
+  givenUpAt: number = Number.NEGATIVE_INFINITY;
   roundTripMs: number | undefined;
   deliveredBytes = 0;
   receivedBytes = 0;

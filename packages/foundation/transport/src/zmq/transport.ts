@@ -280,9 +280,10 @@ export class ZmqTransport implements Transport, MessageSender {
     const now = this.#links.clock.now();
     const links = [...this.#open].sort(([a], [b]) => b.usedAt - a.usedAt);
     for (const [rank, [link, { peer, lane }]] of links.entries()) {
-      if (now - link.usedAt < unusedMs || link.isScheduled) continue;
-      const isSpare = link.isSettled && (rank >= keptLinks || link.isPeerCrowded);
-      if (isSpare || (link.isStranded && link.outbox.isDroppable)) this.#closeLink(peer, lane);
+      if (link.isScheduled) continue;
+      const isSpare = now - link.usedAt >= unusedMs && (rank >= keptLinks || link.isPeerCrowded);
+      if (link.isFutile) peer.givenUpAt = now;
+      if (link.isFutile || (isSpare && link.isSettled)) this.#closeLink(peer, lane);
     }
   }
 

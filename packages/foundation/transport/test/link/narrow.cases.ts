@@ -1,0 +1,108 @@
+// Real transports on slow, long and changing links, in virtual time.
+import test from "ava";
+import { bytesCodec, jsonCodec } from "../../src/codecs.ts";
+import { LinkKind } from "../../src/gen/link.ts";
+import { createPusher } from "../../src/pipeline/pusher.ts";
+import { createWorker } from "../../src/pipeline/worker.ts";
+import { NarrowSockets } from "../support/narrow-sockets.ts";
+
+const body = new Uint8Array(200_000);
+
+function pair(network) {
+  const sockets = Object.assign(new NarrowSockets(), network);
+  const [a, b] = [..."ab"].map((id) => sockets.node(id));
+  a.transport.connect("b", b.address);
+  b.transport.connect("a", a.address);
+  const open = (...parts) => [a, b].map(({ transport }) => transport.open(...parts));
+  const [data, dataAtB] = open("data", bytesCodec, { lend: true });
+  const lengths = [];
+  dataAtB.receive((_, { length }) => lengths.push(length));
+  const flood = () => {
+    while (data.send("b", body));
+  };
+  return { sockets, a, b, open, data, dataAtB, lengths, flood, status: () => a.transport.link("b") };
+}
+
+for (const [mbit, roundTripMs, forMs] of [[0.5, 20, 4_000], [4, 40, 25_000], [50, 20, 1_000], [10, 1_000, 10_000]])
+  test(`data fills ${mbit} Mbit/s at ${roundTripMs} ms, and another channel's heartbeats pass its full outbox`, async (t) => {
+    const { sockets, a, open, flood, status } = pair({ mbit, roundTripMs });
+    const [beats, beatsAtB] = open("beats", jsonCodec());
+    const waits = [];
+    beatsAtB.receive((_, at) => waits.push(sockets.clock.now() - at - roundTripMs / 2));
+    await sockets.run(500 + 7 * roundTripMs, flood);
+    const before = status().deliveredBytes;
+    await sockets.run(forMs, () => {
+      flood();
+      if (sockets.clock.now() % 100 === 0) t.true(beats.send("b", sockets.clock.now()));
+    });
+    const { deliveredBytes, bytesPerSecond } = status();
+    t.true(deliveredBytes - before > 0.8 * 125 * mbit * forMs, `${deliveredBytes - before} bytes`);
+    t.true(waits.length > forMs / 200 && Math.max(...waits) < 150 + roundTripMs, `${Math.max(...waits)} ms`);
+    t.true(Math.abs(bytesPerSecond / (125_000 * mbit) - 1) < 0.2, `${bytesPerSecond} bytes a second`);
+    t.true(Math.abs(1_000 * a.metrics().roundTripMaxSeconds - roundTripMs) <= 30);
+  });
+
+test("data in both directions fills both", async (t) => {
+  const { sockets, dataAtB, flood, status } = pair({ mbit: 4, backMbit: 4, roundTripMs: 40 });
+  await sockets.run(1_000, flood);
+  const both = () => {
+    flood();
+    while (dataAtB.send("a", body));
+  };
+  await sockets.run(10_000, both);
+  const before = status();
+  await sockets.run(5_000, both);
+  for (const count of ["deliveredBytes", "receivedBytes"])
+    t.true(status()[count] - before[count] > 0.75 * 500 * 5_000, `${status()[count] - before[count]} ${count}`);
+  t.true(status().roundTripMs < 150);
+});
+
+test("urgent messages and other streams overtake a large message, and both ends know that it is on its way", async (t) => {
+  const { sockets, a, data, dataAtB, lengths } = pair({ mbit: 2 });
+  const transfers = () => [data.isTransferring("b"), dataAtB.isTransferring("a"), a.control.isTransferring("b")];
+  data.send("b", body);
+  await sockets.run(200);
+  t.deepEqual(transfers(), [true, true, false]);
+  data.send("b", new Uint8Array(1));
+  data.send("b", new Uint8Array(20_000), { stream: "other" });
+  data.send("b", new Uint8Array(2), { urgent: true });
+  await sockets.run(2_000);
+  t.deepEqual(lengths, [2, 20_000, body.length, 1]);
+  t.deepEqual(transfers(), [false, false, false]);
+});
+
+test("a link that suddenly becomes slow keeps its connection, and both ends see life", async (t) => {
+  const { sockets, a, b, flood, status } = pair({ mbit: 1_000 });
+  await sockets.run(300, flood);
+  sockets.mbit = 0.5;
+  let silentMs = 0;
+  const watch = () => {
+    silentMs = Math.max(silentMs, status().silentMs, b.transport.link("a").silentMs);
+  };
+  await sockets.run(30_000, watch, 50);
+  t.true(silentMs <= 300, `${silentMs} ms`);
+  t.is(a.wires().length, 1);
+});
+
+test("a peer without pieces gets a large message whole, and the time for it", async (t) => {
+  const rewrite = (reply) => reply.kind !== LinkKind.PROGRESS && { ...reply, pieceBytesMax: 0, clockMs: undefined };
+  const { sockets, data, dataAtB, lengths } = pair({ mbit: 0.5, rewrite });
+  data.send("b", new Uint8Array(1e6));
+  await sockets.run(17_000, () => t.false(dataAtB.isTransferring("a")), 100);
+  t.deepEqual(lengths, [1e6]);
+});
+
+test("a link opens although the answer to Hello outlasts the first time limit", async (t) => {
+  const { sockets, a, b } = pair({ roundTripMs: 6_000 });
+  a.control.send("b", "far");
+  await sockets.run(20_000, undefined, 100);
+  t.deepEqual([b.heard, a.wires().length], [["a far"], 2]);
+});
+
+test("a task that travels for longer than a lease is not lost", async (t) => {
+  const { sockets, a, b } = pair({ mbit: 0.5 });
+  const [{ clock }, options] = [sockets, { leaseMs: 900 }];
+  createWorker({ transport: b.transport, clock }, bytesCodec, ["a"], () => {}, options);
+  const pushed = createPusher({ transport: a.transport, clock }, bytesCodec, options).push(body);
+  await t.notThrowsAsync(Promise.all([pushed, sockets.run(5_000, undefined, 10)]));
+});
