@@ -79,6 +79,8 @@ export const gauges: Readonly<Record<string, string>> = {
   transport_links: "Number of open links. A peer can have more than one.",
   transport_outbox_records: "Messages that are waiting to be sent.",
   transport_outbox_bytes: "Bytes that are waiting to be sent or are in transit.",
+  transport_round_trip_min_seconds: "Round trip to the nearest connected peer.",
+  transport_round_trip_max_seconds: "Round trip to the farthest connected peer.",
 };
 
 export const counters: Readonly<Record<string, string>> = {
