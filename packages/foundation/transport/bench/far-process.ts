@@ -36,15 +36,3 @@ export async function startFar(
     [Symbol.dispose]: () => void child.kill(),
   };
 }
-
-/** Starts a proxy to a socket of this machine that forwards at most this many bits per second. */
-export async function startNarrowLink(
-  path: string,
-  bitsPerSecond: number,
-): Promise<Disposable & { readonly address: string }> {
-  const child = fork(new URL("./narrow-link.ts", import.meta.url), [path, String(bitsPerSecond)], {
-    stdio: ["ignore", "inherit", "inherit", "ipc"],
-  });
-  const [port] = (await once(child, "message")) as [number];
-  return { address: `tcp://127.0.0.1:${port}`, [Symbol.dispose]: () => void child.kill() };
-}

@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Bench, Contender } from "@coterie/bench";
+import { type Bench, type Contender, LinkProxy } from "@coterie/bench";
 import { generateKeys } from "@coterie/transport";
 import type { NearEnd } from "./contenders/contender.ts";
 import { nearCoterie } from "./contenders/coterie.ts";
 import { nearGrpc } from "./contenders/grpc.ts";
 import { nearNet } from "./contenders/net.ts";
 import { nearZeromq } from "./contenders/zeromq.ts";
-import { type FarProcess, startFar, startNarrowLink } from "./far-process.ts";
+import { type FarProcess, startFar } from "./far-process.ts";
 import { lanes } from "./lanes.ts";
 
 export const peers: Readonly<Record<string, string>> = { "@grpc/grpc-js": "1.14.7" };
@@ -64,9 +64,11 @@ function roundTrip(end: NearEnd, bytes: number, count: number): Contender {
 async function link(bench: Bench, far: FarProcess): Promise<void> {
   const megabits = 100;
   const socket = join(tmpdir(), `coterie-bench-${process.pid}`);
-  using narrow = await startNarrowLink(socket, megabits * 1_000_000);
+  using proxy = new LinkProxy();
+  await proxy.shape({ megabits });
+  const advertise = `tcp://127.0.0.1:${await proxy.front("narrow", socket)}`;
   const listen = `ipc://${socket}`;
-  const end = await nearCoterie(far.addresses.coterie!, { id: "narrow", listen, advertise: narrow.address });
+  const end = await nearCoterie(far.addresses.coterie!, { id: "narrow", listen, advertise });
   await lanes(bench, end, `link of ${megabits} Mbit/s`, 64);
   await end.close();
 }
