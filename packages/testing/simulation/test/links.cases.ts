@@ -63,10 +63,13 @@ test("a message waits for its own channel and stream, unless it is urgent", asyn
 });
 
 test("even an urgent message waits for the window of a link that has suddenly become slow", async (t) => {
-  const { world, send, time } = await senders({ bytesPerMs: 12_500 });
+  const { world, send, time, link } = await senders({ bytesPerMs: 12_500 });
   await time("one", 5_000_000);
   world.network.remodel(world.ids, { ...calmNetwork, bytesPerMs: 125 });
   await send("one", 2_000_000);
+  await world.runFor(400);
+  between(t, link("n2", "n1").silentMs, 0, 140);
+  between(t, link().silentMs, 0, 140);
   between(t, await time("one", 1, "n2", { urgent: true }), 1_000, 16_000);
 });
 

@@ -9,6 +9,10 @@ import { latecomerFactor, type Wire } from "./wire.ts";
 const limits = { bytes: 4 << 20, frames: Number.POSITIVE_INFINITY };
 const askEveryMs = 1_000;
 const silenceMs = 10_000;
+/** TLS hands over the bytes of a long piece in records of this length. */
+const recordBytes = 16_384;
+/** While a long piece arrives, the receiver reports its progress at this interval. */
+const reportMs = 100;
 /** TCP repeats a lost packet after this time. */
 const repeatMs = 200;
 /** Of the heartbeats that nobody has looked at, only so many are computed. */
@@ -30,6 +34,7 @@ export class Connection {
   /** Undefined while no message waits. */
   #outbox: Outbox | undefined;
   readonly #pieces: { readonly at: number; readonly bytes: number }[] = [];
+  readonly #reports: { readonly at: number; readonly bytes: number }[] = [];
   readonly #answers: { readonly askedAt: number; at: number }[] = [];
   /** The messages that travel in pieces, and when their first and last pieces arrive. */
   #splits: { readonly parcel: Parcel; readonly firstAt: number; lastAt: number }[] = [];
@@ -191,13 +196,30 @@ export class Connection {
       let at = this.#leavesAt + (last?.lateMs ?? 0) + drawDelay(random, model.delay) * factor;
       const isLate = last !== undefined && happens(random, model.reorder);
       if (!isLate) at = this.#lastArrival = Math.max(at, this.#lastArrival + orderGapMs);
-      this.#expect(at, bytes);
+      this.#expectPiece(at, bytes);
       last?.depart(isLate ? at + drawDelay(random, model.delay) * latecomerFactor * factor : at);
     }
     const split = this.#splits.find((one) => one.parcel === parcel);
     if (split && last) split.lastAt = this.#lastArrival;
     else if (!split && !last) this.#splits.push({ parcel, firstAt: this.#lastArrival, lastAt: never });
     if (this.window.questionDue) this.#ask(now);
+  }
+
+  #expectPiece(endsAt: number, bytes: number): void {
+    const { bytesPerMs } = this.#there;
+    const sentBytes = this.window.deliveredBytes + this.window.bytes;
+    let left = bytes;
+    let reportedAt = endsAt - (bytes - recordBytes) / bytesPerMs;
+    while (left > recordBytes && bytesPerMs < never) {
+      left -= recordBytes;
+      const at = endsAt - left / bytesPerMs;
+      this.#expect(at, recordBytes);
+      if (at - reportedAt < reportMs) continue;
+      reportedAt = at;
+      const backMs = this.#back.waitMs(this.#timeline.now) + this.#back.drawLatency();
+      this.#reports.push({ at: at + backMs, bytes: sentBytes - left });
+    }
+    this.#expect(endsAt, left);
   }
 
   #expect(at: number, bytes: number): void {
@@ -213,6 +235,7 @@ export class Connection {
     const { now } = this.#timeline;
     for (;;) {
       const answerAt = this.#answers[0]?.at ?? never;
+      while (this.#reports.length > 0 && this.#reports[0]!.at <= Math.min(answerAt, now)) this.#takeReport();
       if (Math.min(answerAt, this.#askAt) > now) break;
       if (answerAt <= this.#askAt) this.#takeAnswer(answerAt);
       else this.#beat(this.#askAt);
@@ -238,6 +261,7 @@ export class Connection {
   #close(): void {
     this.#phase = "closed";
     this.#answers.length = 0;
+    this.#reports.length = 0;
     this.#askAt = never;
     this.window = new Window(limits);
   }
@@ -264,6 +288,15 @@ export class Connection {
   /** TCP needs both directions. */
   get #isPassable(): boolean {
     return !this.#there.isCut && !this.#back.isCut && this.#there.model.loss < 1 && this.#back.model.loss < 1;
+  }
+
+  #takeReport(): void {
+    const { at, bytes } = this.#reports.shift()!;
+    if (!this.#isPassable || !isRunning(this.#back.sender)) return;
+    const before = this.window.bytes;
+    this.window.progressed(bytes, at);
+    this.deliveredBytes += before - this.window.bytes;
+    this.#back.arrived(at, 0);
   }
 
   #takeAnswer(at: number): void {

@@ -76,7 +76,7 @@ function severity(random: Random, max: number): number {
 
 function drawNetwork(mix: ReadonlySet<FaultKind>, random: Random): NetworkModel {
   const meanMs = mix.has("delay") ? pick(random, [1, 5, 20, 50]) : calmNetwork.delay.meanMs;
-  return {
+  const network = {
     delay: { minMs: calmNetwork.delay.minMs, meanMs },
     loss: mix.has("loss") ? severity(random, 0.3) : 0,
     duplicate: mix.has("duplicate") ? severity(random, 0.5) : 0,
@@ -85,6 +85,12 @@ function drawNetwork(mix: ReadonlySet<FaultKind>, random: Random): NetworkModel 
     linkBytesMax: mix.has("bandwidth")
       ? pick(random, [4 << 10, 64 << 10, 1 << 20])
       : calmNetwork.linkBytesMax,
+  };
+  if (!mix.has("bandwidth")) return network;
+  return {
+    ...network,
+    ...(happens(random, 0.3) && { uplinkBytesPerMs: 2 * network.bytesPerMs }),
+    ...(happens(random, 0.3) && { openingRoundTrips: 4 }),
   };
 }
 

@@ -121,7 +121,7 @@ export class Shrinker<Node, Call> {
   }
 
   async #calm(): Promise<void> {
-    for (const name of Object.keys(calmNetwork) as (keyof typeof calmNetwork)[])
+    for (const name of Object.keys(this.#best.network) as (keyof typeof calmNetwork)[])
       if (JSON.stringify(this.#best.network[name]) !== JSON.stringify(calmNetwork[name]))
         await this.#try({ ...this.#best, network: { ...this.#best.network, [name]: calmNetwork[name] } });
     if (this.#best.hints?.lateMs || this.#best.hints?.falseEveryMs)

@@ -65,13 +65,15 @@ function lastOf(entries: readonly TraceEntry[]): readonly TraceEntry[] {
 }
 
 function networkInWords({ network, spread = 1 }: Plan): string {
-  const { delay, loss, duplicate, reorder, bytesPerMs } = network;
+  const { delay, loss, duplicate, reorder, bytesPerMs, uplinkBytesPerMs, openingRoundTrips } = network;
   const parts = [`messages take ${delay.minMs} ms and ${delay.meanMs} ms more on average`];
   if (spread > 1) parts.push(`on some links up to ${spread} times that`);
   if (loss > 0) parts.push(`${percent(loss)} are lost`);
   if (duplicate > 0) parts.push(`${percent(duplicate)} arrive twice`);
   if (reorder > 0) parts.push(`${percent(reorder)} arrive out of order`);
   if (bytesPerMs > 0) parts.push(`links carry ${bytesPerMs} bytes/ms`);
+  if (uplinkBytesPerMs) parts.push(`a node's links share ${uplinkBytesPerMs} bytes/ms`);
+  if (openingRoundTrips) parts.push(`connections open in ${count(openingRoundTrips, "round trip")}`);
   return parts.join(", ");
 }
 
