@@ -35,7 +35,7 @@ export class Connection {
   #outbox: Outbox | undefined;
   readonly #pieces: { readonly at: number; readonly bytes: number }[] = [];
   readonly #reports: { readonly at: number; readonly bytes: number }[] = [];
-  readonly #answers: { readonly askedAt: number; at: number }[] = [];
+  readonly #answers: { readonly askedAt: number; readonly arrivesAt: number; at: number }[] = [];
   /** The messages that travel in pieces, and when their first and last pieces arrive. */
   #splits: { readonly parcel: Parcel; readonly firstAt: number; lastAt: number }[] = [];
   /** Whether the last attempt to open the connection has failed. */
@@ -282,7 +282,11 @@ export class Connection {
     const arrivesAt = Math.max(this.#lastArrival, leavesAt + this.#there.drawLatency());
     this.window.asked(askedAt);
     if (this.#phase === "up" && this.#isPassable) this.#expect(arrivesAt, 0);
-    this.#answers.push({ askedAt, at: arrivesAt + this.#back.waitMs(now) + this.#back.drawLatency() });
+    this.#answers.push({
+      askedAt,
+      arrivesAt,
+      at: arrivesAt + this.#back.waitMs(now) + this.#back.drawLatency(),
+    });
   }
 
   /** TCP needs both directions. */
@@ -318,7 +322,7 @@ export class Connection {
   #accept(at: number): void {
     const answers = this.#answers;
     const before = this.window.bytes;
-    answers.shift();
+    const { arrivesAt } = answers.shift()!;
     if (answers[0]) answers[0].at = Math.max(answers[0].at, at);
     const isHandshake =
       this.#phase === "opening" && answers.length === 0 && this.#there.model.openingRoundTrips;
@@ -331,7 +335,7 @@ export class Connection {
       this.window = new Window(limits);
       return this.#ask(at);
     }
-    this.window.answered(at);
+    this.window.answered(at, Math.min(at, arrivesAt));
     this.deliveredBytes += before - this.window.bytes;
     this.roundTripMs = this.window.pace.roundTripMs;
   }
