@@ -1,4 +1,13 @@
-import { type Channel, type Chosen, type Driver, drive, type Host, type Wait, Waiting } from "@coterie/host";
+import {
+  type Channel,
+  type Chosen,
+  type Driver,
+  drive,
+  type Host,
+  LateAnswers,
+  type Wait,
+  Waiting,
+} from "@coterie/host";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { type ChosenEffect, SynodCore } from "../core/synod/synod-core.ts";
 import { StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
@@ -35,7 +44,11 @@ export async function createSynod<Value>(host: Host, options: SynodOptions<Value
     await file.replace(SynodRecord.encode(known).finish());
     // With a wiped disk, a node counts its starts from 1 again. The random part prevents it from reusing forgotten ballots.
     const life = (host.random.uint32() % 2 ** 31) * 2 ** 21 + (lives % 2 ** 21);
-    const parts = { id: host.id, life, lives, acceptors, learners: acceptors, quorums, retryMs };
+    const late = new LateAnswers(host.transport, channel);
+    const peers = distinguished ? [...acceptors, distinguished] : acceptors;
+    const mayArrive = (askedAt: number, now: number): boolean =>
+      peers.some((peer) => peer !== host.id && late.mayArrive(peer, askedAt, retryMs, now));
+    const parts = { id: host.id, life, lives, acceptors, learners: acceptors, quorums, retryMs, mayArrive };
     const core = new SynodCore(
       { ...parts, distinguished: distinguished || undefined },
       host.random.fork(`synod/${name}`),

@@ -18,6 +18,7 @@ import {
   onPromise,
   ownPromiseStored,
   prepare,
+  remindVoters,
 } from "./prepare.ts";
 import { type Body, State } from "./state.ts";
 
@@ -35,6 +36,16 @@ export class PaxosCore extends LeaderCore<Body, never> {
     const state = new State(options, random, recovered, now);
     super(state);
     this.#s = state;
+  }
+
+  override get deadline(): number {
+    return Math.min(super.deadline, this.#s.remindAt);
+  }
+
+  override advance(now: number): void {
+    this.#s.now = now;
+    if (now >= this.#s.remindAt) remindVoters(this.#s);
+    super.advance(now);
   }
 
   protected elect(): void {

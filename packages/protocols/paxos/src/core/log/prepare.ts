@@ -4,6 +4,7 @@ import {
   appendMissing,
   becomeFollower,
   becomeLeader,
+  isOverdue,
   mayVoteFor,
   restartElectionTimer,
 } from "@coterie/raft/leader";
@@ -29,12 +30,12 @@ export function prepare(s: State, transfer: boolean): void {
   askForPromises(s);
 }
 
-function askForPromises(s: State): void {
+function askForPromises(s: State, again = false): void {
   const { firstMembers } = s.members.configuration;
   const { index: lastIndex, term: lastTerm } = s.log.last;
   const value = { transfer: s.transfer, firstMembers, lastIndex, lastTerm };
   for (const peer of votersExcept(s.members, s.id))
-    if (!s.votes.has(peer)) s.send(peer, { $case: "prepare", value });
+    if (again || !s.votes.has(peer)) s.send(peer, { $case: "prepare", value });
 }
 
 /** Phase 1 (b): promises a ballot to one candidate only, and reports where this log ends. */
@@ -82,7 +83,25 @@ function isFurther(one: Extent, other: Extent): boolean {
 
 /** Requests the lender's entries after a position where both logs may agree. */
 export function borrow(s: State, { index, term }: Extent): void {
-  if (s.lender !== null) s.send(s.lender, { $case: "borrow", value: { prevIndex: index, prevTerm: term } });
+  if (s.lender === null) return;
+  s.send(s.lender, { $case: "borrow", value: { prevIndex: index, prevTerm: term } });
+  if (s.options.links === undefined) return;
+  s.borrowedAt = s.now;
+  s.remindAt = Math.min(s.remindAt, s.now + s.options.electionTimeoutMs / 2);
+}
+
+/** Other data on the link may hide a lost request. So a loan gets this many timeouts, and as many more for each failed ballot. */
+const loanTimeouts = 8;
+
+/** While a loan is on its way, keeps this candidate and its voters from beginning another ballot. */
+export function remindVoters(s: State): void {
+  s.remindAt = Number.POSITIVE_INFINITY;
+  if (s.role !== "candidate" || s.lender === null || isOverdue(s, "data", s.lender, s.borrowedAt)) return;
+  const { electionTimeoutMs } = s.options;
+  if (s.now - s.borrowedAt > electionTimeoutMs * loanTimeouts * (1 + (s.failedTerms?.count ?? 0))) return;
+  s.remindAt = s.now + electionTimeoutMs / 2;
+  restartElectionTimer(s);
+  askForPromises(s, true);
 }
 
 /** Lends entries to the candidate with this acceptor's promise. If the logs differ, replies where they may agree. */

@@ -20,6 +20,8 @@ export interface SynodCoreOptions {
   readonly distinguished: NodeId | undefined;
   /** The shortest time between two attempts. A random part is added, which grows to 16 times this time. */
   readonly retryMs: number;
+  /** Whether a slow link may still carry the messages that were sent at `askedAt`, or the responses. Default: never. */
+  readonly mayArrive?: (askedAt: number, now: number) => boolean;
 }
 
 /** This value was chosen. No other value will ever be chosen. */
@@ -49,6 +51,7 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
   /** Whether a caller on this node is waiting for the chosen value. */
   #isLearning = false;
   #attempts = 0;
+  #askedAt = 0;
   #retryAt: number = Number.POSITIVE_INFINITY;
   #effects: SynodEffect[] = [];
 
@@ -95,7 +98,10 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
 
   advance(now: number): void {
     if (now < this.deadline) return;
-    if (this.#wanted !== undefined) this.#attempt(this.#wanted, now);
+    const { mayArrive, retryMs } = this.#options;
+    if (mayArrive?.(this.#askedAt, now))
+      this.#retryAt = now + retryMs + this.#random.float() * (now - this.#askedAt);
+    else if (this.#wanted !== undefined) this.#attempt(this.#wanted, now);
     else this.#inquire(now);
   }
 
@@ -194,6 +200,7 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
   }
 
   #wait(now: number): void {
+    this.#askedAt = now;
     const longest = this.#options.retryMs * 2 ** Math.min(this.#attempts++, doublingsMax);
     this.#retryAt = now + this.#options.retryMs + this.#random.float() * longest;
   }
