@@ -14,6 +14,9 @@ const roundTripMsMax = 5_000;
 const queueMs = 250;
 const messageMs = 50;
 const messageBytesMin = 4_096;
+/** Beyond the local network, a link whose rate is unknown may be slow. */
+const localRoundTripMs = 2;
+const cautiousBytes = 65_536;
 /** Data is arriving if the rate over at least `arrivalMs` is at least this high. Heartbeats alone stay below it. */
 const arrivingBytesPerMs = 16;
 const arrivalMs = 250;
@@ -71,7 +74,9 @@ export class Links {
 
   /** How many bytes to put into one message. The peer can use none of them until all have arrived. */
   messageBytes(peer: NodeId, bytesMax: number, now: number): number {
-    return Math.min(bytesMax, Math.max(messageBytesMin, this.#bytesIn(messageMs, peer, now)));
+    const bytes = this.#bytesIn(messageMs, peer, now);
+    const mayBeSlow = bytes === Number.POSITIVE_INFINITY && this.roundTripMs(peer, now) > localRoundTripMs;
+    return Math.min(bytesMax, mayBeSlow ? cautiousBytes : Math.max(messageBytesMin, bytes));
   }
 
   #bytesIn(ms: number, peer: NodeId, now: number): number {

@@ -50,6 +50,16 @@ test("a follower that was away for too long needs another copy", (t) => {
   t.is(late.commands.length, 1_000);
 });
 
+test("the commands since a large copy began are kept for its receiver, but not for ever", (t) => {
+  const { feed, apply } = member();
+  feed.copy();
+  feed.copied(400_000);
+  for (let i = 0; i < 20_000; i++) apply(i);
+  t.false(feed.after(0)!.forgotten);
+  for (let i = 0; i < 20_000; i++) apply(i);
+  t.true(feed.after(20_000)!.forgotten);
+});
+
 test("while a snapshot replaces the state, followers receive nothing", async (t) => {
   const { feed, apply, installed } = member();
   apply(1);

@@ -14,6 +14,7 @@ import "./groups/shared-journal.cases.ts";
 import "./groups/shared-timer.cases.ts";
 import "./journals.model.cases.ts";
 import "./leader-finder.cases.ts";
+import "./links.cases.ts";
 import "./log-client.cases.ts";
 import "./log-reader.cases.ts";
 import "./log.cases.ts";

@@ -20,7 +20,13 @@ async function member() {
   const log = { status: () => status, barrier: async () => {} };
   const open = async (_, options) => Object.assign(log, { machine: options.stateMachine });
   const clientHandler = { ask: async () => status.appliedIndex };
-  await openFollowed({ clock }, open, { group: "g", stateMachine }, () => clientHandler, channels);
+  await openFollowed(
+    { clock, transport: {} },
+    open,
+    { group: "g", stateMachine },
+    () => clientHandler,
+    channels,
+  );
   const call = (name, request) =>
     outcomeOf(handlers[name](request, { from: "f", deadline: clock.now() + 1_000 }));
   const apply = () => log.machine.apply([0], { index: ++status.appliedIndex, time: 0 });

@@ -139,6 +139,17 @@ test("the answer to a repeated request says nothing about commands that were sen
   t.deepEqual(commands(cores.get("a")).sort(), ["1", "2", "3"]);
 });
 
+test("an abandoned command that waits for the window is never sent", (t) => {
+  const cores = new Cores(["a", "b", "c"], { inFlightBytesMax: 2, messageBytesMax: 1 });
+  cores.elect("a");
+  const { core } = cores.get("b");
+  const ids = ["1", "2", "3"].map((text) => core.propose(new TextEncoder().encode(text), cores.now));
+  cores.drain("b");
+  t.deepEqual([core.forgetProposal(ids[0]), core.forgetProposal(ids[1])], [true, false]);
+  cores.settle();
+  t.deepEqual(commands(cores.get("a")), ["1", "3"]);
+});
+
 /** The leader a. `forward` gives it one command of b, and returns whether it was appended. */
 function leaderOfForwarder() {
   const cores = new Cores(["a", "b", "c"], { marksFolder: true });

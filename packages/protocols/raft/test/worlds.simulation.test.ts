@@ -21,3 +21,4 @@ import "./raft.simulation.cases.ts";
 import "./removed.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
 import "./restored-folder.simulation.cases.ts";
+import "./slow-links.simulation.cases.ts";

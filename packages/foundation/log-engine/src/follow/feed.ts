@@ -14,8 +14,11 @@ import type { ReplicatedLog } from "../replicated-log.ts";
  */
 const commandsMax = 16_384;
 const bytesMax = 8 * 1024 * 1024;
-/** How many bytes of commands a follower receives in one response. */
-const pageBytes = 512 * 1024;
+/** After a large copy, the feed keeps up to this many bytes, including the overhead of each command. */
+const catchUpBytesMax = 64 * 1024 * 1024;
+const overheadBytes = 128;
+/** How many bytes of commands a follower receives in one response, at most. */
+export const pageBytesMax: number = 512 * 1024;
 
 /** The commands after an index, as far as the feed still has them. */
 export interface News {
@@ -47,6 +50,8 @@ export class Feed<Command, Result, Query, Answer> {
   #log: ReplicatedLog<Command, Result, Query, Answer> | undefined;
   #commands: FollowedCommand[] = [];
   #bytes = 0;
+  /** Up to this size, the commands are kept beyond the usual limits. Halves with each trim. */
+  #catchUpBytes = 0;
   /** All commands after this index are kept. Infinity until there is a follower. */
   #keptFrom = Number.POSITIVE_INFINITY;
   /** The log's position when a snapshot began to replace the state. Once this position changes, the new state is complete. */
@@ -180,7 +185,17 @@ export class Feed<Command, Result, Query, Answer> {
     this.wake();
   }
 
+  /**
+   * Called while a copy is sent, with its size so far. Its receiver needs all commands since the copy began. Otherwise it would
+   * need another copy, again and again.
+   */
+  copied(bytes: number): void {
+    this.#catchUpBytes = Math.max(this.#catchUpBytes, Math.min(8 * bytes, catchUpBytesMax));
+  }
+
   #trim(): void {
+    if (this.#bytes + overheadBytes * this.#commands.length <= this.#catchUpBytes) return;
+    this.#catchUpBytes /= 2;
     const dropped = this.#commands.splice(0, Math.ceil(this.#commands.length / 2));
     this.#keptFrom = dropped.at(-1)!.index;
     for (const { command } of dropped) this.#bytes -= command.length;
@@ -216,7 +231,7 @@ export class Feed<Command, Result, Query, Answer> {
   }
 
   /** The commands that were applied after an index; undefined if the log has not advanced. */
-  after(index: number): News | undefined {
+  after(index: number, pageBytes: number = pageBytesMax): News | undefined {
     const position = this.#position;
     if (position === undefined || position <= index) return undefined;
     if (index < this.#keptFrom) {

@@ -188,7 +188,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
       member,
       methods.follow,
       { after, membersVersion: this.#members.membersVersion, machineVersion: this.#machine.version ?? 0 },
-      { timeoutMs: silenceMs, signal: this.#members.closed },
+      { silenceMs, signal: this.#members.closed },
     );
   }
 

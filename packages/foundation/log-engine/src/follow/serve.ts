@@ -12,6 +12,7 @@ import type {
   ForwardResponse,
   Refusal,
 } from "../gen/follow.ts";
+import { linksOf } from "../links.ts";
 import type { LogOptions } from "../options.ts";
 import { OutsiderError } from "../outsiders.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
@@ -23,7 +24,7 @@ import {
   methods,
   openFollowChannels,
 } from "./channels.ts";
-import { type Copy, Feed } from "./feed.ts";
+import { type Copy, Feed, pageBytesMax } from "./feed.ts";
 import { FollowerVersions } from "./follower-versions.ts";
 
 /** Handles requests from nodes without a copy of the service's state. `from` is the sender, as verified by the transport. */
@@ -101,6 +102,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   const { clock } = host;
   const own = channels ? undefined : openFollowChannels(host, group, copyPatienceMs);
   const { calls, copies } = channels ?? own!;
+  const links = linksOf(host.transport);
   feed.open(log);
 
   const leader = (): string => log.status().leader ?? "";
@@ -122,10 +124,10 @@ function serveFollowers<Command, Result, Query, Answer>(
       });
     });
 
-  const follow = async (after: number): Promise<FollowResponse> => {
+  const follow = async (from: NodeId, after: number): Promise<FollowResponse> => {
     const deadline = clock.now() + heartbeatMs;
     do {
-      const news = feed.after(after);
+      const news = feed.after(after, links.windowBytes(from, pageBytesMax, clock.now()));
       if (news !== undefined) return { ...news, leader: leader() };
     } while (await advances(deadline));
     return { commands: [], upTo: after, forgotten: false, leader: leader() };
@@ -190,7 +192,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   const served = [
     calls.serve(methods.follow, async ({ after, membersVersion, machineVersion }, { from }) => {
       demandMember(from);
-      const news = await follow(after);
+      const news = await follow(from, after);
       // Followers of a summary without versions do not apply the log's own commands.
       if (feed.machine.version !== undefined)
         versions.admit(from, machineVersion ?? unreportedVersion, log.status().requiredVersion ?? 0);
@@ -202,10 +204,10 @@ function serveFollowers<Command, Result, Query, Answer>(
       demandMember(from);
       // The state has changed since, so a new copy cannot continue an interrupted transfer.
       if (offset > 0) throw changed();
-      if (feed.machine.isOnDisk) return withIndex(() => feed.storedCopy());
+      if (feed.machine.isOnDisk) return withIndex(feed, () => feed.storedCopy());
       const copy = feed.copy();
       if (copy === undefined) throw changed();
-      return withIndex(async () => copy);
+      return withIndex(feed, async () => copy);
     }),
   ];
   if (clientHandler !== undefined) {
@@ -264,10 +266,18 @@ function refusalOf(error: Error & { readonly code?: unknown; readonly mayCommit?
 
 const changed = (): Error => new BusyError("The state has changed. Start the copy again.");
 
-async function* withIndex(take: () => Promise<Copy | undefined>): AsyncIterable<Uint8Array> {
+async function* withIndex(
+  feed: { copied(bytes: number): void },
+  take: () => Promise<Copy | undefined>,
+): AsyncIterable<Uint8Array> {
   const copy = await take();
   if (copy === undefined) throw changed();
   const head = new Uint8Array(indexBytes);
   new DataView(head.buffer).setBigUint64(0, BigInt(copy.index), true);
-  yield* withHead(head, copy.chunks);
+  let bytes = 0;
+  for await (const chunk of withHead(head, copy.chunks)) {
+    bytes += chunk.length;
+    feed.copied(bytes);
+    yield chunk;
+  }
 }

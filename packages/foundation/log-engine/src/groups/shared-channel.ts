@@ -129,7 +129,9 @@ export class SharedChannel<Message> implements Disposable {
     const waiting = this.#batchFor(queue, to);
     waiting.batch.messages.push({ group, message });
     waiting.bytes += bytes + overheadBytes;
-    return waiting.bytes < batchBytesMax || this.#sendBatch(queue, to, waiting.batch);
+    // The peer can use no message of a batch until the whole batch has arrived.
+    const bytesMax = queue.options?.stream === undefined ? batchBytesMax : largeBytes;
+    return waiting.bytes < bytesMax || this.#sendBatch(queue, to, waiting.batch);
   }
 
   #flush(): void {

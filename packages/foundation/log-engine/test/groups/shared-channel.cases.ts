@@ -35,7 +35,7 @@ test("each peer receives each group's messages once and in order, however large 
   for (let i = 0; i < 200; i++) {
     const to = i % 3 ? "a" : "b";
     const group = groups[i % 2];
-    const message = { number: i, bytes: i % 50 === 0 ? 300_000 : 5_000 };
+    const message = { number: i, bytes: i % 50 === 0 ? 300_000 : 50 };
     t.true(group.send(to, message));
     expected[to].push(`${group.name} ${i}`);
   }

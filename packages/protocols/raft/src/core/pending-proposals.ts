@@ -68,7 +68,9 @@ export class Proposals {
   forget(id: number): boolean {
     const proposal = this.#pending.get(id);
     this.#pending.delete(id);
-    if (proposal === undefined || proposal.boundTerm > 0) return true;
+    if (proposal === undefined) return true;
+    if (proposal.boundTerm === this.#forwarding?.term) return !this.#forwarding.withdraw(proposal);
+    if (proposal.boundTerm > 0) return true;
     proposal.boundTerm = givenUp;
     this.#givenUp++;
     if (this.#givenUp > Math.max(givenUpMin, this.#waiting.length / 2)) this.#clean();

@@ -75,6 +75,13 @@ export class Forwarding {
     this.#unacknowledged.push(command);
   }
 
+  /** Removes a command that was never sent. No later command was sent either, so they may all move up. Returns whether it did. */
+  withdraw(command: Forwarded): boolean {
+    const at = command.request === 0 ? this.#unacknowledged.indexOf(command, this.#sent) : -1;
+    if (at >= 0) this.#unacknowledged.splice(at, 1);
+    return at >= 0;
+  }
+
   flush(s: Forwarder, leader: NodeId): void {
     if (this.isEmpty) return;
     const { links, inFlightBytesMax, messageBytesMax } = s.options;
@@ -90,7 +97,11 @@ export class Forwarding {
     // Half of the window, so that acknowledgements still fit on the link.
     const windowBytes = links?.windowBytes(leader, inFlightBytesMax / 2, s.now) ?? inFlightBytesMax / 2;
     const messageBytes = links?.messageBytes(leader, messageBytesMax, s.now) ?? messageBytesMax;
-    while (this.#sent < this.#unacknowledged.length && this.#sentBytes < windowBytes) {
+    // A second command keeps the link busy while the response to a large one is on its way.
+    while (
+      this.#sent < this.#unacknowledged.length &&
+      this.#sentBytes < (this.#sent < 2 ? inFlightBytesMax / 2 : windowBytes)
+    ) {
       if (this.#sent === 0) this.#expectAnswer(s);
       const commands = fitting(this.#unacknowledged, this.#sent, messageBytes);
       this.#send(s, leader, this.#sent, commands);

@@ -47,7 +47,11 @@ export function replicate(s: ReplicationState): void {
     } else if (progress.state === "replicate") {
       const { inFlightMessagesMax, inFlightBytesMax, links } = s.options;
       const windowBytes = links?.windowBytes(peer, inFlightBytesMax, s.now) ?? inFlightBytesMax;
-      while (progress.next <= last && progress.hasRoom(inFlightMessagesMax, windowBytes))
+      // A second request keeps the link busy while the response to a large one is on its way.
+      while (
+        progress.next <= last &&
+        progress.hasRoom(inFlightMessagesMax, progress.messagesInFlight < 2 ? inFlightBytesMax : windowBytes)
+      )
         if (!sendEntries(s, peer, progress, last)) break;
       if (progress.commitSent >= commitToTell(s, progress)) continue;
       if (mayHoldBack && progress.commitSent >= progress.awaited) isHeldBack = true;
