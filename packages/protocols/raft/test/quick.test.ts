@@ -16,6 +16,7 @@ import "./members.cases.ts";
 import "./mistaken-identity.cases.ts";
 import "./node-parts.cases.ts";
 import "./paper.cases.ts";
+import "./placement/decisions.cases.ts";
 import "./planted.cases.ts";
 import "./progress.cases.ts";
 import "./quiescence.cases.ts";

@@ -209,11 +209,12 @@ test("a leader hands over a busy shard only to a steady leader that will keep it
     [{ first: (ms) => (ms % 1_000 ? "b" : "c") }, []],
     [{ planned: ["a", "c"] }, []],
     [{ priority: (id) => (id === "a" ? 2 : 1) }, []],
+    [{ isPoorLeader: () => true }, []],
     [{ metrics: () => ({ disk_syncs_total: 0 }) }, []],
   ]) {
     const [clock, transfers] = [new ManualClock(), []];
     const { writes = 50, voters = ["c", "b", "a"], own = "a", first = () => "b", planned } = change;
-    const { priority = () => 1, metrics = () => ({}) } = change;
+    const { priority = () => 1, metrics = () => ({}), isPoorLeader } = change;
     const shardOf = (status, perLook) => ({
       planned,
       get state() {
@@ -222,7 +223,7 @@ test("a leader hands over a busy shard only to a steady leader that will keep it
       log: {
         status,
         metrics,
-        inspect: () => ({ members: { priority } }),
+        inspect: () => ({ members: { priority }, isPoorLeader }),
         transferLeadership: async () => Promise.reject(transfers.push(clock.now())),
       },
     });

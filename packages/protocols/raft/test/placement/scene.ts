@@ -23,12 +23,14 @@ export const earlier = (host) =>
 /** Groups that n1 leads. With `groups`, they share their hosts. */
 export async function scene({ create, createGroups }, settings = {}) {
   const { seed = 1, nodes = 3, groups = 0, options = {}, network = {}, wrap = (host) => host } = settings;
+  const { learners = [] } = settings;
   const said = [];
   const world = new World({
     seed,
     nodes,
     network: link(network),
-    async start(plain, voters) {
+    async start(plain, ids) {
+      const voters = learners.includes(plain.id) ? [] : ids.filter((id) => !learners.includes(id));
       plain.warn = (text) => said.push(text);
       const host = wrap(plain);
       const own = () => ({ voters, stateMachine: counter(), ...options });
@@ -44,6 +46,7 @@ export async function scene({ create, createGroups }, settings = {}) {
       world.on(id, () => ledBy(id).map((member) => member.transferLeadership("n1").catch(() => {})));
     await world.runFor(1_000);
   }
+  for (const id of learners) await world.call("n1", ([member]) => member.addLearner(id));
   const terms = () => world.node("n2").map((member) => member.inspect().term);
   await world.runFor(2_000);
   const leaders = [];

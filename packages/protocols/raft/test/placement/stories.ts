@@ -104,7 +104,7 @@ export const longStories = {
   },
   "a stranded learner": {
     nodes: 4,
-    options: { voters, learners: ["n4"] },
+    learners: ["n4"],
     steps: [cut("n1>n4", "n4>n2")],
     because: /with n4/,
     to: "n3",
@@ -134,7 +134,7 @@ export const longStories = {
   "an import on a follower": { network: { mbit: 2, rttMs: 20 }, steps: [importing("n2", 100_000)] },
   "an import through a shared uplink": {
     nodes: 7,
-    options: { voters, learners: ["n4", "n5", "n6", "n7"] },
+    learners: ["n4", "n5", "n6", "n7"],
     network: { uplinkMbit: 2 },
     steps: [importing("n1")],
   },
@@ -155,11 +155,8 @@ export function tell(protocol, stories, quietMs) {
     test.serial(`placement: ${name}: the leader ${because ? "hands over once" : "stays"}`, async (t) => {
       const s = await scene(protocol, story);
       for (const step of steps) await step(s);
-      const began = s.world.now;
       if (because) t.true(await s.isReplaced(withinMs));
-      const tookMs = s.world.now - began;
       await s.world.runFor(afterMs);
-      t.log(tookMs, s.written, s.handovers().join());
       t.is(s.leaders.length, because ? groups : 0, s.handovers().join("\n"));
       t.regex(s.handovers().join("\n"), because ?? /^$/);
       if (to) t.is(s.ledBy(to).length, groups);

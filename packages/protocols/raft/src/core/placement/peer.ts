@@ -13,7 +13,10 @@ export type Traffic = Pick<LinkStatus, "deliveredBytes" | "receivedBytes" | "byt
 
 /** What a node has measured about another node, and what that node has reported. */
 export class Peer {
-  /** The latest round trip, or the wait for an answer so far. Infinity: unreachable. Undefined: not measured. */
+  /**
+   * The round trip of the last round, or the wait for an answer until then. It stays for a whole round, so that a lost probe
+   * shows in reports. Infinity: unreachable. Undefined: not measured.
+   */
   roundTripMs: number | undefined;
   /** The round trip of the last probe that was answered. */
   answerMs = 0;
@@ -38,7 +41,8 @@ export class Peer {
     if (!(sentAt > this.#answeredProbe && sentAt <= now)) return;
     this.#answeredProbe = sentAt;
     this.#unanswered = 0;
-    this.roundTripMs = this.answerMs = now - sentAt;
+    this.answerMs = now - sentAt;
+    if (!this.isReachable) this.roundTripMs = this.answerMs;
     this.report = report;
   }
 
@@ -56,8 +60,8 @@ export class Peer {
     this.capacity = traffic.bytesPerSecond;
     this.#traffic = traffic;
     this.#trafficAt = now;
-    if (this.#unanswered === 0) return;
-    this.roundTripMs = Math.max(this.roundTripMs ?? 0, now - this.#waitsSince);
+    if (this.#unanswered > 0) this.roundTripMs = Math.max(this.answerMs, now - this.#waitsSince);
+    else if (this.isReachable) this.roundTripMs = this.answerMs;
     if (this.#unanswered < unansweredMax) return;
     this.roundTripMs = Number.POSITIVE_INFINITY;
     this.report = undefined;

@@ -71,11 +71,13 @@ export class Survey {
 
   /** `led`: the members of the groups that this node leads. `leadable`: those of the groups that it could lead. */
   probe(led: ReadonlySet<NodeId>, leadable: ReadonlySet<NodeId>, now: number): void {
+    // After a handover, the successor needs this node's measurements.
+    if (led.size > 0 && this.compares) this.#askedUntil = this.#round + askedRounds;
     for (const [id, peer] of this.peers) {
       const compares = led.has(id) && this.compares;
       const isAsked = leadable.has(id) && this.#round < this.#askedUntil;
       if (!isAsked && !led.has(id)) peer.forget();
-      else if (isAsked || compares || this.#round % calmRounds === 0) {
+      else if (isAsked || this.#round % calmRounds === 0) {
         peer.probed(now);
         this.#send(id, { $case: "probe", value: { sentAt: now, compares } });
       }
@@ -87,7 +89,7 @@ export class Survey {
     let report: Report | undefined;
     if (this.peers.has(from)) {
       if (compares) this.#askedUntil = this.#round + askedRounds;
-      const measured = this.#round < this.#askedUntil || this.compares ? [...this.peers] : [];
+      const measured = this.#round < this.#askedUntil ? [...this.peers] : [];
       const roundTrips = measured.flatMap(([peer, { roundTripMs: ms }]) =>
         ms === undefined ? [] : { peer, ms },
       );
@@ -110,10 +112,14 @@ export class Survey {
     const delayMs = judged === "leader" ? this.ownDelayMs : 0;
     const diskMs = judged === "leader" ? Math.max(0, this.#disk.lowest - delayMs) : this.#disk.highest();
     const ownMs = (to: NodeId): number => Math.max(0, (peers.get(to)?.roundTripMs ?? 0) - delayMs);
+    const reportedMs = (from: NodeId, to: NodeId): number | undefined =>
+      peers.get(from)?.report?.roundTrips.find(({ peer }) => peer === to)?.ms;
     return {
       roundTripMs(from, to) {
         if (from === id || to === id) return ownMs(from === id ? to : from);
-        return peers.get(from)?.report?.roundTrips.find(({ peer }) => peer === to)?.ms ?? ownMs(to);
+        // A stranded node begins to measure late, because no request has reached it.
+        const back = reportedMs(to, from);
+        return back === Number.POSITIVE_INFINITY ? back : (reportedMs(from, to) ?? ownMs(to));
       },
       diskMs: (node) => (node === id ? diskMs : (peers.get(node)?.report?.diskMs ?? 0)),
       isPreferred: (node) => (node === id ? isPreferred : peers.get(node)?.report?.isPreferred === true),
