@@ -18,8 +18,6 @@ export const suite: Suite<Process, Call | Incident> = {
   durationMs: 15_000,
   calls: 60,
   exceptions: {
-    "leader-behind-bad-links":
-      "A node outside the healthy majority goes on leading, although its links are slow or a member cannot reach it.",
     "gap-after-failover":
       "A node that has caught up from a snapshot lacks entries that the backup needs. It reports a gap, and uploads a full copy.",
   },

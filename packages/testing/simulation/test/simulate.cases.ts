@@ -245,7 +245,7 @@ async function firstFailure<Node>(suite: Suite<Node, RegisterCall>, seeds: numbe
   throw new Error(`no failure in ${seeds} seeds`);
 }
 
-test("a slow leader outside the healthy nodes is no violation, but one that is cut off from them is", async (t) => {
+test("a slow leader outside the healthy nodes does not excuse a lack of progress", async (t) => {
   const ping = { name: "ping", request: jsonCodec(), response: jsonCodec() };
   const suite = {
     name: "fixed",
@@ -263,34 +263,13 @@ test("a slow leader outside the healthy nodes is no violation, but one that is c
   };
   const { plan } = await simulate({ ...suite, faults: "nothing", durationMs: 100, seed: 1 });
   const network = { ...plan.network, delay: { minMs: 200, meanMs: 1 } };
-  const run = (seed, steps, livenessMs = 1_000) =>
-    simulate({ ...suite, plan: { ...plan, seed, network, livenessMs, steps } });
-  const pairs = [
-    ["n1", "n2"],
-    ["n1", "n3"],
-  ];
-  let timesOutside = 0;
+  const verdicts = new Set();
   for (let seed = 1; seed <= 8; seed++) {
-    const slow = await run(seed, []);
-    t.true(slow.ok, slow.story);
-    if (slow.virtualMs < 1_000) continue;
-    timesOutside++;
-    t.is(slow.exceptions.get("slow-links").times, 1);
-    const ledBy = (leader) => simulate({ ...suite, isChief: ({ id }) => id === leader, plan: slow.plan });
-    t.true((await ledBy("n1")).ok);
-    t.is((await ledBy("n2")).violation?.kind, "no progress", "a slow node that does not lead is no excuse");
-    const cutOff = await run(seed, [
-      { do: "cut", atMs: 1, forMs: 60_000, shape: "one node", pairs, flapMs: 0 },
-    ]);
-    t.is(cutOff.violation?.kind, "no progress");
-    const calm = await simulate({ ...suite, plan: { ...cutOff.plan, network: plan.network } });
-    t.is(calm.exceptions.size, 0, "good links earn no further time");
-    // The links become good after two minutes, even if the suite would wait longer.
-    const patient = await run(seed, [], 600_000);
-    t.true(patient.ok, patient.story);
-    t.is(Math.floor(patient.virtualMs / 60_000), 2);
+    const slow = await simulate({ ...suite, plan: { ...plan, seed, network, livenessMs: 1_000, steps: [] } });
+    verdicts.add(slow.violation?.kind ?? "n1 is healthy");
+    t.is(slow.exceptions.size, 0);
   }
-  t.true(timesOutside > 0);
+  t.deepEqual([...verdicts].sort(), ["n1 is healthy", "no progress"]);
 });
 
 test("a node that a failed sync stops after the faults have ended is restarted, but only once", async (t) => {

@@ -192,20 +192,8 @@ export class Life {
       if (how === "cut off" || how === "deaf") world.cut(majority.map((other): Pair => [other, id]));
       if (how === "cut off" || how === "mute") world.cut(majority.map((other): Pair => [id, other]));
     }
-    const checks = callsSucceed(deployment, majority).then(() =>
-      Promise.all([workEnds(deployment, majority[0]!), backupCatchesUp(deployment, majority)]),
-    );
-    await checks.catch((error: unknown) => {
-      const leads = (id: NodeId): boolean =>
-        majority.some((other) =>
-          Object.values(deployment.status(other)?.groups ?? {}).some(({ leader }) => leader === id),
-        );
-      const hasBadLeader =
-        settings.minority === "unchanged" &&
-        minority.some((id) => world.isUp(id) && !world.isPaused(id) && leads(id));
-      if (!(error instanceof Violation && hasBadLeader)) throw error;
-      stage.skipProgress("leader-behind-bad-links");
-    });
+    await callsSucceed(deployment, majority);
+    await Promise.all([workEnds(deployment, majority[0]!), backupCatchesUp(deployment, majority)]);
   }
 
   #completeGenerations(): Promise<void> {

@@ -13,7 +13,6 @@ const ownReasons = {
   "late-restart": "A healthy node noticed an earlier disk fault only in the second phase, and was restarted.",
   "lost-disks": "Too few nodes kept their data, so progress was not checked.",
   "no-second-phase": "`livenessMs` is 0, so progress was not checked.",
-  "slow-links": "A node with slow links may have led the healthy nodes, so all links became good.",
 };
 
 /** Counts the exceptions of one run. */

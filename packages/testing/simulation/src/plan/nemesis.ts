@@ -264,10 +264,4 @@ export class Nemesis {
     }
     world.trace?.add({ what: "note", text: `healthy from now on: ${core.join(", ")}` });
   }
-
-  /** Ends the plan's latency and loss on all links. Partitions and other faults stay. */
-  calmLinks(): void {
-    this.#world.network.remodel(this.#world.ids, calmNetwork);
-    this.#world.trace?.add({ what: "note", text: "good links from now on, apart from their faults" });
-  }
 }

@@ -1,6 +1,5 @@
 import { type NodeId, seededRandom } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
-import { calmNetwork } from "../network/network.ts";
 import type { Trace } from "../report/trace.ts";
 import type { Invariant, Operation, Script, Stage, Suite } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
@@ -59,8 +58,6 @@ export interface RunOptions {
 const probeClient = 0;
 const probeEveryMs = 200;
 const callTimeoutMs = 5_000;
-/** A suite with a long `livenessMs` may have shorter deadlines of its own. Slow links must not use those up. */
-const slowLinksMsMax = 120_000;
 /** The first of the clients that repeat calls. The others have lower numbers. */
 const firstAgain = -1;
 /** The first of the clients that make the final calls. The others have lower numbers. */
@@ -101,7 +98,6 @@ class Run<Node, Call> {
   #violation: Violation | undefined;
   #failuresSeen = 0;
   #skippedProgress = false;
-  #hasSlowLinks: boolean;
   #healedAt: number | undefined;
   #settledAt: number | undefined;
 
@@ -111,8 +107,6 @@ class Run<Node, Call> {
     this.#eventsMax = options.eventsMax ?? 20_000_000;
     this.#invariants = suite.invariants?.() ?? [];
     this.#exceptions = new Exceptions(suite.exceptions);
-    const isCalm = JSON.stringify(plan.network) === JSON.stringify(calmNetwork);
-    this.#hasSlowLinks = !isCalm || (plan.spread ?? 1) > 1;
     this.#script = suite.script?.(plan);
     const { describe = suite.describe } = options;
     this.#world = new World<Node>({
@@ -257,7 +251,7 @@ class Run<Node, Call> {
     const probe = (index: number): Call =>
       workload.probe ?? workload.draw(draws, { client: probeClient, index });
     this.#repeat(probeClient, core, 0, probe);
-    await this.#until(core, () => stop() || this.#clients.succeeded(probeClient));
+    await this.#until(() => stop() || this.#clients.succeeded(probeClient));
     if (this.#violation) return;
     const lastError = this.#clients.lastErrorOf(probeClient);
     if (!this.#clients.succeeded(probeClient))
@@ -270,33 +264,9 @@ class Run<Node, Call> {
     await this.#callFinally(core, stop);
   }
 
-  /**
-   * Gives the healthy nodes `livenessMs` to get somewhere. Another node may go on leading a group for as long as it is heard, and
-   * they can then be only as fast as its links. Only then do the links become good after a while, and the time begins again.
-   */
-  async #until(core: readonly NodeId[], isOver: () => boolean): Promise<void> {
-    const world = this.#world;
-    const { livenessMs } = this.#plan;
-    let from = world.now;
-    const others = world.ids.filter((id) => !core.includes(id));
-    let wasLedByOther = false;
-    await world.run(from + Math.min(livenessMs, slowLinksMsMax), () => {
-      wasLedByOther ||= this.#hasSlowLinks && others.some((id) => this.#mayLead(id));
-      return isOver();
-    });
-    if (isOver()) return;
-    if (wasLedByOther) {
-      this.#hasSlowLinks = false;
-      this.#exceptions.count("slow-links");
-      this.#nemesis.calmLinks();
-      from = world.now;
-    }
-    if (world.now < from + livenessMs) await world.run(from + livenessMs, isOver);
-  }
-
-  #mayLead(id: NodeId): boolean {
-    const node = this.#world.node(id);
-    return node !== undefined && (this.#suite.isChief?.(node) ?? true);
+  /** Gives the healthy nodes `livenessMs` to get somewhere. */
+  #until(isOver: () => boolean): Promise<void> {
+    return this.#world.run(this.#world.now + this.#plan.livenessMs, isOver);
   }
 
   async #converge(core: readonly NodeId[], stop: () => boolean): Promise<void> {
@@ -308,7 +278,7 @@ class Run<Node, Call> {
       const nodes = core.map((id) => world.node(id)).filter((node) => node !== undefined);
       return nodes.length === core.length && converged(nodes);
     };
-    await this.#until(core, () => stop() || agree());
+    await this.#until(() => stop() || agree());
     if (!this.#violation && !agree())
       this.#violate("no convergence", `${core.join(", ")} did not agree within ${livenessMs} ms`);
   }
@@ -330,7 +300,7 @@ class Run<Node, Call> {
       .map((each, i) => ({ ...each, client: firstFinal - i }));
     for (const { client, node, call } of calls) this.#repeat(client, [node], 0, () => call);
     const unanswered = () => calls.find(({ client }) => !clients.succeeded(client));
-    await this.#until(core, () => stop() || unanswered() === undefined);
+    await this.#until(() => stop() || unanswered() === undefined);
     const still = unanswered();
     if (still === undefined) return;
     this.#violate(
@@ -362,7 +332,7 @@ class Run<Node, Call> {
     const silent = findSilent(clients.history, this.#suite.workload, world.random.fork("silent"));
     for (const [i, { call }] of silent.entries()) this.#repeat(firstAgain - i, core, i, () => call);
     const answered = (i: number): boolean => clients.succeeded(firstAgain - i);
-    if (silent.length > 0) await this.#until(core, () => stop() || silent.every((_, i) => answered(i)));
+    if (silent.length > 0) await this.#until(() => stop() || silent.every((_, i) => answered(i)));
     const still = silent.find((_, i) => !answered(i));
     if (this.#violation || still === undefined) return;
     const said = clients.lastErrorOf(firstAgain - silent.indexOf(still));
