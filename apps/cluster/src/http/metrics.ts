@@ -1,9 +1,12 @@
+import type { Host } from "@coterie/host";
 import {
   addGroupMetrics,
+  addRoundTrips,
   Histogram,
   labelsOf,
   MetricsText,
   measureGroup,
+  measureRoundTrips,
   type OpenGroups,
 } from "@coterie/service-kit/node";
 import { type Counter, collectDefaultMetrics, Registry } from "prom-client";
@@ -26,7 +29,7 @@ export interface Metrics {
   /** Records the duration of a disk sync. */
   synced(seconds: number): void;
   /** Adds the metrics of the groups that are in this map at each request. */
-  watch(groups: OpenGroups): void;
+  watch(groups: OpenGroups, host: Host): void;
   /** All metrics as Prometheus text, including the store's current metrics. */
   text(store: ReplicatedStore): Promise<string>;
 }
@@ -53,6 +56,7 @@ function measureProcess(): Registry {
 export function createMetrics(): Metrics {
   let ofProcess: Registry | undefined;
   let groups: OpenGroups = new Map();
+  let host: Partial<Host> = {};
   const requests = new Map<string, Histogram>();
   const syncs = new Histogram([0.0005, ...requestSeconds]);
   return {
@@ -63,7 +67,8 @@ export function createMetrics(): Metrics {
       requests.get(labels)!.observe(seconds);
     },
     synced: (seconds) => syncs.observe(seconds),
-    watch(open) {
+    watch(open, ofGroups) {
+      host = ofGroups;
       groups = open;
     },
     async text(store) {
@@ -80,6 +85,7 @@ export function createMetrics(): Metrics {
       for (const [name, value] of Object.entries(values))
         text.add(`coterie_${name}`, value, `${name} of this node.`);
       addGroupMetrics(text, [...groups.values()].map(measureGroup));
+      addRoundTrips(text, measureRoundTrips(host, groups.values()));
       ofProcess ??= measureProcess();
       return `${text}${await ofProcess.metrics()}`;
     },

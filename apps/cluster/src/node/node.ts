@@ -67,7 +67,7 @@ async function openParts(
     ? parts.use(await openLocks(parts, host, settings, keys.log, logger))
     : undefined;
 
-  metrics.watch(parts.groups);
+  metrics.watch(parts.groups, host);
   const extended = extension && parts.use(await extension.open({ settings, host, keys, gossip }));
   const server = createServer(new ReplicatedStore({ host, consensus, keys, mismatch }), {
     cluster,

@@ -37,3 +37,4 @@ export {
 export { whyNotReady } from "./node/readiness.ts";
 export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";
 export { surviveReloadSignal } from "./node/reload-signal.ts";
+export { addRoundTrips, measureRoundTrips } from "./node/round-trips.ts";

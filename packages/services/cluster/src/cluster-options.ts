@@ -35,6 +35,7 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   seeds: true,
   founders: true,
   zone: true,
+  preferredZone: true,
   quotaBytes: true,
   secret: true,
   previousSecret: true,

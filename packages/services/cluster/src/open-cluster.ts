@@ -30,6 +30,7 @@ const nodeVariables = [
   "SEEDS",
   "FOUNDERS",
   "ZONE",
+  "PREFERRED_ZONE",
   "QUOTA",
   "SHARDS",
   "REPLICAS",

@@ -48,12 +48,15 @@ export function checkIds(what: string, ids: unknown): readonly NodeId[] {
   );
 }
 
+export const checkPreferredZone = (zone: unknown): string | undefined =>
+  checkZone(zone, "preferredZone (COTERIE_PREFERRED_ZONE)");
+
 /** Checks the name of a zone. An empty name means no zone. Throws `ClusterOptionError`. */
-export function checkZone(zone: unknown): string | undefined {
+export function checkZone(zone: unknown, setting: string = "zone (COTERIE_ZONE)"): string | undefined {
   if (zone === undefined || zone === "") return undefined;
   if (typeof zone === "string" && /^[A-Za-z0-9._:/-]{1,64}$/.test(zone)) return zone;
   throw new ClusterOptionError(
-    `zone (COTERIE_ZONE) must be a name such as "eu-west-1a", of at most 64 letters, digits and the characters . _ : / -, not ${JSON.stringify(zone)}.`,
+    `${setting} must be a name such as "eu-west-1a", of at most 64 letters, digits and the characters . _ : / -, not ${JSON.stringify(zone)}.`,
   );
 }
 

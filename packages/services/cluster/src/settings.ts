@@ -15,7 +15,7 @@ import type { CertificateOptions } from "@coterie/transport";
 import type { BackupOptions, RestoreOptions } from "./backup/settings.ts";
 import { ClusterOptionError } from "./errors.ts";
 import type { GatewayOptions } from "./gateway/token-options.ts";
-import { checkIds, checkQuota, checkZone } from "./options.ts";
+import { checkIds, checkPreferredZone, checkQuota, checkZone } from "./options.ts";
 import { addressesOf } from "./settings/addresses.ts";
 import { certificatesIn } from "./settings/certificates.ts";
 import { backupPathOf, checkDataFolder, dataFolderOf } from "./settings/paths.ts";
@@ -48,6 +48,8 @@ export interface NodeOptions {
   readonly founders?: readonly NodeId[];
   /** The availability zone or rack of this node. The cluster spreads its voters over the zones. `COTERIE_ZONE`. Default: none. */
   readonly zone?: string;
+  /** The zone whose nodes should lead. Use the same on all nodes. `COTERIE_PREFERRED_ZONE`. Default: none. */
+  readonly preferredZone?: string;
   /**
    * How much data the store and the queues may hold together. The smallest quota of all nodes counts. `COTERIE_QUOTA`, such as
    * `20GB`. Default: about a third of this node's disk.
@@ -84,6 +86,7 @@ export interface NodeSettings {
   readonly seeds: readonly string[];
   readonly founders: readonly NodeId[] | undefined;
   readonly zone: string | undefined;
+  readonly preferredZone: string | undefined;
   readonly quotaBytes: number | undefined;
   readonly secret: string | undefined;
   readonly previousSecret: string | undefined;
@@ -102,6 +105,7 @@ const variables = [
   "SEEDS",
   "FOUNDERS",
   "ZONE",
+  "PREFERRED_ZONE",
   "QUOTA",
   "SHARDS",
   "REPLICAS",
@@ -137,6 +141,7 @@ type GivenSettings = {
     | "advertise"
     | "seeds"
     | "zone"
+    | "preferredZone"
     | "secret"
     | "certificates"]: NodeOptions[Name];
 };
@@ -153,6 +158,7 @@ export function givenSettings(options: NodeOptions, env: Environment = process.e
     advertise: options.advertise ?? plain("ADVERTISE"),
     seeds: options.seeds ?? (seeds === undefined ? undefined : seedsIn(seeds)),
     zone: options.zone ?? plain("ZONE"),
+    preferredZone: options.preferredZone ?? plain("PREFERRED_ZONE"),
     secret: options.secret ?? literalIn(env, "SECRET"),
     certificates: options.certificates ?? certificatesIn((name) => literalIn(env, name)),
   };
@@ -169,6 +175,7 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     advertise,
     seeds = [],
     zone,
+    preferredZone,
     secret,
     certificates,
   } = givenSettings(options, env);
@@ -182,6 +189,7 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     seeds: checkSeeds(seeds),
     founders: founders && checkIds("founders", founders),
     zone: checkZone(zone),
+    preferredZone: checkPreferredZone(preferredZone),
     quotaBytes: checkQuota(options.quotaBytes ?? (plainValue(literal("QUOTA") ?? "") || undefined)),
     secret,
     previousSecret: checkPreviousSecret(options.previousSecret ?? literal("PREVIOUS_SECRET"), secret),

@@ -1,4 +1,5 @@
 import { seededRandom } from "@coterie/host";
+import { calmNetwork } from "@coterie/simulation";
 import test from "ava";
 import { nextChange } from "../src/core/next-change.ts";
 import { settingsOf } from "../src/settings.ts";
@@ -83,6 +84,64 @@ test("zones: the option wins over the variable, an empty name is no zone, and a 
   t.is(settingsOf({ zone: "" }, { COTERIE_ZONE: "" }).zone, undefined);
   for (const zone of ["$(ZONE)", "x".repeat(65), 1])
     t.throws(() => settingsOf({ zone }, {}), { code: "CLUSTER_OPTION", message: /COTERIE_ZONE/ });
+});
+
+test("zones: the preferred zone comes from the option or the variable, and a wrong name is refused", (t) => {
+  t.is(settingsOf({}, { COTERIE_PREFERRED_ZONE: "west" }).preferredZone, "west");
+  t.is(settingsOf({ preferredZone: "east" }, { COTERIE_PREFERRED_ZONE: "west" }).preferredZone, "east");
+  const refusal = { code: "CLUSTER_OPTION", message: /COTERIE_PREFERRED_ZONE/ };
+  t.throws(() => settingsOf({ preferredZone: "a b" }, {}), refusal);
+});
+
+test("zones: the preferred zone gets a vote and all leaders, except while its links are very slow", async (t) => {
+  const nodes = new Nodes("preferred", [..."abcd"]);
+  const { world } = nodes;
+  for (const id of "abcd")
+    await nodes.start(id, {
+      ...(id === "d" ? { founders: [], seeds: [addressOf("a")] } : together),
+      ...{ steadyMs: 2_000, zone: `zone-${id}`, preferredZone: "zone-d" },
+    });
+  t.true(await nodes.up(..."abcd"));
+  await nodes.ask("b", async (cluster) => (await cluster.store()).put("greeting", "hello"));
+  const groups = () => Object.values(world.node("a").status().groups);
+  const ledByD = () => groups().map(({ leader }) => leader === "d");
+  const decisions = () =>
+    world
+      .node("a")
+      .status()
+      .decisions.map(({ text }) => text)
+      .join("\n");
+  await world.runFor(30_000);
+  t.deepEqual(ledByD(), [true, true], decisions());
+  t.regex(decisions(), /zone-d had no voter.*because d is in the preferred zone/s);
+
+  const setLinks = (minMs) => {
+    for (const id of founders)
+      world.network.remodel([id, "d"], { ...calmNetwork, delay: { minMs, meanMs: 1 } });
+  };
+  setLinks(400);
+  await world.runFor(30_000);
+  t.deepEqual(ledByD(), [false, false]);
+  t.regex(decisions(), /Node d has handed .* because its links are slow/);
+  t.regex(world.node("a").prometheus(), /^coterie_peer_round_trip_seconds{peer="d"} 0\.80/m);
+  const terms = groups().map(({ term }) => term);
+  await world.runFor(70_000);
+  t.deepEqual(
+    groups().map(({ term }) => term),
+    terms,
+  );
+
+  setLinks(40);
+  await world.runFor(20_000);
+  t.deepEqual(ledByD(), [true, true]);
+});
+
+test("zones: a preferred zone without nodes is reported once", async (t) => {
+  const nodes = new Nodes("misspelled", ["a"]);
+  await nodes.start("a", { founders: ["a"], zone: "west", preferredZone: "wset", replaceAfterMs: 5_000 });
+  await nodes.world.runFor(15_000);
+  const { decisions } = nodes.world.node("a").status();
+  t.is(decisions.filter(({ text }) => text.includes("No node is in the preferred zone wset")).length, 1);
 });
 
 test("zones: a cluster that began in one zone spreads, survives the loss of that zone, and spreads again", async (t) => {

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { chooseVoters, moveBetweenZones } from "./zones.ts";
+import { chooseVoters, moveBetweenZones, moveIntoZone } from "./zones.ts";
 
 /** A node as gossip and the cluster's record describe it. */
 export interface KnownNode {
@@ -37,6 +37,8 @@ export interface VoterSettings {
   readonly replaceAfterMs: number;
   /** How long a node without a vote must have failed before it is removed. */
   readonly forgetAfterMs: number;
+  /** The zone that should lead, and therefore needs a voter. */
+  readonly preferredZone?: string | undefined;
 }
 
 /** A change of a group's members, and the reason for it. */
@@ -167,7 +169,7 @@ function spreadOverZones(
   voters: readonly NodeId[],
   spares: readonly NodeId[],
   known: ReadonlyMap<NodeId, KnownNode>,
-  { steadyMs, replaceAfterMs }: VoterSettings,
+  { steadyMs, replaceAfterMs, preferredZone }: VoterSettings,
 ): Change | undefined {
   const isUpFor = (id: NodeId, ms: number): boolean =>
     known.get(id)?.isAlive === true && known.get(id)!.forMs >= ms;
@@ -177,9 +179,12 @@ function spreadOverZones(
   const leads = (id: NodeId): number => Number(known.get(id)!.isLeader ?? false);
   const leaderLast = voters.toSorted((a, b) => leads(a) - leads(b) || (a < b ? 1 : -1));
   const zoneOf = (id: NodeId): string | undefined => known.get(id)!.zone;
-  const move = moveBetweenZones(leaderLast, reliable, zoneOf);
+  const wished = preferredZone ? moveIntoZone(preferredZone, leaderLast, reliable, zoneOf) : undefined;
+  const move = wished ?? moveBetweenZones(leaderLast, reliable, zoneOf);
   if (move === undefined) return undefined;
-  const reason = `zone ${zoneOf(move.to)} had fewer voters than zone ${zoneOf(move.from)}`;
+  const reason = wished
+    ? `the preferred zone ${preferredZone} had no voter`
+    : `zone ${zoneOf(move.to)} had fewer voters than zone ${zoneOf(move.from)}`;
   return { type: "voters", voters: voters.map((id) => (id === move.from ? move.to : id)), reason };
 }
 

@@ -44,6 +44,20 @@ export function moveBetweenZones(
   return rank(from) >= rank(to) + 2 ? { from, to } : undefined;
 }
 
+/** A vote for a zone that has none, from the zone with the most voters. Earlier nodes win ties. */
+export function moveIntoZone(
+  zone: string,
+  voters: readonly NodeId[],
+  spares: readonly NodeId[],
+  zoneOf: ZoneOf,
+): { readonly from: NodeId; readonly to: NodeId } | undefined {
+  const to = spares.find((id) => zoneOf(id) === zone);
+  // A voter that names no zone yet may be in this one.
+  if (to === undefined || voters.some((id) => (zoneOf(id) ?? zone) === zone)) return undefined;
+  const rank = (id: NodeId): number => votersNextTo(id, voters, zoneOf);
+  return { from: voters.reduce((first, id) => (rank(id) > rank(first) ? id : first)), to };
+}
+
 /** Whether a group needs the voters of a zone, because too few of its other voters are up for a majority. */
 export function needsZone(
   zone: string,

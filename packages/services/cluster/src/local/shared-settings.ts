@@ -24,7 +24,10 @@ export interface SharedSettings {
   readonly hasTokens: boolean;
   readonly hasBackup?: boolean;
   /** A process that takes over uses these where it has none of its own. */
-  readonly options: Pick<ClusterOptions, (typeof compared)[number] | (typeof inherited)[number] | "zone">;
+  readonly options: Pick<
+    ClusterOptions,
+    (typeof compared)[number] | (typeof inherited)[number] | "zone" | "preferredZone"
+  >;
 }
 
 export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
@@ -32,12 +35,21 @@ export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
 
 /** The settings of a node that has started with these options, id and cluster name. */
 export function sharedSettings(options: ClusterOptions, id: string, cluster: string): SharedSettings {
-  const { listen, advertise, seeds, zone, secret, certificates } = givenSettings(options);
+  const { listen, advertise, seeds, zone, preferredZone, secret, certificates } = givenSettings(options);
   const others = Object.fromEntries(inherited.map((name) => [name, options[name]]));
   // Another process may have another working directory.
   if (typeof options.store?.folder === "string")
     others.store = { ...options.store, folder: resolve(options.store.folder) };
-  const all = { ...others, id, cluster, listen, advertise, seeds, zone } as SharedSettings["options"];
+  const all = {
+    ...others,
+    id,
+    cluster,
+    listen,
+    advertise,
+    seeds,
+    zone,
+    preferredZone,
+  } as SharedSettings["options"];
   return {
     pid: process.pid,
     hasSecret: Boolean(secret || certificates),

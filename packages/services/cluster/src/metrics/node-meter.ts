@@ -2,7 +2,12 @@ import { type Cancel, endsWithin, type Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import { type JobWatch, type QueueLoad, timeJobs } from "@coterie/queue/remote";
-import { type GroupMeasurement, measureGroup, type OpenGroups } from "@coterie/service-kit/node";
+import {
+  type GroupMeasurement,
+  measureGroup,
+  measureRoundTrips,
+  type OpenGroups,
+} from "@coterie/service-kit/node";
 import type { WorkProblem } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { Inspector } from "../inspector.ts";
@@ -30,6 +35,8 @@ export interface Measurements {
   readonly runs: readonly RunCount[];
   /** Nodes of earlier releases do not send them. */
   readonly problems?: readonly WorkProblem[];
+  /** In seconds, by peer. */
+  readonly roundTrips?: Readonly<Record<string, number>>;
 }
 
 /** Measures the cluster's jobs and this node's writes, keeps their history, and looks for stuck work. */
@@ -167,6 +174,7 @@ export class NodeMeter {
       knowsLoads: loads !== undefined,
       runs: (this.#isInContact && !this.#isClosed && this.#runs?.read()) || [],
       problems: this.problems,
+      roundTrips: measureRoundTrips(this.#host, this.#groups.values()),
     };
   }
 

@@ -128,6 +128,7 @@ export class ClusterNode implements ClusterHandle {
     const { host, membership, raft, rpc, record, options, voting, version, log, damagedLogs } = parts;
     const { voters: votersMax, steadyMs, replaceAfterMs } = voting;
     const { groups } = parts;
+    const { preferredZone } = options;
     this.#groups = groups;
     this.host = host;
     this.membership = membership;
@@ -180,7 +181,7 @@ export class ClusterNode implements ClusterHandle {
     });
     this.#keeper = new MemberKeeper({
       ...{ host, membership, groups, shards, version, log },
-      settings: { votersMax, steadyMs, replaceAfterMs, forgetAfterMs: 10 * replaceAfterMs },
+      settings: { votersMax, steadyMs, replaceAfterMs, preferredZone, forgetAfterMs: 10 * replaceAfterMs },
       leaving: () => this.#record.leaving,
       forget: (node) => record.propose({ type: "leave", node, epoch: -1 }),
       isPaused: () => parts.origin.afterReplay !== undefined,
@@ -191,7 +192,7 @@ export class ClusterNode implements ClusterHandle {
     this.#readiness = new Readiness({ host, membership, rpc, groups, shards, voting, isLeaving, demandOpen });
     this.#problems = new ProblemWatch({
       ...{ host, membership, groups, damagedLogs },
-      isLeaving: () => this.#removal.isRemoved || isLeaving(host.id),
+      isLeaving: () => this.isLeaving,
       // Until the node has joined, it does not know which groups it may begin.
       catchUp: async () => parts.origin.earlierServices && this.#catchUpWithAll(this.#begin({})),
     });
@@ -205,6 +206,10 @@ export class ClusterNode implements ClusterHandle {
       allDocuments: (deadline) => this.#synchronizeDocuments(deadline),
       tell: (text, isProblem) => log.write(text, isProblem),
     });
+  }
+
+  get isLeaving(): boolean {
+    return this.#removal.isRemoved || this.#keeper.isLeaving(this.host.id);
   }
 
   /** Waits until this node is a member of the cluster and has its record. */

@@ -55,6 +55,7 @@ export class MemberKeeper implements Disposable {
   /** The last problem of each group, so that repetitions are not reported. */
   readonly #reported: Map<string, string | undefined> = new Map();
   #cancel: Cancel = () => {};
+  #hasReportedZone = false;
   #isForgetting = false;
   #isClosed = false;
 
@@ -220,6 +221,17 @@ export class MemberKeeper implements Disposable {
     this.#parts.decided(decision);
   }
 
+  #reviewPreferredZone(nodes: readonly KnownNode[]): void {
+    const { preferredZone, replaceAfterMs } = this.#parts.settings;
+    if (!preferredZone || this.#hasReportedZone) return;
+    if (nodes.some(({ zone, forMs }) => zone === preferredZone || forMs < replaceAfterMs)) return;
+    this.#hasReportedZone = true;
+    this.#parts.log.write(
+      `No node is in the preferred zone ${preferredZone}, so any node may lead. Compare preferredZone (COTERIE_PREFERRED_ZONE) with each node's zone (COTERIE_ZONE).`,
+      true,
+    );
+  }
+
   /** Reports voters that cannot be replaced, and removes outdated entries from the list of leaving nodes. */
   async #review(nodes: readonly KnownNode[], voters: readonly NodeId[]): Promise<void> {
     const { settings, log, leaving, forget, membership } = this.#parts;
@@ -229,6 +241,7 @@ export class MemberKeeper implements Disposable {
     if (names !== "" && this.#reported.get(recordGroup) !== names)
       log.write(`No spare node can take the vote of ${names}. Start it again, or add a node.`, true);
     this.#reported.set(recordGroup, names);
+    this.#reviewPreferredZone(nodes);
 
     const hasRestarted = ({ id, isLeaving }: KnownNode): boolean =>
       !isLeaving && processOf(membership.member(id)) > leaving()[id]!;

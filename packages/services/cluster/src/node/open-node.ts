@@ -143,6 +143,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
         gateway,
         ...logs,
         zone: settings.zone,
+        preferredZone: settings.preferredZone,
       },
       close,
     )) as ClusterNode;

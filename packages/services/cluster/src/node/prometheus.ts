@@ -1,4 +1,4 @@
-import { addGroupMetrics, labelsOf, MetricsText } from "@coterie/service-kit/node";
+import { addGroupMetrics, addRoundTrips, labelsOf, MetricsText } from "@coterie/service-kit/node";
 import type { WorkProblem } from "../cluster.ts";
 import type { JobMeasurement } from "../metrics/job-totals.ts";
 import type { Measurements } from "../metrics/node-meter.ts";
@@ -81,6 +81,7 @@ export function prometheusText(
     text[name in counters ? "counter" : "add"](`coterie_${name}`, series, help);
   }
   if (measurements) addGroupMetrics(text, measurements.groups);
+  if (measurements?.roundTrips) addRoundTrips(text, measurements.roundTrips);
   if (measurements?.jobs.length) addJobMetrics(text, measurements);
   if (measurements?.runs.length) addRunMetrics(text, measurements.runs);
   if (measurements?.problems) addProblemMetrics(text, measurements.problems);

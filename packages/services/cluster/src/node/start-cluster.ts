@@ -7,6 +7,7 @@ import {
   type RaftGroupsHandle,
   type RaftGroupsOptions,
 } from "@coterie/raft";
+import { placeLeaders } from "@coterie/raft/leader";
 import { type Group, openCalls } from "@coterie/service-kit/node";
 import { firstRevisionAt } from "../backup/policy.ts";
 import { type BackupSource, type Restore, restoreBackup } from "../backup/restore.ts";
@@ -20,6 +21,7 @@ import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.t
 import { NodeMeter } from "../metrics/node-meter.ts";
 import {
   checkIds,
+  checkPreferredZone,
   checkQuota,
   checkShards,
   checkZone,
@@ -60,6 +62,8 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
   readonly founders: readonly NodeId[];
   /** The zone of this node. The cluster spreads its voters over the zones. Default: none. */
   readonly zone?: string | undefined;
+  /** The zone whose nodes should lead. Use the same on all nodes. Default: none. */
+  readonly preferredZone?: string | undefined;
   /** Measures where this node keeps its state. The services keep their limits unless all nodes have this option. */
   readonly measure?: (() => Promise<Capacity>) | undefined;
   /** Replaces the quota that follows from the disk. Needs `measure`. */
@@ -135,6 +139,7 @@ export async function startCluster(
   );
   const founders = checkIds("founders", options.founders);
   const zone = checkZone(options.zone);
+  const preferredZone = checkPreferredZone(options.preferredZone);
   const quotaBytes = checkQuota(options.quotaBytes);
   const counts = checkShards(options.store);
   const gateway = gatewaySettings(options.gateway);
@@ -187,6 +192,11 @@ export async function startCluster(
       signal,
     );
     opened = raft;
+    placeLeaders(raft, {
+      isPreferred: zone !== undefined && zone === preferredZone,
+      isLeaving: () => node?.isLeaving === true,
+      log: (text, isProblem) => (isProblem ? tell(text) : log.write(text)),
+    });
     if (restore && origin.isDecided)
       log.write(`${host.id} does not restore the backup, because its folder is not empty.`);
     if (!origin.isDecided)
