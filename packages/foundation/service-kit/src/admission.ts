@@ -1,4 +1,5 @@
 import { BusyError, type Cancel, type Clock, type Wait, Waiting } from "@coterie/host";
+import { Backlog, type BacklogCall, costOfCall } from "@coterie/log-engine";
 
 export interface AdmissionOptions {
   /** How many calls may run at a time. */
@@ -11,13 +12,15 @@ export interface AdmissionOptions {
   readonly timeoutMs: number;
   /** The error for a call that was never started. */
   readonly timedOut: (timeoutMs: number) => Error;
+  /** Whether a call with a timeout of its own gets `BusyError` if it would start too late at the measured rate. Default: false. */
+  readonly refusesEarly?: boolean;
 }
 
-interface Entry {
+interface Entry extends BacklogCall {
+  readonly number: number;
   readonly bytes: number;
-  readonly since: number;
   /** Undefined: the default timeout. */
-  readonly timeoutMs: number | undefined;
+  readonly givenMs: number | undefined;
   readonly work: (deadline: number) => Promise<unknown>;
 }
 
@@ -26,8 +29,7 @@ export class Admission {
   readonly #clock: Clock;
   readonly #options: AdmissionOptions;
   readonly #callers: Waiting<{ readonly done: Promise<unknown> }>;
-  readonly #line: Map<number, Entry> = new Map();
-  #first = 1;
+  readonly #line: Backlog<Entry>;
   #last = 0;
   #running = 0;
   #bytes = 0;
@@ -39,24 +41,42 @@ export class Admission {
     this.#clock = clock;
     this.#options = options;
     this.#callers = new Waiting(clock);
+    this.#line = new Backlog(clock, {
+      running: () => this.#bytes + this.#running * costOfCall(0),
+      fits: (entry) => this.#fits(entry),
+      start: (entry) => {
+        if (this.#deadlineOf(entry) <= clock.now()) this.#timeOut(entry);
+        else this.#callers.answer(entry.number, { done: this.#start(entry) });
+      },
+      refuse: ({ number }, reason) => this.#callers.refuse(number, new BusyError(reason)),
+    });
   }
 
   /** Calls `work` when it is the caller's turn, with the time by which the work should end. */
   async run<Result>(work: (deadline: number) => Promise<Result>, bytes: number, wait: Wait): Promise<Result> {
     const { timeoutMs } = wait;
-    const entry = { work, bytes, since: this.#clock.now(), timeoutMs };
+    const { waitingMax, timedOut, refusesEarly } = this.#options;
+    const entry: Entry = {
+      number: ++this.#last,
+      work,
+      bytes,
+      cost: costOfCall(bytes),
+      since: this.#clock.now(),
+      givenMs: timeoutMs,
+      timeoutMs: refusesEarly && timeoutMs !== undefined ? timeoutMs : Number.POSITIVE_INFINITY,
+    };
+    const refusal = this.#line.refusalOf(entry);
+    if (refusal) throw new BusyError(await refusal);
     if (this.#line.size === 0 && this.#fits(entry)) return this.#start(entry) as Promise<Result>;
     wait.signal?.throwIfAborted();
-    const { waitingMax, timedOut } = this.#options;
     if (this.#line.size >= waitingMax) throw new BusyError(`${waitingMax} calls wait for their turn.`);
-    const number = ++this.#last;
-    this.#line.set(number, entry);
-    const started = this.#callers.wait(number, wait, timeoutMs ?? Number.POSITIVE_INFINITY, {
+    this.#line.add(entry);
+    const started = this.#callers.wait(entry.number, wait, timeoutMs ?? Number.POSITIVE_INFINITY, {
       timedOut: (_, ms) => {
-        this.#line.delete(number);
+        this.#abandon(entry);
         return timedOut(ms);
       },
-      aborted: () => this.#line.delete(number),
+      aborted: () => this.#abandon(entry),
     });
     if (timeoutMs === undefined) this.#watch(this.#deadlineOf(entry));
     try {
@@ -66,6 +86,11 @@ export class Admission {
       this.#next();
       throw error;
     }
+  }
+
+  #abandon(entry: Entry): void {
+    this.#line.delete(entry);
+    this.#line.abandoned(entry, this.#clock.now());
   }
 
   /** Starts no call until `resume` is called. */
@@ -84,43 +109,40 @@ export class Admission {
     return this.#running === 0 || (this.#running < countMax && this.#bytes + bytes <= bytesMax);
   }
 
-  #deadlineOf({ since, timeoutMs }: Entry): number {
-    if (timeoutMs !== undefined) return since + timeoutMs;
+  #deadlineOf({ since, givenMs }: Entry): number {
+    if (givenMs !== undefined) return since + givenMs;
     return Math.max(since, this.#succeededAt) + this.#options.timeoutMs;
   }
 
   async #start(entry: Entry): Promise<unknown> {
+    const startedAt = this.#clock.now();
+    let hasSucceeded = false;
     this.#running++;
     this.#bytes += entry.bytes;
     try {
       const result = await entry.work(this.#deadlineOf(entry));
       this.#succeededAt = this.#clock.now();
+      hasSucceeded = true;
       return result;
     } finally {
       this.#running--;
       this.#bytes -= entry.bytes;
+      if (hasSucceeded && this.#options.refusesEarly)
+        this.#line.completed(entry.cost, startedAt, this.#succeededAt);
       this.#next();
     }
   }
 
   #next(): void {
-    while (this.#first <= this.#last) {
-      const number = this.#first;
-      const entry = this.#line.get(number);
-      if (entry !== undefined && !this.#fits(entry)) return;
-      this.#first++;
-      if (entry === undefined) continue;
-      this.#line.delete(number);
-      if (this.#deadlineOf(entry) <= this.#clock.now()) this.#timeOut(number, entry);
-      else this.#callers.answer(number, { done: this.#start(entry) });
-    }
+    this.#line.advance();
+    if (this.#line.size > 0) return;
     this.#cancel?.();
     this.#cancel = undefined;
   }
 
-  #timeOut(number: number, { timeoutMs = this.#options.timeoutMs }: Entry): void {
-    this.#line.delete(number);
-    this.#callers.refuse(number, this.#options.timedOut(timeoutMs));
+  #timeOut(entry: Entry): void {
+    this.#line.delete(entry);
+    this.#callers.refuse(entry.number, this.#options.timedOut(entry.givenMs ?? this.#options.timeoutMs));
   }
 
   /** One timer serves all calls with the default timeout, because their deadlines are in the order of the line. */
@@ -128,17 +150,17 @@ export class Admission {
     if (deadline === Number.POSITIVE_INFINITY) return;
     this.#cancel ??= this.#clock.wake(deadline, () => {
       this.#cancel = undefined;
-      for (const [number, entry] of this.#line) {
-        if (entry.timeoutMs !== undefined) continue;
+      for (const entry of this.#line.calls) {
+        if (entry.givenMs !== undefined) continue;
         if (this.#deadlineOf(entry) > this.#clock.now()) return this.#watch(this.#deadlineOf(entry));
-        this.#timeOut(number, entry);
+        this.#timeOut(entry);
       }
     });
   }
 
   /** Rejects the calls that have not started. */
   close(error: () => Error): void {
-    this.#line.clear();
+    for (const entry of this.#line.calls) this.#line.delete(entry);
     this.#callers.refuseAll(error);
     this.resume();
   }

@@ -54,3 +54,4 @@ export {
 } from "./tracing/trace-context.ts";
 export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
 export { waitForGroup } from "./wait-for-group.ts";
+export { insist } from "./insist.ts";

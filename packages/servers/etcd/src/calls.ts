@@ -4,6 +4,7 @@ import { EtcdError } from "./errors.ts";
 import * as errors from "./etcd-errors.ts";
 import type { Call } from "./grpc/call.ts";
 import { statusOf } from "./grpc/status.ts";
+import { timeoutMsOf } from "./grpc/timeout.ts";
 import { LeaderlessTimer } from "./leaderless.ts";
 import { decodeLeniently } from "./lenient-decode.ts";
 import type { CallCounts } from "./monitoring/call-counts.ts";
@@ -42,6 +43,10 @@ export interface RequestStream<In, Out> {
 
 /** The largest number of unprocessed requests in one stream. */
 const waitingMax = 10_000;
+/** With a later deadline, the log's own timeout applies. */
+const timeoutMsMax = 10_000;
+/** The client's timer should end the call, so that the client reports its own deadline. */
+const graceMs = 50;
 
 /** The handlers of all calls, by their path in etcd's API. */
 export class Calls {
@@ -118,8 +123,30 @@ export class Calls {
     this.#counts.end(path, code, begun);
   };
 
-  #callerOf({ headers, certificate }: ServerCall): Caller {
-    return { token: headers.get("token") ?? headers.get("authorization"), certificate };
+  #callerOf(call: ServerCall): Caller {
+    const { headers, certificate } = call;
+    return {
+      token: headers.get("token") ?? headers.get("authorization"),
+      certificate,
+      wait: new CallWait(call),
+    };
+  }
+}
+
+/** Tells the log how long a client waits, and whether it has cancelled its call. */
+class CallWait {
+  readonly timeoutMs: number | undefined;
+  readonly caller: CallWait = this;
+  readonly #call: ServerCall;
+
+  constructor(call: ServerCall) {
+    const ms = timeoutMsOf(call.headers.get("grpc-timeout"));
+    this.timeoutMs = ms !== undefined && ms < timeoutMsMax ? ms + graceMs : undefined;
+    this.#call = call;
+  }
+
+  get isAborted(): boolean {
+    return this.#call.isClosed;
   }
 }
 

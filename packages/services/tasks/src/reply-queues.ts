@@ -1,5 +1,6 @@
 import { BusyError, type Clock, type Deadline, endsWithin, type Host, type Wait } from "@coterie/host";
 import { type Consumer, QueueFullError, type Queues } from "@coterie/queue";
+import { insist } from "@coterie/service-kit";
 import type { DirectOutputs } from "./direct-outputs.ts";
 import { awaitQueues, openQueue } from "./open-queue.ts";
 import type { Content, Reply, ReplyRoute, ReplyTo, TakeOutput } from "./replies.ts";
@@ -34,8 +35,10 @@ export async function putReply(
   const { id, ...wait } = options;
   const queue = await queues.open<Reply>(name, { ...queueOptions, ...wait });
   const life = "progress" in content ? { ttlMs: progressTtlMs } : isForClient && { ttlMs: clientTtlMs };
+  const put = (longer: object): Promise<unknown> =>
+    queue.put({ epoch, call, ...content }, { ...options, ...life, ...longer, whenFull: "refuse" });
   try {
-    await queue.put({ epoch, call, ...content }, { ...options, ...life, whenFull: "refuse" });
+    await ("progress" in content ? put({}) : insist(put));
   } catch (error) {
     if (!(isForClient && error instanceof QueueFullError) || "progress" in content) throw error;
     const { messages } = await queue.list({ ...wait, limit: 1_000 });

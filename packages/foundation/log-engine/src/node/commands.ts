@@ -78,7 +78,7 @@ export class Commands<Command, Result> {
       limits,
       answersMax: replica.answersMax,
       busy: (what) => proposer.busy(what),
-      urgencyOf: (command) => replica.urgencyOf(command),
+      urgencyOf: (command) => this.#opened.options.stateMachine.urgencyOf?.(command),
       timedOut: (timeoutMs) => proposer.timedOut(timeoutMs, false),
     });
   }

@@ -14,7 +14,7 @@ interface SessionParts<Command, Result> {
   /** How many results every member keeps for a session. */
   readonly answersMax: number;
   /** An urgent command is not refused for lack of time. */
-  readonly urgencyOf?: (command: Uint8Array) => Urgency | undefined;
+  readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly busy: (what: string) => Error;
   /** The error for a command that was not proposed in time. */
   readonly timedOut: (timeoutMs: number) => Error;
@@ -72,7 +72,8 @@ export class Session<Command, Result> {
     // A command that cannot be encoded gets no number, because the number would hold back later commands.
     const encoded = this.#parts.encode(command);
     const mayGo = this.#backlog.size === 0 && this.#mayGo(this.#sequence + 1);
-    const call = mayGo && this.#backlog.isClear ? undefined : this.#nextCall(encoded, options);
+    const call =
+      mayGo && this.#backlog.isClear ? undefined : this.#nextCall(command, encoded.length, options);
     const refusal = call && this.#backlog.refusalOf(call);
     if (refusal) throw this.#parts.busy(await refusal);
     if (mayGo) {
@@ -88,12 +89,12 @@ export class Session<Command, Result> {
     return this.#propose(sequence, encoded, { ...options, timeoutMs });
   }
 
-  #nextCall(command: Uint8Array, options: ProposeOptions): Held {
+  #nextCall(command: Command, bytes: number, options: ProposeOptions): Held {
     const { clock, limits, urgencyOf } = this.#parts;
     const timeoutMs = urgencyOf?.(command)
       ? Number.POSITIVE_INFINITY
       : (options.timeoutMs ?? limits.timeoutMs);
-    return { sequence: this.#sequence + 1, cost: costOfCall(command.length), since: clock.now(), timeoutMs };
+    return { sequence: this.#sequence + 1, cost: costOfCall(bytes), since: clock.now(), timeoutMs };
   }
 
   /** Whether members have room for the command's result in addition to all results that may still be requested. */
@@ -131,6 +132,11 @@ export class Session<Command, Result> {
       throw error;
     }
     return Math.max(0, deadline - clock.now());
+  }
+
+  /** Whether commands wait for earlier ones. No command of this session can overtake them. */
+  get isHolding(): boolean {
+    return this.#backlog.size > 0;
   }
 
   /** The number of the latest command, for `retry`. */

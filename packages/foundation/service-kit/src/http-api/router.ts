@@ -69,7 +69,7 @@ export function problemOf(error: unknown, isChange: boolean): Problem {
 export async function answerSafely(method: string, answering: Promise<ApiAnswer>): Promise<ApiAnswer> {
   const answer = await answering.catch((error: unknown) => {
     const problem = problemOf(error, method !== "GET");
-    return json(problem, {}, problem.status);
+    return json(problem, error instanceof BusyError ? { "retry-after": "1" } : {}, problem.status);
   });
   return { ...answer, headers: { ...headers, ...answer.headers } };
 }

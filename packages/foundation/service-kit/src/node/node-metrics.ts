@@ -14,6 +14,7 @@ export interface GroupMeasurement {
   readonly group: string;
   readonly gauges: Readonly<Record<keyof typeof groupGauges, number>>;
   readonly writes: HistogramData | undefined;
+  readonly refusedWrites?: number;
 }
 
 const groupGauges = {
@@ -28,6 +29,7 @@ const groupGauges = {
 
 export function measureGroup(log: MeasuredLog): GroupMeasurement {
   const status: LogStatus & Partial<ConsensusStatus> = log.status();
+  const { pending_proposals = 0, proposals_refused_total: refusedWrites = 0 } = log.metrics();
   const gauges = {
     has_leader: Number(status.leader !== null),
     is_leader: Number(status.leader === status.id),
@@ -35,9 +37,9 @@ export function measureGroup(log: MeasuredLog): GroupMeasurement {
     voters: status.voters?.length ?? 0,
     commit_index: status.commitIndex,
     applied_index: status.appliedIndex,
-    pending_writes: log.metrics().pending_proposals ?? 0,
+    pending_writes: pending_proposals,
   };
-  return { group: status.group, gauges, writes: log.writeTimes?.() };
+  return { group: status.group, gauges, writes: log.writeTimes?.(), refusedWrites };
 }
 
 export function addGroupMetrics(text: MetricsText, groups: readonly GroupMeasurement[]): void {
@@ -47,6 +49,11 @@ export function addGroupMetrics(text: MetricsText, groups: readonly GroupMeasure
       groups.map(({ group, gauges }) => [labelsOf({ group }), gauges[name as keyof typeof gauges]]),
       help,
     );
+  text.counter(
+    "coterie_group_refused_writes_total",
+    groups.map(({ group, refusedWrites = 0 }) => [labelsOf({ group }), refusedWrites]),
+    "Writes that this node has refused because the group was overloaded.",
+  );
   text.histogram(
     "coterie_write_duration_seconds",
     groups.flatMap(({ group, writes }) => (writes ? [[labelsOf({ group }), writes] as const] : [])),

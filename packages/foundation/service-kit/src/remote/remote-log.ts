@@ -4,10 +4,16 @@ import {
   type LogStatus,
   type OnceOptions,
   OutcomeUnknownError,
+  type ProposeOptions,
   type ReadOptions,
   Session,
 } from "@coterie/log-engine";
-import { AnswerForgottenError, encodePooled, SessionExpiredError } from "@coterie/state-machine";
+import {
+  AnswerForgottenError,
+  encodePooled,
+  SessionExpiredError,
+  type Urgency,
+} from "@coterie/state-machine";
 import type { ErrorClasses } from "./errors.ts";
 import type { CallOptions, Link } from "./link.ts";
 
@@ -44,11 +50,14 @@ export interface RemoteLogOptions<Command> {
   readonly timeoutMs: number;
   /** Whether a command may safely be applied twice. It then needs no session, and is sent before all others. For renewals. */
   readonly isRepeatable?: (command: Command) => boolean;
+  /** As in the state machine. */
+  readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly errors?: ErrorClasses;
 }
 
 /** The default of the option `sessions.answersMax` of a log. */
 const answersMax = 1_024;
+const callOptionsFor: Readonly<Record<Urgency, CallOptions>> = { first: { isUrgent: true }, "in-order": {} };
 const pending = { pendingMax: 500_000, pendingBytesMax: 256 * 1024 * 1024 };
 
 /**
@@ -64,6 +73,8 @@ export class RemoteLog<Command, Result, Query, Answer> {
   #opening: Promise<void> | undefined;
   /** The number of commands that wait for the session. */
   #waiting = 0;
+  /** Has a second session, for commands that overtake those which the first session holds. */
+  #bypass: RemoteLog<Command, Result, Query, Answer> | undefined;
 
   constructor(link: Link, options: RemoteLogOptions<Command>) {
     this.link = link;
@@ -106,13 +117,16 @@ export class RemoteLog<Command, Result, Query, Answer> {
         isUrgent: true,
       });
     }
+    const urgency = this.#options.urgencyOf?.(command);
+    if (urgency === "first" && this.#session?.isHolding) return this.#overtake(command, options);
     const deadline = new Deadline(this.link.clock, { signal, timeoutMs }, this.#options.timeoutMs);
     let hasWaited = false;
     for (let wait: Wait = { signal, timeoutMs: timeoutMs ?? deadline.timeoutMs }; ; wait = deadline.left) {
       const session = this.#session;
       try {
         // The commands that have waited for the session go first.
-        if (session && (hasWaited || this.#waiting === 0)) return await session.propose(command, wait);
+        if (session && (hasWaited || this.#waiting === 0))
+          return await session.propose(command, urgency ? { ...wait, ...callOptionsFor[urgency] } : wait);
         hasWaited = true;
         this.#waiting++;
         try {
@@ -127,6 +141,14 @@ export class RemoteLog<Command, Result, Query, Answer> {
         if ((error as { readonly mayCommit?: boolean }).mayCommit) throw lostSession();
       }
     }
+  }
+
+  async #overtake(command: Command, wait: Wait): Promise<Result> {
+    this.#bypass ??= new RemoteLog(this.link, this.#options);
+    this.#bypass.#seen = this.#seen;
+    const result = await this.#bypass.propose(command, wait);
+    this.#seen = Math.max(this.#seen, this.#bypass.#seen);
+    return result;
   }
 
   /** Begins to open the session for a command that is likely to follow, which then needs one round trip less. */
@@ -165,9 +187,9 @@ export class RemoteLog<Command, Result, Query, Answer> {
   #sessionOf({ id, signatures }: OpenedSession): Session<Command, Result> {
     return new Session(id, {
       encode: encodePooled,
-      propose: (command, { once, signal, timeoutMs = 0 }) => {
+      propose: (command, { once, signal, timeoutMs = 0, isUrgent = false }: ProposeOptions & CallOptions) => {
         const proposal: Proposal = { command, seen: this.#seen, once, signatures };
-        const options = { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true };
+        const options = { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true, isUrgent };
         return this.call<Result>("propose", proposal, options).catch(rethrowWithOutcome);
       },
       // The log ends idle sessions.
@@ -175,6 +197,7 @@ export class RemoteLog<Command, Result, Query, Answer> {
       clock: this.link.clock,
       limits: { ...pending, timeoutMs: this.#options.timeoutMs },
       answersMax,
+      urgencyOf: (command) => this.#options.urgencyOf?.(command),
       busy: (what) => new BusyError(what),
       timedOut: (timeoutMs) => this.link.timedOut(timeoutMs, false),
     });

@@ -103,7 +103,12 @@ export function logMethods<Command, Result, Query, Answer>(
         const submit = async (valid: Command, sent: unknown): Promise<LogReply<unknown>> => {
           if (rules.isRenewal?.(valid) && call.timeoutMs > 1_000) await gateway.gather();
           const { answerBytesMax } = servedLogLimits;
-          const result = await log.propose(valid, { timeoutMs: call.timeoutMs, once, answerBytesMax });
+          const result = await log.propose(valid, {
+            timeoutMs: call.timeoutMs,
+            once,
+            answerBytesMax,
+            caller: call,
+          });
           return reply(rules.result ? rules.result(result, call, sent) : result);
         };
         const begin = (): Promise<LogReply<unknown>> => {

@@ -1,4 +1,5 @@
 import { type Host, nextOpening, type Opening, type Random, StoppedError, sleep } from "@coterie/host";
+import { costOfCall, SendWindow } from "@coterie/log-engine";
 import { Batcher, takeFitting } from "@coterie/service-kit";
 import { type Entry, type Operation, operationBytes } from "../core/entries.ts";
 import type { BrokerMachine } from "../core/machine.ts";
@@ -9,6 +10,8 @@ export const entriesMax = 2;
 
 /** Limits of one entry. Operations that were added in the same call may exceed them. */
 const entrySize = { count: 4_096, bytes: 1_048_576 };
+/** Clients must pause while more than a window of operations waits, within these limits. */
+const waitingBytes = { min: 262_144, max: 33_554_432 };
 const retryMs = 50;
 
 /** Incarnation numbers start at the host's epoch times this number. So they grow with each restart of the host. */
@@ -32,9 +35,15 @@ export class Proposer {
   readonly #log: BrokerLog;
   readonly #machine: BrokerMachine;
   readonly #drained: () => void;
+  /** Keeps entries short in time, because the lease and the acknowledgements wait behind them. */
+  readonly #window: SendWindow = new SendWindow();
   readonly #batcher: Batcher<Group> = new Batcher({
     send: (groups, earlier) => this.#propose(groups, earlier),
-    take: (waiting) => takeFitting(waiting, entrySize),
+    take: (waiting) => {
+      const cost = this.#window.size / entriesMax;
+      const count = Math.min(entrySize.count, cost / costOfCall(0));
+      return takeFitting(waiting, { count, bytes: Math.min(entrySize.bytes, cost) });
+    },
     batchesMax: entriesMax,
   });
   /** The number of this incarnation. */
@@ -71,6 +80,11 @@ export class Proposer {
   /** Whether the state has a higher number from an earlier folder of this node, and so ignores this incarnation's entries. */
   get isSuperseded(): boolean {
     return this.#appliedIncarnation > this.incarnation;
+  }
+
+  /** Whether clients send faster than the log accepts entries. */
+  get isBusy(): boolean {
+    return this.bytes > Math.min(waitingBytes.max, Math.max(waitingBytes.min, this.#window.size));
   }
 
   /** Adds operations, which all go into the same entry. */
@@ -124,6 +138,8 @@ export class Proposer {
       wall: clock.wall(),
       operations: groups.flatMap(({ operations }) => operations),
     };
+    const cost = groups.reduce((sum, { count, bytes }) => sum + bytes + count * costOfCall(0), costOfCall(0));
+    const flight = this.#window.send(cost, clock.now());
     // Checks whether the entry was applied, because a very slow log may apply it after the call has timed out.
     while (!signal.aborted && !this.#machine.hasApplied(entry))
       try {
@@ -133,6 +149,8 @@ export class Proposer {
         if (error instanceof StoppedError) return;
         if (!signal.aborted) await sleep(clock, retryMs);
       }
+    if (signal.aborted) this.#window.drop(flight);
+    else this.#window.complete(flight, clock.now());
     this.#drained();
   }
 

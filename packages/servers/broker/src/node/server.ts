@@ -261,7 +261,7 @@ export class Server implements BrokerHandle, ClientOutput {
 
   /** Whether clients send faster than the log accepts entries. */
   get isBusy(): boolean {
-    return this.#proposer!.bytes > waitingBytesMax;
+    return this.#proposer!.isBusy;
   }
 
   pause(connection: ClientConnection): void {

@@ -1,4 +1,6 @@
 import { randomBytes } from "node:crypto";
+import type { Wait } from "@coterie/host";
+import { insist } from "@coterie/service-kit";
 import type { Host } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import {
@@ -25,6 +27,10 @@ export interface Caller {
   readonly token?: string | undefined;
   /** The common name in the client's certificate. */
   readonly certificate?: string | undefined;
+  /** Applies to the writes of this call. */
+  readonly wait?: Wait | undefined;
+  /** Whether the writes end earlier work, such as a lock. They then outlast both an overload and the call. */
+  readonly insists?: boolean;
 }
 
 /** Throws if the caller lacks a permission. */
@@ -138,7 +144,8 @@ export class Backend {
     for (;;) {
       const guard = await this.authorize(caller, check);
       if (this.shared.alarms.length > 0) await checkAlarms(this, command);
-      const result = await this.#translate(this.api.propose({ ...command, guard }));
+      const write = (wait?: Wait): Promise<Result> => this.api.propose({ ...command, guard }, wait);
+      const result = await this.#translate(caller.insists ? insist(write) : write(caller.wait));
       if (result.refused === "full") await raiseNoSpace(this);
       // Only version 2 of the store lifts these limits. Other commands must also work while members have an earlier version.
       if ((result.refused === "changes" || result.refused === "leases") && command.version === undefined)

@@ -148,6 +148,7 @@ export class WaitQueue {
     const whole = [{ type: "nested", ...transaction }] as const;
     const command = { type: "transaction", ...transaction } as const;
     const check = (rights: Rights): void => requireSteps(whole, rights, this.#backend.keysOfLease);
-    return asClient(this.#backend.propose(command, this.#caller, check));
+    // An entry that stays behind would block all others.
+    return asClient(this.#backend.propose(command, { ...this.#caller, insists: true }, check));
   }
 }

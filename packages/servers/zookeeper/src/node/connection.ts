@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
+import { costOfCall } from "@coterie/log-engine";
 import { allows, Perms } from "../core/acl.ts";
 import { code, op } from "../core/codes.ts";
 import type { ClientWrite, Operation, Reply } from "../core/commands.ts";
@@ -275,7 +276,9 @@ class Connection implements ClientConnection {
   async #write(): Promise<void> {
     const asked: { readonly xid: number; readonly at: number }[] = [];
     const operations: Operation[] = [];
+    const { writeShares } = this.#server;
     let bytes = 0;
+    let cost = 0;
     while (this.#waiting.length > 0 && operations.length < operationsMax && bytes < batchBytesMax) {
       const { at } = this.#waiting[0]!;
       const { xid, type, record } = this.#request(this.#waiting[0]!);
@@ -284,10 +287,15 @@ class Connection implements ClientConnection {
       asked.push({ xid, at });
       operations.push([forgesReconfiguration(type, record) ? op.reconfig : type, record]);
       bytes += record.length;
+      cost += costOfCall(record.length);
+      if (cost >= writeShares.costMax) break;
     }
-    const { replies, refused } = await this.#server.write(this.#clientWrite(operations), this.timeoutMs);
+    const written = this.#server.write(this.#clientWrite(operations), this.timeoutMs);
+    const { replies, refused } = await writeShares.measure(cost, written);
     // The session has expired, or has moved to another connection.
     if (refused) return this.close();
+    // The client's pings are not read during a pause.
+    if (this.#socket.isPaused()) this.#server.sessionActive(this.session);
     const now = this.#server.clock.now();
     for (const [i, reply] of replies.entries()) {
       this.#reply(asked[i]!.xid, reply);

@@ -29,6 +29,7 @@ import { handshakeMs, Listeners } from "./listeners.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { type Watcher, Watches } from "./watches.ts";
 import { batchBytesMax, batchWrites } from "./write-batcher.ts";
+import { WriteShares } from "./write-shares.ts";
 
 /** A ZooKeeper server in this process. */
 export interface ZooKeeper extends AsyncDisposable {
@@ -89,6 +90,7 @@ export class Server implements ZooKeeper, Listener {
   readonly #host: Host;
   readonly #machine: ZooKeeperMachine;
   /** Proposes a client's writes. */
+  readonly writeShares: WriteShares;
   readonly write: (write: ClientWrite, timeoutMs: number) => Promise<Result>;
   readonly #bySession: Map<bigint, ClientConnection> = new Map();
   /** Sessions that were active since the last `touch` entry. */
@@ -115,6 +117,7 @@ export class Server implements ZooKeeper, Listener {
     this.#namePrefix = `${host.id}/${host.epoch}.${processIdOf(nextOpening(host, "zookeeper"))}`;
     this.startedAt = this.#leaderSeenAt = this.#sweptAt = host.clock.now();
     this.#machine = new ZooKeeperMachine(this, settings.ttls, settings.epochs);
+    this.writeShares = new WriteShares(host.clock);
     this.write = batchWrites(host.clock, (command, timeoutMs) => this.propose(command, timeoutMs));
   }
 

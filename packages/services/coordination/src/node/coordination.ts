@@ -67,7 +67,7 @@ export interface Coordination extends AsyncDisposable {
   readonly log: CoordinationLog;
   /**
    * Waits for the lock, does the work, and resolves with its result. Locks are granted first come, first served. Throws
-   * `LockBusyError`, `LockTimeoutError`, `LockLostError`, `FullError`, the signal's reason, or the work's error.
+   * `LockBusyError`, `LockTimeoutError`, `LockLostError`, `FullError`, `BusyError`, the signal's reason, or the work's error.
    */
   withLock<Result>(name: string, work: Work<Result>, options?: LockOptions): Promise<Result>;
   /**

@@ -1,6 +1,7 @@
-import { type Clock, Waiting, withoutContext } from "@coterie/host";
-import { SessionRequests } from "@coterie/service-kit";
+import { BusyError, type Clock, Waiting, withoutContext } from "@coterie/host";
+import { insist, SessionRequests } from "@coterie/service-kit";
 import type { Grant } from "../core/locks.ts";
+import type { Result } from "../core/machine.ts";
 import type { Claims } from "../core/sessions.ts";
 import { DeniedError, FullError, LockBusyError, LockLostError, LockTimeoutError } from "../errors.ts";
 import type { CoordinationLog, LockOptions, Sessions } from "../options.ts";
@@ -23,6 +24,8 @@ interface Timeouts {
 interface LockRequest {
   readonly name: string;
   readonly mayWait: boolean;
+  /** Whether the caller waits longer than for one command. Such a request outlasts an overload. */
+  readonly isPatient: boolean;
   readonly places: number;
   readonly delayMs: number;
   /** The node that held the lock when it was requested. */
@@ -81,7 +84,8 @@ export class Locker {
     const number = this.newNumber();
     const mayWait = timeoutMs > 0;
     const places = Math.min(holders, Number.MAX_SAFE_INTEGER);
-    const request: LockRequest = { name, mayWait, places, delayMs, holder: undefined };
+    const isPatient = options.timeoutMs === undefined || timeoutMs > this.#timeoutMs;
+    const request: LockRequest = { name, mayWait, isPatient, places, delayMs, holder: undefined };
     const timedOut = (): Error => new LockTimeoutError(name, limitMs, request.holder);
     const limitMs = mayWait ? timeoutMs : this.#timeoutMs;
     const wait = (ms: number): Promise<number> => this.#tokens.wait(number, { signal }, ms, { timedOut });
@@ -105,7 +109,9 @@ export class Locker {
       this.#held.set(number, held);
       return held;
     } catch (error) {
-      void this.release(number);
+      // A refused request has left nothing to release.
+      if (error instanceof BusyError) this.#requests.delete(number);
+      else void this.release(number);
       throw error;
     } finally {
       if (--line.size === 0) this.#lines.delete(name);
@@ -118,7 +124,9 @@ export class Locker {
     const { name, mayWait, places, delayMs } = request;
     const command = { type: "acquire", session, request: number, name, mayWait, places, delayMs } as const;
     const wait = { timeoutMs: this.#timeoutMs };
-    let result = await this.#log.propose(command, wait).catch((error: Error) => {
+    const propose = (longer: object): Promise<Result> => this.#log.propose(command, { ...wait, ...longer });
+    let result = await (request.isPatient ? insist(propose) : propose({})).catch((error: Error) => {
+      if (!request.isPatient && isOverload(error)) this.#tokens.refuse(number, error);
       // A gateway would refuse the request again.
       if (error.name === "AccessDeniedError") this.#tokens.refuse(number, error);
       throw error;
@@ -184,4 +192,9 @@ export class Locker {
 
 function isFull(result: object): boolean {
   return "refused" in result && result.refused === "full";
+}
+
+/** The general code comes from a gateway that has no room for more requests. Those wait for their turn. */
+function isOverload(error: Error): boolean {
+  return error instanceof BusyError && !error.mayCommit && error.code !== "COTERIE_BUSY";
 }

@@ -1,4 +1,5 @@
 import type { NodeId, Wait } from "@coterie/host";
+import { insist } from "@coterie/service-kit";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { Content } from "../core/state.ts";
 import { EphemeralError } from "../errors.ts";
@@ -51,7 +52,7 @@ export class ServiceNames implements Names {
     return {
       [Symbol.asyncDispose]: async () => {
         if (!this.#registered.delete(path)) return;
-        await this.#files.remove(path).catch((error: unknown) => {
+        await insist((wait) => this.#files.remove(path, wait)).catch((error: unknown) => {
           // Otherwise the node would be found for as long as its session lasts.
           void removeLater(this.#files, path, () => this.#registered.has(path));
           throw error;

@@ -1,4 +1,5 @@
 import { TimeoutError } from "@coterie/host";
+import { insist } from "@coterie/service-kit";
 import type { Files } from "../files.ts";
 
 /** How long to wait before a removal that may be lost is repeated. */
@@ -11,7 +12,7 @@ const timeoutMs = 1_000;
 export async function removeLater(files: Files, path: string, isNeeded: () => boolean): Promise<void> {
   while (!isNeeded())
     try {
-      await files.remove(path, { timeoutMs });
+      await insist((wait) => files.remove(path, { timeoutMs, ...wait }));
       return;
     } catch (error) {
       if (!isWorthRepeating(error)) return;

@@ -3,6 +3,7 @@ import type { LogStatus, ReadOptions } from "@coterie/log-engine";
 import { type Link, RemoteLog } from "@coterie/service-kit/remote";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import type { News } from "../core/news.ts";
+import { urgencyOf } from "../core/urgency.ts";
 import { anySignal } from "../node/any-signal.ts";
 import type { LongPoll, Until } from "../node/long-poll.ts";
 import { NewsReader } from "../node/news-reader.ts";
@@ -42,7 +43,12 @@ export class ClientLog implements CoordinationLog, LongPoll {
 
   constructor(link: Link, timeoutMs: number) {
     this.#link = link;
-    this.#log = new RemoteLog(link, { service: "coordination", timeoutMs, isRepeatable: isOfSession });
+    this.#log = new RemoteLog(link, {
+      service: "coordination",
+      timeoutMs,
+      isRepeatable: isOfSession,
+      urgencyOf,
+    });
     this.#timeoutMs = timeoutMs;
     this.#starts = new WatchStarts(link.clock);
     this.#files = new EphemeralFiles(() => link.hold());

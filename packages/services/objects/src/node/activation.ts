@@ -8,7 +8,6 @@ import {
   type Waiting,
   withoutContext,
 } from "@coterie/host";
-import { CommandTooLargeError } from "@coterie/log-engine";
 import { StoreLimitError } from "@coterie/store";
 import { type Changes, type Commit, sweepMax } from "../core/draft.ts";
 import { encode } from "../core/json.ts";
@@ -22,6 +21,7 @@ import type { ObjectType } from "../core/types.ts";
 import { ObjectLimitError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { endWithOutcome } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
+import { refusableUntil, verdictOf } from "./commit-failures.ts";
 import type { Committer } from "./committer.ts";
 import { EndWaiters } from "./end-waiters.ts";
 import type { Handover } from "./handover.ts";
@@ -398,9 +398,10 @@ export class Activation {
       this.#sweeps,
     );
     const again: Job[] = [];
+    const deadline = refusableUntil(finished, this.#type.workflow !== undefined);
     try {
       if (txn.do.length > 0) host.reach("objects:before-commit");
-      const committed = await committer.commit(txn, makesRoom);
+      const committed = await committer.commit(txn, makesRoom, deadline);
       if (committed !== undefined) {
         if (txn.do.length > 0) host.reach("objects:after-commit");
         const revision = txn.do.length > 0 ? committed : stored.draft.revision;
@@ -419,7 +420,9 @@ export class Activation {
       again.push(...finished.map(({ job }) => job));
     } catch (error) {
       if (this.#sweepsFewer(error, txn)) again.push(...finished.map(({ job }) => job));
-      else for (const { job } of finished) job.respond(verdictOf(error, job, txn.do.length > 0));
+      else
+        for (const { job } of finished)
+          job.respond(verdictOf(error, job, txn.do.length > 0, deadline !== undefined));
     }
     this.#stored = undefined;
     this.#queue = [...again, ...(running ? [running] : []), ...this.#queue];
@@ -483,10 +486,4 @@ function settle(turn: Turn, ending: Ending, request: Request | undefined): [Outc
   } catch (error) {
     return [threw(error), undefined];
   }
-}
-
-function verdictOf(error: unknown, { version }: Job, isWrite: boolean): Verdict {
-  if (error instanceof StoreLimitError || error instanceof CommandTooLargeError)
-    return { kind: "rejected", outcome: failed(new ObjectLimitError(error.message)) };
-  return isWrite ? { kind: "unknown" } : { kind: "redirected", version };
 }

@@ -1,4 +1,5 @@
-import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit";
+import { BusyError, type Wait } from "@coterie/host";
+import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-kit";
 import type { Commit } from "../core/draft.ts";
 import type { Parts } from "./parts.ts";
 import { withReserve } from "./reserve.ts";
@@ -14,35 +15,57 @@ interface Waiting extends BatchSize {
 
 /** Steps, and UTF-16 code units of keys and values, which take up to three bytes each. */
 const mergedMax: BatchSize = { count: 512, bytes: 128 * 1024 };
+/** The commits of new calls that may be ahead of a completion: the batches in flight, and the next one. */
+const admitted = { countMax: 3 * mergedMax.count, bytesMax: 3 * mergedMax.bytes };
 
 /** Sends the transactions of this node's objects to the store. Under load, several objects share one transaction. */
 export class Committer {
   readonly #parts: Parts;
   /** Undefined for a store with shards, which would migrate all keys of a shared transaction to one shard. */
   readonly #batcher: Batcher<Waiting> | undefined;
+  readonly #admission: Admission;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#admission = new Admission(parts.host.clock, {
+      ...admitted,
+      // Each active object has at most one commit.
+      waitingMax: Number.POSITIVE_INFINITY,
+      timeoutMs: Number.POSITIVE_INFINITY,
+      timedOut: () => new BusyError("The store has had no time for this call. It had no effect."),
+      refusesEarly: true,
+    });
     if (parts.isSharded) return;
     const take = (waiting: Waiting[]): Waiting[] => takeFitting(waiting, mergedMax);
     this.#batcher = new Batcher({ send: (batch) => this.#sendAll(batch), take, batchesMax: 2 });
   }
 
-  /** Resolves with the revision, or with undefined if the condition did not hold. Throws the store's errors. */
-  commit(txn: Txn, makesRoom: boolean): Promise<number | undefined> {
+  /**
+   * Resolves with the revision, or with undefined if the condition did not hold. Throws the store's errors. A commit with a
+   * `deadline` is new work, and gets `BusyError` if it would be too late. Other commits go first.
+   */
+  commit(txn: Txn, makesRoom: boolean, deadline?: number): Promise<number | undefined> {
     const batcher = this.#batcher;
-    if (batcher === undefined || txn.do.length === 0) return this.#send(txn, makesRoom);
+    if (batcher === undefined || txn.do.length === 0)
+      return this.#send(txn, makesRoom, deadline !== undefined);
     let bytes = 0;
     for (const step of txn.do) bytes += "put" in step ? step.put.length + step.value.length : 1_024;
-    return new Promise((resolve, reject) =>
-      batcher.add({ txn, makesRoom, resolve, reject, count: txn.do.length, bytes }),
-    );
+    const add = (): Promise<number | undefined> =>
+      new Promise((resolve, reject) =>
+        batcher.add({ txn, makesRoom, resolve, reject, count: txn.do.length, bytes }),
+      );
+    if (deadline === undefined) return add();
+    // A large commit fills only one batch.
+    const size = Math.min(bytes, mergedMax.bytes);
+    return this.#admission.run(add, size, { timeoutMs: deadline - this.#parts.host.clock.now() });
   }
 
-  async #send(txn: Txn, makesRoom = false): Promise<number | undefined> {
+  async #send(txn: Txn, makesRoom = false, mayRefuse = false): Promise<number | undefined> {
     const { store, counters, stopped } = this.#parts;
     stopped.throwIfAborted();
-    const { succeeded, revision } = await (makesRoom ? withReserve(this.#parts, txn, {}) : store.txn(txn));
+    const write = (wait: Wait): ReturnType<typeof withReserve> =>
+      makesRoom ? withReserve(this.#parts, txn, wait) : store.txn(txn, wait);
+    const { succeeded, revision } = await (mayRefuse ? write({}) : insist(write));
     if (succeeded && txn.do.length > 0) counters.commits++;
     return succeeded ? revision : undefined;
   }

@@ -74,7 +74,13 @@ export class Producer {
         `The put was not sent within ${Math.round(ms)} ms: is a majority of the voters up? Nothing was added.`,
         { mayCommit: false },
       );
-    this.#admission = new Admission(clock, { ...running, waitingMax, timeoutMs, timedOut });
+    this.#admission = new Admission(clock, {
+      ...running,
+      waitingMax,
+      timeoutMs,
+      timedOut,
+      refusesEarly: true,
+    });
     this.#opened = new ChangeWaiter(clock);
   }
 

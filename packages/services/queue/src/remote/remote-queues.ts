@@ -2,6 +2,7 @@ import { type Cancel, chooseOptions, type Host, StoppedError, type Wait, Waiting
 import type { ReadOptions } from "@coterie/log-engine";
 import { type Link, RemoteLog } from "@coterie/service-kit/remote";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
+import { urgencyOf } from "../core/urgency.ts";
 import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../errors.ts";
 import { BaseQueues, type Queues } from "../node/base-queues.ts";
 import { HistoryReader } from "../node/history/history.ts";
@@ -55,6 +56,7 @@ class QueuesClient extends BaseQueues {
       service: "queues",
       timeoutMs,
       isRepeatable,
+      urgencyOf,
       errors: { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError },
     });
     const log: QueuesLog = {

@@ -45,8 +45,10 @@ export class LeaseKeeper implements Lease {
   async #renew(): Promise<void> {
     const { clock, ttlMs, propose } = this.#parts;
     const askedAt = clock.now();
+    // A slow renewal may still succeed, so the next one starts beside it.
+    this.#renewIn(ttlMs / 3);
     try {
-      await propose({ type: "renew", lease: this.id }, { timeoutMs: ttlMs / 3 });
+      await propose({ type: "renew", lease: this.id }, { timeoutMs: ttlMs });
     } catch (error) {
       if (error instanceof LeaseLostError) return this.#lose();
       return this.#renewIn(ttlMs / 20);
@@ -54,8 +56,7 @@ export class LeaseKeeper implements Lease {
     if (this.#isClosed) return;
     this.#deadline.extend(askedAt);
     // A process that was suspended may get the response too late.
-    if (!this.#deadline.isAlive) return this.#lose();
-    this.#renewIn(Math.max(0, askedAt + ttlMs / 3 - clock.now()));
+    if (!this.#deadline.isAlive) this.#lose();
   }
 
   #lose(): void {
