@@ -28,7 +28,8 @@ export function slowHost(host, limits) {
         return file.write(...given);
       },
     });
-  const wake = (at, ...rest) => clock.wake(Math.max(at, clock.now() + (limits.applyMs ?? 0)), ...rest);
+  const wake = (at, ...rest) =>
+    clock.wake(at > clock.now() ? at : clock.now() + (limits.applyMs ?? 0), ...rest);
   return withHost(host, {
     disk:
       "diskBytesPerMs" in limits
@@ -56,6 +57,10 @@ export async function loadedGroup(create, limits = {}) {
   await world.call("n1", (node) => node.propose(new Uint8Array(1), { timeoutMs: 50_000 }));
   await world.runFor(3_000);
   const leader = world.ids.find((id) => world.node(id).status().role === "leader");
+  return { leader, follower: world.ids.find((id) => id !== leader), ...callersOf(world) };
+}
+
+export function callersOf(world) {
   /** Returns a record that gets `ms`, and `value` or `error`. */
   const begin = (id, act) => {
     const call = { at: world.now };
@@ -75,12 +80,12 @@ export async function loadedGroup(create, limits = {}) {
         calls.push(begin(ids[calls.length % ids.length], act));
     return calls;
   };
-  return { world, leader, follower: world.ids.find((id) => id !== leader), begin, steadily };
+  return { world, begin, steadily };
 }
 
 /** Offers five times the capacity with two retries, and then 40 % of it. */
 export async function burst(group, ids, capacity, once, burstMs = 10_000) {
-  const { world, begin, steadily } = group;
+  const { world, begin, steadily, renew = (node) => node.propose(Uint8Array.of(kinds.renewal)) } = group;
   const errors = {};
   const attempt = (node, id, retries = 2) =>
     once(node, id).catch((error) => {
@@ -90,7 +95,6 @@ export async function burst(group, ids, capacity, once, burstMs = 10_000) {
     });
   const before = await steadily(ids, 0.4 * capacity, 2_000, attempt);
   const [since, renewals] = [world.now, []];
-  const renew = (node) => node.propose(Uint8Array.of(kinds.renewal));
   for (let ms = 0; ms < burstMs; ms += 500) world.at(since + ms, () => renewals.push(begin(ids[0], renew)));
   const during = await steadily(ids, 5 * capacity, burstMs, attempt);
   const done = [...before, ...during].filter(({ value, at, ms }) => value && at + ms > since).length;

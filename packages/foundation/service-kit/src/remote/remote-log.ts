@@ -57,7 +57,10 @@ export interface RemoteLogOptions<Command> {
 
 /** The default of the option `sessions.answersMax` of a log. */
 const answersMax = 1_024;
-const callOptionsFor: Readonly<Record<Urgency, CallOptions>> = { first: { isUrgent: true }, "in-order": {} };
+const callOptionsFor: Readonly<Record<Urgency, CallOptions>> = {
+  first: { isUrgent: true },
+  "in-order": { isPatient: true },
+};
 const pending = { pendingMax: 500_000, pendingBytesMax: 256 * 1024 * 1024 };
 
 /**
@@ -187,9 +190,12 @@ export class RemoteLog<Command, Result, Query, Answer> {
   #sessionOf({ id, signatures }: OpenedSession): Session<Command, Result> {
     return new Session(id, {
       encode: encodePooled,
-      propose: (command, { once, signal, timeoutMs = 0, isUrgent = false }: ProposeOptions & CallOptions) => {
+      propose: (
+        command,
+        { once, signal, timeoutMs = 0, isUrgent = false, isPatient = false }: ProposeOptions & CallOptions,
+      ) => {
         const proposal: Proposal = { command, seen: this.#seen, once, signatures };
-        const options = { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true, isUrgent };
+        const options = { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true, isUrgent, isPatient };
         return this.call<Result>("propose", proposal, options).catch(rethrowWithOutcome);
       },
       // The log ends idle sessions.

@@ -47,8 +47,6 @@ import type { TemporaryOverflow } from "./temporary-overflow.ts";
 
 /** Space for everything in an entry except the largest message. */
 const overheadBytes = 1_114_112;
-/** While more bytes than this are waiting to be proposed, the server stops reading from clients. */
-const waitingBytesMax = 33_554_432;
 const tickMs = 250;
 /** How long a stopping node waits for its clients to confirm that their connections are closed. */
 const farewellMs = 1_000;

@@ -89,8 +89,8 @@ export class Server implements ZooKeeper, Listener {
   readonly latency: Latency = new Latency();
   readonly #host: Host;
   readonly #machine: ZooKeeperMachine;
-  /** Proposes a client's writes. */
   readonly writeShares: WriteShares;
+  /** Proposes a client's writes. */
   readonly write: (write: ClientWrite, timeoutMs: number) => Promise<Result>;
   readonly #bySession: Map<bigint, ClientConnection> = new Map();
   /** Sessions that were active since the last `touch` entry. */

@@ -83,7 +83,7 @@ export class ServiceNames implements Names {
   async #registerAgain(path: string, address: Content): Promise<void> {
     while (this.#registered.get(path) === address)
       try {
-        await this.#write(path, address);
+        await insist((wait) => this.#write(path, address, wait));
         return;
       } catch (error) {
         if (!isWorthRepeating(error)) return;

@@ -97,7 +97,7 @@ export class Shards implements Base {
     switch (command.type) {
       case "transaction":
         return this.#whereKeysAre(command, wait, (shard, left) =>
-          shard.propose(this.#behindOthers(command, shard), left),
+          shard.propose(this.#behindOthers(command, shard), { ...wait, ...left }),
         );
       case "grant":
         return this.#grant(command.ttlMs, wait);

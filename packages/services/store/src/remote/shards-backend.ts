@@ -34,10 +34,11 @@ export class ShardsBackend implements Backend {
     this.#feed = feed;
     this.#clock = clock;
     this.log = {
-      async propose(command, { once, timeoutMs } = {}) {
+      async propose(command, { once, timeoutMs, caller } = {}) {
         // The client has opened this session before the store was sharded.
         if (once) throw new SessionExpiredError(once.session);
-        return shards.propose(command, { timeoutMs });
+        const wait = { timeoutMs, caller };
+        return shards.propose(command, wait);
       },
       read: (reading, options = {}) => this.#read(reading, options),
       barrier: (wait = {}) => shards.barrier(wait),

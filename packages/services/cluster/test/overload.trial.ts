@@ -1,0 +1,118 @@
+import { createMembership } from "@coterie/gossip";
+import { sleep } from "@coterie/host";
+import { simulatedDialer } from "@coterie/service-kit/testing";
+import { calmNetwork, World } from "@coterie/simulation";
+import { Replica } from "@coterie/state-machine";
+import test from "ava";
+import { burst, callersOf, linkOf, slowHost } from "../../../protocols/paxos/test/loaded-group.ts";
+import { linkTo, serveClients } from "../simulation/deployed/connections.ts";
+import { clients } from "../simulation/deployed/settings.ts";
+import { openClient } from "../src/client/connect.ts";
+import { defineObject, startCluster } from "../src/index.ts";
+import { founders, together } from "./nodes.ts";
+
+const value = "x".repeat(10_000);
+/** Each limit allows this many values a second. */
+const capacity = 25;
+const limits = { link: { mbit: 2 }, disk: { diskBytesPerMs: 250 }, CPU: { applyMs: 40 } };
+const definitions = {
+  note: defineObject({
+    initial: { text: "" },
+    methods: { set: ({ state }, text) => void (state.text = text) },
+  }),
+};
+
+let count = 0;
+const writes = {
+  store: ({ store }) => store.put("key", value),
+  queue: ({ filled }) => filled.put(value),
+  files: ({ coordination }) => coordination.files.write("/file", value),
+  objects: ({ objects }) => objects.call("note", `${count++}`, "set", [value], { timeoutMs: 10_000 }),
+};
+
+async function open(host, current) {
+  if (host.id === "client")
+    return openClient(
+      linkTo(() => founders, clients.admin.token, {
+        host,
+        dialer: simulatedDialer(host),
+        random: host.random,
+      }),
+      {},
+    );
+  let node;
+  serveClients(host, () => node?.gateway);
+  const membership = createMembership(host, { seeds: together.seeds });
+  node = await startCluster(slowHost(host, current), membership, {
+    founders,
+    gateway: { tokens: [clients.admin] },
+  });
+  return node;
+}
+
+/** Each large command takes a turn of the event loop. */
+function slowDownApply(t) {
+  const { step } = Replica.prototype;
+  const begun = new WeakSet();
+  Replica.prototype.step = function (data, at) {
+    if (data.length < value.length || begun.delete(this)) return step.call(this, data, at);
+    begun.add(this);
+  };
+  t.teardown(() => Object.assign(Replica.prototype, { step }));
+}
+
+for (const [limit, service, id] of [
+  ["link", "store", "a"],
+  ["disk", "store", "b"],
+  ["CPU", "store", "client"],
+  ["link", "queue", "client"],
+  ["disk", "queue", "a"],
+  ["CPU", "files", "c"],
+  ["disk", "objects", "a"],
+])
+  test.serial(`locks, leases and jobs survive a burst: ${limit}, ${service}, ${id}`, async (t) => {
+    const current = limit === "disk" ? { diskBytesPerMs: Infinity } : {};
+    const world = new World({
+      seed: 1,
+      nodes: [...founders, "client"],
+      start: (host) => open(host, current),
+    });
+    const attempts = [];
+    const app = await world.call(id, async (cluster) => {
+      const [store, queues, coordination] = await Promise.all([
+        cluster.store(),
+        cluster.queues(),
+        cluster.coordination(),
+      ]);
+      const [jobs, filled] = await Promise.all([queues.open("jobs"), queues.open("filled")]);
+      const lock = await new Promise((resolve) =>
+        coordination.withLock("lock", (held) => new Promise(() => resolve(held))),
+      );
+      for (const ms of [8_000, 20_000]) await jobs.put(ms);
+      const work = async ({ body, attempt }) => {
+        attempts.push(attempt);
+        await sleep(cluster.host.clock, body);
+      };
+      jobs.notify(work, { prefetch: 2 });
+      const objects = service === "objects" && (await cluster.objects(definitions));
+      return {
+        store,
+        coordination,
+        jobs,
+        filled,
+        objects,
+        lock,
+        lease: await store.lease({ ttlMs: 10_000 }),
+      };
+    });
+    Object.assign(current, limits[limit]);
+    if (limit === "CPU") slowDownApply(t);
+    world.network.remodel(founders, { ...calmNetwork, ...linkOf(current) });
+    const renew = () => app.coordination.withLock(`lock ${count++}`, () => true);
+    const seen = await burst({ ...callersOf(world), renew }, [id], capacity, () =>
+      writes[service](app).then(() => true),
+    );
+    t.log(JSON.stringify(seen));
+    t.deepEqual([app.lock.signal.aborted, app.lease.lost.aborted, attempts], [false, false, [1, 1]]);
+    t.true(seen.used >= 0.8 && seen.afterMs < 1_000 && seen.errors.BusyError > 0);
+  });
