@@ -83,7 +83,7 @@ export class StaleError extends Error {
 }
 
 /**
- * Too many calls are pending on this member.
+ * The group is overloaded: too many calls are pending on this member, or the call would miss its deadline.
  * - May have happened: no
  * - What to do: Wait for earlier calls to complete, then retry.
  */

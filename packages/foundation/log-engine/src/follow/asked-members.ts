@@ -1,6 +1,6 @@
 import { type Host, type NodeId, sleepUntil, type Wait } from "@coterie/host";
 import { type Method, RemoteError, type Rpc, UnreachableError } from "@coterie/transport";
-import { MemberRefusedError, StoppedError, TimeoutError } from "../errors.ts";
+import { BusyError, MemberRefusedError, StoppedError, TimeoutError } from "../errors.ts";
 import type { CurrentMembers, ForwardResponse } from "../gen/follow.ts";
 import { refusalIn } from "../outsiders.ts";
 import { silenceMs } from "./channels.ts";
@@ -212,11 +212,14 @@ export class AskedMembers implements Disposable {
         const { refusal } = response;
         if (refusal === undefined) return response;
         if (refusal.mayCommit) throw timedOut(true);
+        // All members share the overloaded log. The general code means that only this member cannot serve.
+        if (!errand.isQuestion && refusal.code.endsWith("_BUSY") && refusal.code !== "COTERIE_BUSY")
+          throw Object.assign(new BusyError(""), { message: refusal.message });
         if (!refusal.elsewhere) throw new MemberRefusedError(member, refusal.code, refusal.message);
         this.moveOn(member, false);
       } catch (error) {
         signal?.throwIfAborted();
-        if (error instanceof TimeoutError || error instanceof MemberRefusedError) throw error;
+        if ([TimeoutError, BusyError, MemberRefusedError].some((kind) => error instanceof kind)) throw error;
         const refused = refusalIn(error, member);
         if (refused !== undefined) throw refused;
         tooOld = refusalOfVersion(error, member);

@@ -124,14 +124,15 @@ export class SendWindow {
     this.#baseLoad = load;
   }
 
-  #grow({ train, trainCost }: Flight, scaled: number, now: number): void {
+  #grow({ sentAt, train, trainCost }: Flight, scaled: number, now: number): void {
     this.#late = undefined;
     // The spread of a train shows the rate. This saves several round trips on a long and wide link.
     const spreadMs = Math.max(now - train.at - this.baseMs, 0.01);
     const byTrain = (trainCost - this.#baseLoad) * Math.min(growthMax, this.#targetMs / spreadMs / 2);
     const size = Math.max(scaled, byTrain);
     if (size >= this.#size) this.#size = size;
-    else if (now - this.#sizedAt <= memoryMs) return;
+    // A short latency may only mean a light load. But a queue that begins to form shows that the size is out of date.
+    else if (now - this.#sizedAt <= memoryMs && now - sentAt < 2 * this.baseMs + queueMs / 4) return;
     // Where round trips are short, a small window costs little time.
     else this.#size = Math.max(size, Math.min(this.#size, this.baseMs < 100 ? smallCost : firstSize));
     this.#sizedAt = now;
