@@ -1,4 +1,4 @@
-import type { ByteCodec, LogPosition, StateMachine } from "./state-machine.ts";
+import type { ByteCodec, LogPosition, StateMachine, Urgency } from "./state-machine.ts";
 import { joined, piecesOf, values } from "./values.ts";
 
 /** The options of `stateMachine`. */
@@ -19,6 +19,8 @@ export interface SimpleStateMachine<State extends object, Command, Result, Query
   readonly version?: number;
   /** As in a `StateMachine`. */
   readonly versionOf?: (command: Command) => number;
+  /** Marks renewals and acknowledgements, which an overloaded member does not refuse. */
+  readonly urgencyOf?: (command: Command) => Urgency | undefined;
   /** As in a `StateMachine`. */
   readonly digest?: (state: State) => string | number;
   /** Encodes commands. Default: `values()`. */
@@ -49,6 +51,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   readonly results: ByteCodec<Result>;
   readonly version: number;
   readonly versionOf?: (command: Command) => number;
+  readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly digest?: () => string | number;
   readonly #parts: SimpleStateMachine<State, Command, Result, Query, Answer>;
   #state: State;
@@ -57,9 +60,10 @@ class Simple<State extends object, Command, Result, Query, Answer>
 
   constructor(parts: SimpleStateMachine<State, Command, Result, Query, Answer>) {
     this.#parts = parts;
-    const { version = 0, versionOf, digest } = parts;
+    const { version = 0, versionOf, urgencyOf, digest } = parts;
     this.version = version;
     if (versionOf) this.versionOf = versionOf;
+    if (urgencyOf) this.urgencyOf = urgencyOf;
     if (digest) this.digest = () => digest(this.#state);
     this.commands = parts.commands ?? values();
     this.results = parts.results ?? values();

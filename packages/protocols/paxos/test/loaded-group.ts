@@ -9,6 +9,7 @@ export const linkOf = ({ rttMs = 10, mbit = 0 }) => ({
 
 /** The first byte of a command. */
 export const kinds = { work: 0, renewal: 1, release: 2 };
+const urgencyOf = ([kind]) => [undefined, "first", "in-order"][kind];
 
 const changed = (target, changes) =>
   new Proxy(target, { get: (_, name) => changes[name] ?? target[name]?.bind?.(target) ?? target[name] });
@@ -44,11 +45,10 @@ export async function loadedGroup(create, limits = {}) {
   const start = (host, voters) => {
     let turns = 0;
     const machine = Object.assign(
-      stateMachine({ initial: { count: 0 }, commands: bytes, apply: (state) => ++state.count }),
+      stateMachine({ initial: { count: 0 }, commands: bytes, apply: (state) => ++state.count, urgencyOf }),
       {
         fresh: undefined,
         prepareApply: () => !limits.applyMs || ++turns % 2 === 0,
-        urgencyOf: ([kind]) => [undefined, "first", "in-order"][kind],
       },
     );
     return create(slowHost(host, limits), { group: "g", voters, stateMachine: machine });

@@ -156,6 +156,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
     initial: emptyState,
     version: 5,
     versionOf,
+    urgencyOf,
     apply(state, command, { index, time }) {
       offsetMs = time - now();
       expire(state, time, granted);
@@ -176,7 +177,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
     digest: ({ revision, bytes, files, sessions, locks }) =>
       [revision, bytes, files.size, sessions.size, locks.size].join(),
   });
-  return Object.assign(machine, { unreportedVersion: 2, urgencyOf });
+  return Object.assign(machine, { unreportedVersion: 2 });
 }
 
 /** Caches need version 1, rights version 2, revocations version 3, more than 1,024 locks of a session version 4, and `advance` version 5. */
