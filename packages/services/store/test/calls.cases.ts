@@ -179,11 +179,11 @@ test("a lease is lost a tenth before its end, counted from its last request that
     () => Promise.reject(new LeaseLostError(7)),
   ];
   for (const [name, answers, renewedAt, lostAt] of [
-    ["no answer", [], [400], 900],
-    ["a slow answer", [(clock) => sleep({ clock }, 200)], [400, 700], 1_210],
-    ["an answer after the next renewal is due", [(clock) => sleep({ clock }, 450)], [400, 850], 1_210],
-    ["an answer after the end", [(clock) => sleep({ clock }, 600)], [400], 900],
-    ["failures", [fail, fail, async () => {}], [400, 445, 490, 790], 1_300],
+    ["no answer", [], [400, 700], 900],
+    ["a slow answer", [(clock) => sleep({ clock }, 200)], [400, 700, 1_000], 1_210],
+    ["an answer after the next renewal is due", [(clock) => sleep({ clock }, 450)], [400, 700, 1_000], 1_210],
+    ["an answer after the end", [(clock) => sleep({ clock }, 600)], [400, 700], 900],
+    ["failures", [fail, fail, async () => {}], [400, 445, 490, 790, 1_090], 1_300],
     ["a refusal", [lost], [400], 400],
     ["a suspended process", [async (clock) => (clock.time += 5_000)], [400], 5_400],
   ]) {

@@ -188,7 +188,7 @@ export class RemoteLog<Command, Result, Query, Answer> {
   }
 
   #sessionOf({ id, signatures }: OpenedSession): Session<Command, Result> {
-    return new Session(id, {
+    return new Session<Command, Result>(id, {
       encode: encodePooled,
       propose: (
         command,

@@ -18,7 +18,7 @@ import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../co
 import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
 import { awaitsEnd, type Runtime } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
-import { ObjectLimitError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
+import { ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { endWithOutcome } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
 import { refusableUntil, verdictOf } from "./commit-failures.ts";
