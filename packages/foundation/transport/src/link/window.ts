@@ -159,7 +159,8 @@ export class Window {
     const sample = {
       roundTripMs: now - question.at,
       bytes: question.inFlight,
-      sendingMs: question.sendingMs, arrivingMs: peerNow - (question.arrivedAt ?? peerNow),
+      sendingMs: question.sendingMs,
+      arrivingMs: peerNow - (question.arrivedAt ?? peerNow),
     };
     this.pace.acknowledged(now, peerNow, question.bytes - this.#bytesTaken, this.bytes, sample);
     this.#arrivedAt = this.#questions.length > 0 ? peerNow : undefined;

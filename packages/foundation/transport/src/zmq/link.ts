@@ -119,7 +119,9 @@ export class ZmqLink implements ConnectionUser {
 
   /** Whether the link cannot connect and has nothing worth keeping. A peer that was given up before gets one attempt. */
   get isFutile(): boolean {
-    return (this.isStranded || (this.#isStillGone && this.#state.phase === "pause")) && this.outbox.isDroppable;
+    return (
+      (this.isStranded || (this.#isStillGone && this.#state.phase === "pause")) && this.outbox.isDroppable
+    );
   }
 
   /** An attempt that has timed out does not count, because the next one gets more time. */

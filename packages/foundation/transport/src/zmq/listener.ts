@@ -109,7 +109,10 @@ export class Listener {
     connection?.arrivals?.answered();
     const crowded = admission.incoming.isCrowded;
     const clockMs = connection?.wantsProgress ? clock.now() : undefined;
-    return sockets.reply(route, linkFrame({ kind: LinkKind.ANSWER, node: settings.id, wire: 2, crowded, clockMs }));
+    return sockets.reply(
+      route,
+      linkFrame({ kind: LinkKind.ANSWER, node: settings.id, wire: 2, crowded, clockMs }),
+    );
   }
 
   async #onUnaccepted(

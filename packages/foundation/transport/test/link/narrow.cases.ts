@@ -23,7 +23,12 @@ function pair(network) {
   return { sockets, a, b, open, data, dataAtB, lengths, flood, status: () => a.transport.link("b") };
 }
 
-for (const [mbit, roundTripMs, forMs] of [[0.5, 20, 4_000], [4, 40, 25_000], [50, 20, 1_000], [10, 1_000, 10_000]])
+for (const [mbit, roundTripMs, forMs] of [
+  [0.5, 20, 4_000],
+  [4, 40, 25_000],
+  [50, 20, 1_000],
+  [10, 1_000, 10_000],
+])
   test(`data fills ${mbit} Mbit/s at ${roundTripMs} ms, and another channel's heartbeats pass its full outbox`, async (t) => {
     const { sockets, a, open, flood, status } = pair({ mbit, roundTripMs });
     const [beats, beatsAtB] = open("beats", jsonCodec());
@@ -53,13 +58,20 @@ test("data in both directions fills both", async (t) => {
   const before = status();
   await sockets.run(5_000, both);
   for (const count of ["deliveredBytes", "receivedBytes"])
-    t.true(status()[count] - before[count] > 0.75 * 500 * 5_000, `${status()[count] - before[count]} ${count}`);
+    t.true(
+      status()[count] - before[count] > 0.75 * 500 * 5_000,
+      `${status()[count] - before[count]} ${count}`,
+    );
   t.true(status().roundTripMs < 150);
 });
 
 test("urgent messages and other streams overtake a large message, and both ends know that it is on its way", async (t) => {
   const { sockets, a, data, dataAtB, lengths } = pair({ mbit: 2 });
-  const transfers = () => [data.isTransferring("b"), dataAtB.isTransferring("a"), a.control.isTransferring("b")];
+  const transfers = () => [
+    data.isTransferring("b"),
+    dataAtB.isTransferring("a"),
+    a.control.isTransferring("b"),
+  ];
   data.send("b", body);
   await sockets.run(200);
   t.deepEqual(transfers(), [true, true, false]);
@@ -85,7 +97,8 @@ test("a link that suddenly becomes slow keeps its connection, and both ends see 
 });
 
 test("a peer without pieces gets a large message whole, and the time for it", async (t) => {
-  const rewrite = (reply) => reply.kind !== LinkKind.PROGRESS && { ...reply, pieceBytesMax: 0, clockMs: undefined };
+  const rewrite = (reply) =>
+    reply.kind !== LinkKind.PROGRESS && { ...reply, pieceBytesMax: 0, clockMs: undefined };
   const { sockets, data, dataAtB, lengths } = pair({ mbit: 0.5, rewrite });
   data.send("b", new Uint8Array(1e6));
   await sockets.run(17_000, () => t.false(dataAtB.isTransferring("a")), 100);

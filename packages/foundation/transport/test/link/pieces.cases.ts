@@ -12,15 +12,31 @@ import { arrived } from "../support/hand-sockets.ts";
 
 const noise = randomBytes(61_000);
 const ways = [undefined, { urgent: true }, { stream: "s" }];
-const push = fc.record({ channel: fc.nat(1), way: fc.nat(2), length: fc.constantFrom(9, 900, 20_000, 60_000), count: fc.nat(12) });
-const take = fc.record({ pieceBytes: fc.constantFrom(1_000, 9_000, 70_000), canSplit: fc.constant(true), isFull: fc.boolean(), count: fc.nat(30) });
-const steps = fc.array(fc.oneof(push, push, take, take, fc.constant({ restarts: true, count: 1 })), { minLength: 30, maxLength: 40 });
+const push = fc.record({
+  channel: fc.nat(1),
+  way: fc.nat(2),
+  length: fc.constantFrom(9, 900, 20_000, 60_000),
+  count: fc.nat(12),
+});
+const take = fc.record({
+  pieceBytes: fc.constantFrom(1_000, 9_000, 70_000),
+  canSplit: fc.constant(true),
+  isFull: fc.boolean(),
+  count: fc.nat(30),
+});
+const steps = fc.array(fc.oneof(push, push, take, take, fc.constant({ restarts: true, count: 1 })), {
+  minLength: 30,
+  maxLength: 40,
+});
 
 test("each stream arrives intact and in order, however it is cut, interleaved and restarted", (t) => {
   const situations = new Situations("two unfinished records", "a restart in a record", "a reused buffer");
   const property = fc.property(steps, (plan) => {
     const [outbox, counters] = [new Outbox(outboxLimits({ outboxBytesMax: 2 ** 26 })), new Counters()];
-    const channels = new Channels({ send: (_, to, message, how) => outbox.push(to, message, counters, how) }, counters);
+    const channels = new Channels(
+      { send: (_, to, message, how) => outbox.push(to, message, counters, how) },
+      counters,
+    );
     const expected = [0, 1].map(() => ways.map(() => []));
     const senders = expected.map((queues, i) => {
       const channel = channels.open(`${i}`, bytesCodec, { lend: i === 1 });
@@ -56,7 +72,10 @@ test("each stream arrives intact and in order, however it is cut, interleaved an
       }
     }
     while (move({ pieceBytes: 9_000, canSplit: true }));
-    assert.deepEqual([expected.flat(2).length, counters.recordsReceived, outbox.bytes, outbox.records], [0, sent, 0, 0]);
+    assert.deepEqual(
+      [expected.flat(2).length, counters.recordsReceived, outbox.bytes, outbox.records],
+      [0, sent, 0, 0],
+    );
   });
   const long = { channel: 0, way: 0, length: 60_000, count: 30 };
   fc.assert(property, { numRuns: 25, examples: [[[long]], [[long, { ...long, way: 2, count: 20 }]]] });

@@ -21,7 +21,8 @@ test("a node with many peers loses its unused links in both directions, and they
     await sockets.pass(10_000);
     t.is(openOf(sockets.wires).length, keptLinks);
   }
-  for (const { id, heard } of peers) t.deepEqual([heard, hub.transport.link(id).roundTripMs], [["hub 1", "hub 2"], 0]);
+  for (const { id, heard } of peers)
+    t.deepEqual([heard, hub.transport.link(id).roundTripMs], [["hub 1", "hub 2"], 0]);
   t.is(hub.heard.length, 80);
 });
 

@@ -42,7 +42,8 @@ export class NarrowSockets extends HandSockets {
       });
     for (const reply of wire.back.splice(0)) {
       const message = this.rewrite(readLinkFrame(reply));
-      if (message) back.push({ wire, done: 0, length: reply.length, arrive: () => wire.user.received(message) });
+      if (message)
+        back.push({ wire, done: 0, length: reply.length, arrive: () => wire.user.received(message) });
     }
   }
 
