@@ -51,7 +51,7 @@ async function measure(bench: Bench, size: number): Promise<void> {
   }
   const seeds = [hosts[0]!.transport.address];
   const members: GossipMembership[] = hosts.map((host) => stack.use(createMembership(host, { seeds })));
-  await Promise.all(members.map((member) => member.ready({ members: size, timeoutMs: 120_000 })));
+  await Promise.all(members.map((member) => member.ready({ members: size, timeoutMs: 600_000 })));
   await sleep(settleMs);
   const suspicions = (): number =>
     members.reduce((sum, member) => sum + member.metrics().suspicions_total!, 0);

@@ -211,6 +211,8 @@ test("a member that leaves says so often enough, answers nothing else, and ends"
   one.know("a", "b");
   one.wait(5_000);
   one.core.leave();
+  const farewells = one.take().map(({ to }) => to);
+  t.deepEqual(farewells.sort(), ["a", "b"]);
   t.false(one.core.hasLeft);
   const { incarnation } = one.core.states.own;
   t.deepEqual(one.hear("a", ping(1)), []);

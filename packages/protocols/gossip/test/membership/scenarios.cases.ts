@@ -80,6 +80,16 @@ test("a member that leaves is not reported as failed", (t) => {
   t.true(settle(cluster, ids));
 });
 
+test("if all members but one leave at once, none is reported as failed", (t) => {
+  const [cluster, ids] = settled(15);
+  for (const id of ids.slice(1)) {
+    cluster.core(id).leave();
+    cluster.cores.touch(id);
+  }
+  cluster.cores.run(cluster.cores.now + 5_000);
+  for (const id of ids.slice(1)) t.is(cluster.state("n1", id), State.LEFT);
+});
+
 test("a quick restart at the same address is not reported as a failure", (t) => {
   const [cluster, ids] = settled(10);
   cluster.told.length = 0;

@@ -20,9 +20,9 @@ export class ReplyTimes {
     this.#links = links;
   }
 
-  /** The member that replied last. The link to it is probably open. */
-  get latest(): NodeId | undefined {
-    return [...this.#recent.keys()].at(-1);
+  /** The members that replied last. The links to them are probably open. */
+  get latest(): Iterable<NodeId> {
+    return this.#recent.keys();
   }
 
   /** How long a reply of this member may take; 0 if that is unknown. */

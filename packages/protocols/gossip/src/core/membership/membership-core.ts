@@ -43,6 +43,8 @@ const stallsInRowMax = 3;
 const overheadBytes = 64;
 /** Maximum size of the events for one member in one round of gossip. */
 const batchBytesMax = 32 * 1_024;
+/** A leaving member tells this many successors directly. */
+const farewells = 16;
 /** For how many periods moving data extends a probe, and then a suspicion. */
 const progressPeriodsMax = 16;
 
@@ -319,11 +321,6 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
   #gossip(now: number): void {
     this.#gossipAt = now + this.#settings.gossipIntervalMs;
     const targets: Member[] = this.states.members.sample(this.#settings.gossipFanout);
-    if (this.states.isLeaving) {
-      // The process may end before a new connection has opened.
-      const linked = this.states.members.get(this.#replyTimes.latest ?? "");
-      if (linked && !targets.includes(linked)) targets[0] = linked;
-    }
     this.#gossipEvents(targets, now);
     for (const member of this.states.members.gone) {
       if (targets.length > this.#settings.gossipFanout) break;
@@ -386,7 +383,12 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
 
   /** Announces that this member leaves. `hasLeft` is true once enough members have been told. */
   leave(): void {
-    if (!this.states.isLeaving) this.states.leave();
+    if (this.states.isLeaving) return;
+    this.states.leave();
+    // Gossip may reach only members that leave too, and the process may end before a new connection has opened.
+    const { members, own } = this.states;
+    for (const id of new Set([...this.#replyTimes.latest, ...members.successors(own.id, farewells)]))
+      this.#emit(id, undefined, [own], []);
   }
 
   get hasLeft(): boolean {
