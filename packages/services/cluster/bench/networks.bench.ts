@@ -1,7 +1,9 @@
 // Three nodes with default settings and a secret, and three of etcd, behind a proxy that delays and narrows their links.
 // npm run bench -- networks [--only import-2,import-10,import-100,large,burst,leader,idle] [--without-etcd]
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Bench, etcdVersion, LinkProxy } from "@coterie/bench";
+import { build } from "./deployed/checkout.ts";
 import { idleLinks } from "./networks/idle-links.ts";
 import { etcdStarter, type Start, startCoterie } from "./networks/systems.ts";
 import { burst, importAt, largeWrite, slowLeader, type Trial } from "./networks/trials.ts";
@@ -26,6 +28,7 @@ export async function run(bench: Bench): Promise<void> {
   const all = [...Object.keys(trials), "idle"];
   const parts = values.only?.split(",") ?? all;
   if (parts.some((part) => !all.includes(part))) throw new Error(`--only takes some of ${all.join(",")}`);
+  build(join(import.meta.dirname, "../../../.."));
   const startEtcd = values["without-etcd"] ? undefined : await findEtcd(bench);
   for (const [part, [title, trial]] of Object.entries(trials)) {
     if (!parts.includes(part)) continue;

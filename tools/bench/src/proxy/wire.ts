@@ -8,8 +8,10 @@ export interface Shape {
 }
 
 export const packetBytes = 1_500;
-/** The burst that the token bucket allows, which makes up for late timers. */
-const burstMsMax = 10;
+/** If a timer was late while packets waited, the wire makes up for this much time. */
+const lateMsMax = 200;
+/** The burst that an idle wire allows. */
+const burstMs = 3;
 
 interface Flow {
   readonly from: Socket;
@@ -24,6 +26,7 @@ export class Wire {
   /** Without a packet, the connection ends. */
   readonly #inFlight: { readonly at: number; readonly to: Socket; readonly packet?: Buffer }[] = [];
   #freeAt = 0;
+  #idleSince: number | undefined = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(shape: () => Shape) {
@@ -61,7 +64,10 @@ export class Wire {
   #send(now: number): void {
     const { megabits = Number.POSITIVE_INFINITY } = this.#shape();
     const at = now + this.delayMs;
-    this.#freeAt = Math.max(this.#freeAt, now - burstMsMax);
+    // Time without packets is lost. The time that a late timer has cost is not.
+    if (this.#idleSince !== undefined)
+      this.#freeAt = Math.max(this.#freeAt, Math.min(now - burstMs, this.#freeAt + now - this.#idleSince));
+    this.#freeAt = Math.max(this.#freeAt, now - lateMsMax);
     while (this.#freeAt <= now && this.#flows.length > 0) {
       const flow = this.#flows.shift()!;
       const { from, to } = flow;
@@ -74,6 +80,7 @@ export class Wire {
       this.#freeAt += packet.length / (125 * megabits);
       this.#flows.push(flow);
     }
+    this.#idleSince = this.#flows.length === 0 ? now : undefined;
   }
 
   #deliver(now: number): void {

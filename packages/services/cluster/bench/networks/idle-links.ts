@@ -1,12 +1,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { newSecret, Processes, reply } from "../deployed/processes.ts";
-import { fromSource } from "./systems.ts";
 
 /** What a process writes and keeps open, 20 s after its transport has talked to so many peers. TCP's headers do not count. */
 export async function idleLinks(count: number): Promise<Record<string, number>> {
   await using processes = new Processes();
-  const variables = { ...fromSource, COTERIE_SECRET: newSecret() };
+  const variables = { COTERIE_SECRET: newSecret() };
   const start = () => processes.start(new URL("./transports.ts", import.meta.url), [], variables);
   const [hub, peers] = [start(), start()];
   peers.send(count);

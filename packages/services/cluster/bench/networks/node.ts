@@ -1,6 +1,6 @@
 // A node with default settings. It answers the calls of its parent process, many at a time.
 import { randomBytes } from "node:crypto";
-import { openCluster } from "../../src/index.ts";
+import { openCluster } from "@coterie/cluster";
 
 process.on("disconnect", () => process.exit());
 const cluster = await openCluster({ log() {} });

@@ -18,8 +18,6 @@ export interface System {
 export type Start = (proxy: LinkProxy, stack: AsyncDisposableStack) => Promise<System>;
 
 const ids = ["a", "b", "c"];
-/** With these variables, a process needs no built packages. */
-export const fromSource: NodeJS.ProcessEnv = { NODE_OPTIONS: "--conditions=@coterie/source" };
 
 export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack): Promise<System> {
   const processes = stack.use(new Processes());
@@ -32,7 +30,6 @@ export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack
   const children = variables.map((own, i) =>
     processes.start(new URL("./node.ts", import.meta.url), [], {
       ...own,
-      ...fromSource,
       COTERIE_ADVERTISE: fronts[i],
       COTERIE_SEEDS: fronts.join(),
     }),

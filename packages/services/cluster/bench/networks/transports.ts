@@ -1,5 +1,4 @@
 // Transports with a secret. For a number, opens so many peers that answer every message. For addresses, talks to each once.
-import { serve } from "@coterie/bench";
 import { bytesCodec, createZmqTransport, keysFromSecret } from "@coterie/transport";
 
 const security = await keysFromSecret(process.env["COTERIE_SECRET"]!);
@@ -30,4 +29,7 @@ async function talkTo(addresses: readonly string[]): Promise<null> {
   return null;
 }
 
-serve((order: number | string[]) => (typeof order === "number" ? openPeers(order) : talkTo(order)));
+process.on("disconnect", () => process.exit());
+process.on("message", async (order: number | string[]) =>
+  process.send!(await (typeof order === "number" ? openPeers(order) : talkTo(order))),
+);

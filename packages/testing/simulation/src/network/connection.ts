@@ -34,7 +34,7 @@ export class Connection {
   /** Undefined while no message waits. */
   #outbox: Outbox | undefined;
   readonly #pieces: { readonly at: number; readonly bytes: number }[] = [];
-  readonly #reports: { readonly at: number; readonly bytes: number }[] = [];
+  readonly #reports: { readonly at: number; readonly peerAt: number; readonly bytes: number }[] = [];
   readonly #answers: { readonly askedAt: number; readonly arrivesAt: number; at: number }[] = [];
   /** The messages that travel in pieces, and when their first and last pieces arrive. */
   #splits: { readonly parcel: Parcel; readonly firstAt: number; lastAt: number }[] = [];
@@ -217,7 +217,7 @@ export class Connection {
       if (at - reportedAt < reportMs) continue;
       reportedAt = at;
       const backMs = this.#back.waitMs(this.#timeline.now) + this.#back.drawLatency();
-      this.#reports.push({ at: at + backMs, bytes: sentBytes - left });
+      this.#reports.push({ at: at + backMs, peerAt: at, bytes: sentBytes - left });
     }
     this.#expect(endsAt, left);
   }
@@ -295,10 +295,10 @@ export class Connection {
   }
 
   #takeReport(): void {
-    const { at, bytes } = this.#reports.shift()!;
+    const { at, peerAt, bytes } = this.#reports.shift()!;
     if (!this.#isPassable || !isRunning(this.#back.sender)) return;
     const before = this.window.bytes;
-    this.window.progressed(bytes, at);
+    this.window.progressed(bytes, at, peerAt);
     this.deliveredBytes += before - this.window.bytes;
     this.#back.arrived(at, 0);
   }
