@@ -17,6 +17,7 @@ import "./conversion.simulation.cases.ts";
 import "./file-transfer.simulation.cases.ts";
 import "./on-disk.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
+import "./placement/placement.simulation.cases.ts";
 import "./raft.simulation.cases.ts";
 import "./removed.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
