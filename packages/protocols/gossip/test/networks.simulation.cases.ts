@@ -36,7 +36,7 @@ test("a failed member that one member removes has left for all, and can still re
   const ring = new HashRing([]);
   await world.runFor(3_000);
   await world.call("n3", (membership) => membership.follow(ring, { includeFailed: true }));
-  for (const id of ["n1", "n4", "nobody"])
+  for (const id of ["n1", "n4", "absent"])
     t.throws(() => world.node("n1")!.remove(id), { code: "GOSSIP_OPTION" });
   world.crash("n4");
   await secondsUntil(world, () => allSee(3));

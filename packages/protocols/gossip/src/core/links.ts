@@ -1,12 +1,11 @@
-import type { Host, NodeId } from "@coterie/host";
-import type { LinkStatus } from "@coterie/transport";
+import type { LinkStatus, NodeId, Transport } from "@coterie/host";
 
 /** What the transport has measured for a peer. Some transports measure nothing. */
 export type Links = (peer: NodeId) => LinkStatus | undefined;
 
 export const noLinks: Links = () => undefined;
 
-export function linksOf({ transport }: Pick<Host, "transport">): Links {
+export function linksOf({ transport }: { readonly transport: Transport }): Links {
   return (peer) => transport.link?.(peer);
 }
 
