@@ -75,6 +75,7 @@ test("a client that is blocked after a ping reads the answer before it looks for
   const { clock, nodes } = network;
   let endsAt = 0;
   const blocked = {
+    wall: () => 0,
     now: () => clock.now(),
     wake(at, act) {
       let cancel = clock.wake(at, () => (cancel = clock.wake(endsAt, act)));

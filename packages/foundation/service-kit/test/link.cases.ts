@@ -84,7 +84,11 @@ test("a client leaves a gateway whose disk fails", async (t) => {
 test("a client that was blocked does not blame its gateway", async (t) => {
   const { client, until, clock } = gatewaysOf({ slow: { run: () => sleep(clock, 20_000) } });
   let blockedMs = 0;
-  const late = { now: () => clock.now() + blockedMs, wake: (at, act) => clock.wake(at - blockedMs, act) };
+  const late = {
+    wall: () => 0,
+    now: () => clock.now() + blockedMs,
+    wake: (at, act) => clock.wake(at - blockedMs, act),
+  };
   const one = client({ clock: late });
   const call = one.link.call("test.slow", null, { timeoutMs: 60_000 });
   await clock.pass(100);

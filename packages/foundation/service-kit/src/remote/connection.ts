@@ -163,7 +163,8 @@ export class Connection implements Caller {
     this.#isWorking = true;
     let now = host.clock.now();
     while (this.#hasWork && !this.closed.aborted) {
-      const [expressAt, readAt] = [this.#expressAt(now), this.#readAt(now)];
+      const expressAt = this.#expressAt(now);
+      const readAt = this.#readAt(now);
       const isUnread = this.#carrier.bufferedBytes > pauseBytes;
       // A client that reads nothing counts as silent.
       if (!isUnread && (this.#frames.size > 0 || this.#wire.queuedBytes === 0)) this.heardAt = now;
@@ -210,7 +211,8 @@ export class Connection implements Caller {
 
   /** Whether there is memory for the next call. A busy connection leaves room for the others of its token. */
   #hasRoom({ value }: RunningCall): boolean {
-    const [running, next] = [this.#runningBytes, value!.length];
+    const running = this.#runningBytes;
+    const next = value!.length;
     if (running + next <= smallBytes) return true;
     return running <= pauseBytes && this.#callMemory.hasRoom(next, running > smallBytes);
   }
@@ -249,7 +251,8 @@ export class Connection implements Caller {
 
   /** Continues a call that is ready, or else begins the next one. */
   #serve(ready: Queue<readonly [RunningCall, unknown]>, next: RunningCall | undefined, now: number): void {
-    if (ready.size > 0) return this.#continue(...ready.take()!, now);
+    const step = ready.size > 0 ? ready.take() : undefined;
+    if (step) return this.#continue(step[0], step[1], now);
     const call = next!;
     const value = this.#arrivals.take(call, now);
     this.#count(call, 1, value.length);

@@ -16,6 +16,7 @@ export class Queue<Item> {
   }
 
   take(): Item | undefined {
+    if (this.#reversed.length === 0 && this.#added.length <= 1) return this.#added.pop();
     if (this.#reversed.length === 0) [this.#reversed, this.#added] = [this.#added.reverse(), this.#reversed];
     return this.#reversed.pop();
   }

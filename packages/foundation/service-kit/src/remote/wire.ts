@@ -41,7 +41,7 @@ export class Wire<Sent extends Parcel> {
   readonly #clock: Clock;
   readonly #owner: WireOwner<Sent>;
   readonly #writer: FrameWriter;
-  readonly #window: ByteWindow = new ByteWindow();
+  readonly #window: ByteWindow;
   readonly #main: DeadlineQueue<Sent> = this.#newLane();
   readonly #side: DeadlineQueue<Sent> = this.#newLane();
   readonly #places: Map<number, Place<Sent>> = new Map();
@@ -53,6 +53,7 @@ export class Wire<Sent extends Parcel> {
   constructor(clock: Clock, carrier: Carrier, owner: WireOwner<Sent>) {
     this.#clock = clock;
     this.#owner = owner;
+    this.#window = new ByteWindow(clock);
     this.#writer = new FrameWriter((frame) => carrier.send(frame));
   }
 
@@ -104,7 +105,7 @@ export class Wire<Sent extends Parcel> {
     if (
       !this.isPaced ||
       (parcel.lane === "urgent" && length <= shortBytes) ||
-      (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpen(now))
+      (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpen)
     )
       return this.#write(parcel, parcel.value, true, now);
     const place = this.#laneOf(parcel).add(parcel, length, parcel.refuseAt, now);
@@ -131,13 +132,13 @@ export class Wire<Sent extends Parcel> {
     return lane === "main" ? this.#main : this.#side;
   }
 
-  #isOpen(now: number): boolean {
-    return !this.#isHeld && this.#window.isOpen(now);
+  get #isOpen(): boolean {
+    return !this.#isHeld && this.#window.isOpen;
   }
 
   #pump(now: number): void {
     const [main, side] = [this.#main, this.#side];
-    while (this.#places.size > 0 && this.#isOpen(now)) {
+    while (this.#places.size > 0 && this.#isOpen) {
       const lane = side.first && (!main.first || this.#sideLead <= 0) ? side : main;
       const { item, cost: left } = lane.first!;
       const bytes = Math.min(left, this.#window.pieceBytes);
@@ -152,10 +153,9 @@ export class Wire<Sent extends Parcel> {
   #write(parcel: Sent, value: Uint8Array, isLast: boolean, now: number): void {
     const { kind, number } = parcel;
     const timeoutMs = this.#owner.sending?.(parcel, now) ?? 0;
-    if (this.isPaced && this.#window.needsTrip(now)) this.probe(now);
     if (isLast) this.#writer.add({ kind, number, timeoutMs, value });
     else this.#writer.add({ kind: kinds.piece, number, timeoutMs: parcel.value.length, value });
-    if (this.isPaced && this.#window.sent(headerBytes + value.length)) this.probe(now);
+    if (this.isPaced && this.#window.sent(headerBytes + value.length, now)) this.probe(now);
   }
 
   /** Returns the whole message, if it is for the owner. Throws `RangeError` if the other end breaks the protocol. */

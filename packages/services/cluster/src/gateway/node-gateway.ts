@@ -42,8 +42,6 @@ export interface GatewayParts {
 }
 
 const clientsMax = 50_000;
-/** A node that has not reached a majority for this long sends its clients to the other nodes. */
-const cutOffMs = 3_000;
 const checkEveryMs = 2_000;
 /** How long a new client waits for a node that has just started, before it tries another one. */
 const catchUpMs = 1_000;
@@ -230,7 +228,10 @@ export class NodeGateway implements Disposable {
     const { clock } = this.gateway.host;
     if (this.gateway.closed.aborted || (this.#remote.size === 0 && !this.#isCutOff)) return;
     this.#cancelCheck ??= clock.wake(clock.now() + (this.#isCutOff ? 100 : checkEveryMs), async () => {
-      const reading = this.#parts.barrier({ signal: this.gateway.closed, timeoutMs: cutOffMs });
+      const reading = this.#parts.barrier({
+        signal: this.gateway.closed,
+        timeoutMs: this.#parts.tokens.majorityMs,
+      });
       this.#isCutOff = await reading.then(
         () => false,
         // An overloaded node has its majority, and other nodes are no better off.

@@ -1,6 +1,14 @@
 import { timingSafeEqual } from "node:crypto";
 import { setMaxListeners } from "node:events";
-import { type Cancel, type Host, StoppedError, sleep, type Wait, withoutContext } from "@coterie/host";
+import {
+  allowingForLinks,
+  type Cancel,
+  type Host,
+  StoppedError,
+  sleep,
+  type Wait,
+  withoutContext,
+} from "@coterie/host";
 import { Access } from "@coterie/service-kit/gateway";
 import { AccessDeniedError } from "@coterie/service-kit/remote";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
@@ -31,6 +39,8 @@ export const anonymous: KnownToken = {
 };
 
 const catchUpMs = 3_000;
+/** A read may have to wait for new connections and for an election. */
+const catchUpTrips = 16;
 /** Requests with unknown tokens share one read of the record in this time. */
 const unknownMs = 100;
 /** The program that has created the first token must still get it. */
@@ -59,6 +69,11 @@ export class TokenKeeper implements Disposable {
     this.host = host;
     this.record = record;
     this.#declared = declared;
+  }
+
+  /** If `catchUp` takes longer than this, the node cannot reach a majority. */
+  get majorityMs(): number {
+    return allowingForLinks(this.host.transport, this.record.status().voters, catchUpMs, catchUpTrips);
   }
 
   /** The tokens that are valid, as far as this node knows. */
@@ -113,7 +128,7 @@ export class TokenKeeper implements Disposable {
     this.#nextReading ??= withoutContext(() =>
       this.#reading.then(() => {
         this.#nextReading = undefined;
-        const reading = this.catchUp({ signal: this.#closing.signal, timeoutMs: catchUpMs });
+        const reading = this.catchUp({ signal: this.#closing.signal, timeoutMs: this.majorityMs });
         this.#reading = reading.catch(() => {});
         return reading;
       }),
