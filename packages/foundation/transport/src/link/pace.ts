@@ -78,6 +78,8 @@ export class Pace {
   readonly #roundTrip = new RecentMinimum();
   /** The delay of answers, plus the unknown difference between the two clocks. */
   readonly #wayBack = new RecentMinimum();
+  /** The round trip down to which the link drains. It rises slowly, because a long queue can outlast two periods. */
+  #trustedMs: number = Number.POSITIVE_INFINITY;
   #drainsUntil: number = Number.NEGATIVE_INFINITY;
   /** Until when, on the peer's clock, answers count as waiting behind data in the other direction. */
   #heldUntil: number = Number.NEGATIVE_INFINITY;
@@ -137,7 +139,7 @@ export class Pace {
     round.windowBytes = Math.max(round.windowBytes, justified);
     this.#bytes = Math.min(this.#bytesMax, Math.max(this.#bytes, justified));
     if (now - round.begunAt >= Math.max(spanMs, roundMsMin)) this.#endRound(round, now);
-    const share = now < this.#drainsUntil ? (0.75 * this.roundTripMs!) / spanMs : 1;
+    const share = now < this.#drainsUntil ? (0.75 * this.#trustedMs) / spanMs : 1;
     this.windowBytes = Math.min(this.#bytesMax, Math.max(windowBytesMin, this.#bytes * share));
   }
 
@@ -146,8 +148,9 @@ export class Pace {
     const isNewPeriod = period !== this.#period;
     this.#period = period;
     const bareMs = this.#roundTrip.add(ms, isNewPeriod);
+    this.#trustedMs = Math.min(bareMs, isNewPeriod ? 2 * this.#trustedMs + queueMs / 4 : this.#trustedMs);
     // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
-    if (isNewPeriod && isBusy && ms > bareMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
+    if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
     if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
     const heldMs = now - peerNow - this.#wayBack.add(now - peerNow, isNewPeriod);
     if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;
