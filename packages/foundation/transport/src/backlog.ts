@@ -150,13 +150,7 @@ export class Backlog {
     if (queue.split !== undefined) return this.#piece(queue, pieceBytes);
     const { frame, at, end } = queue.first!;
     const length = frameBytes(frame);
-    // Joining frames saves messages, but copying is worthwhile only for short ones.
-    if (
-      at === frameHeaderBytes &&
-      end === frame.bytes.length &&
-      length <= wholeBytes &&
-      length > queue.shortBytes
-    ) {
+    if (isLongFrame(queue) && length <= wholeBytes) {
       const filled = this.#filled(queue);
       this.#remove(queue, { end, lent: frame.lent.length, records: frame.records, bytes: length - at });
       return filled === frame.filled ? frame : { ...frame, filled };
@@ -181,6 +175,7 @@ export class Backlog {
     for (const queue of queues) {
       const before = records;
       for (let run = queue.first; run !== undefined; run = queue.first) {
+        if (records > 0 && isLongFrame(queue)) break;
         const span = measure(run, left);
         if (span.bytes > left && records > 0) break;
         filled ??= this.#filled(queue);
@@ -238,7 +233,10 @@ export class Backlog {
     run.lent = lent;
     this.records -= records;
     this.#resize(queue, -bytes);
-    if (end === run.end) queue.first = run.next;
+    if (end < run.end) return;
+    queue.first = run.next;
+    // An old run would keep all later ones alive until the next full garbage collection.
+    run.next = undefined;
     if (queue.first !== undefined) return;
     this.#queues.delete(queue.key);
     if (!this.#short.delete(queue)) this.#long.delete(queue);
@@ -249,6 +247,12 @@ export class Backlog {
     this.bytes += bytes;
     if (this.#short.has(queue)) this.shortBytes += bytes;
   }
+}
+
+/** Whether a queue begins with a whole frame that is too long to be copied for joining it with others. */
+function isLongFrame({ first, shortBytes }: Queue): boolean {
+  const { frame, at, end } = first!;
+  return at === frameHeaderBytes && end === frame.bytes.length && frameBytes(frame) > shortBytes;
 }
 
 /** The first records of a run: where they and their lent fields end, their number, and their length with these fields. */
