@@ -34,7 +34,7 @@ export function kernelTimers({ heartbeatTimeoutMs }: ZmqSettings, graceMs: numbe
 export function openDealer(
   context: Context,
   settings: ZmqSettings,
-  { routingId, serverKey, connectMs = settings.connectTimeoutMs }: DealerOptions,
+  { routingId, serverKey, connectMs = settings.connectTimeoutMs, stalledMs = 0 }: DealerOptions,
 ): Dealer {
   const { security } = settings;
   return new Dealer({
@@ -53,7 +53,7 @@ export function openDealer(
     connectTimeout: Math.ceil(connectMs),
     // The link limits the handshake.
     handshakeInterval: 0,
-    ...kernelTimers(settings, 2 * Math.ceil(connectMs - settings.connectTimeoutMs)),
+    ...kernelTimers(settings, Math.ceil(stalledMs + 2 * (connectMs - settings.connectTimeoutMs))),
     ...(security &&
       serverKey !== undefined && {
         curveServerKey: serverKey,

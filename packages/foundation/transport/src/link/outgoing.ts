@@ -10,6 +10,7 @@ const unusedPauseShare = 1 / 4;
 const unusedPauseMsMax = 600_000;
 /** A peer that reports no progress gets the time that its data needs at this rate, 0.4 Mbit/s. */
 const slowestBytesPerMs = 50;
+const stalledMsMax = 60_000;
 
 export interface OutgoingSettings extends OpeningSettings {
   readonly window: WindowLimits;
@@ -51,6 +52,8 @@ export class OutgoingLink {
   heardAt: number = Number.NEGATIVE_INFINITY;
   /** The longest piece that the peer wants. 0 if it neither accepts pieces nor reports progress. */
   pieceBytesMax = 0;
+  /** How long the data may have needed that was in flight when the last connection broke. The next one gets that long. */
+  stalledMs = 0;
 
   constructor(settings: OutgoingSettings, wallOffsetMs = 0) {
     this.opening = new Opening(settings);
@@ -122,6 +125,7 @@ export class OutgoingLink {
    */
   broken(now: number, random: number, idleMs = 0): void {
     if (this.phase === "pause") return;
+    if (this.phase === "up") this.stalledMs = Math.min(this.window.bytes / slowestBytesPerMs, stalledMsMax);
     this.phase = "pause";
     const share = 0.5 + random / 2;
     this.deadline = Math.max(now + this.#settings.pauseMs * share, this.#begunAt + this.#pauseMs * share);

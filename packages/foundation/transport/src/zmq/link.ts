@@ -412,7 +412,8 @@ export class ZmqLink implements ConnectionUser {
       if (ending.size >= endingMax) throw new Error("too many connections are being closed");
       const outgoing = createHello(self, this.#target, this.#parts.nextConnection(), settings, proofs);
       const { connectMs, failures } = this.#state.opening;
-      this.#connection = sockets.connect(this.#address, { ...outgoing, connectMs, failures }, this);
+      const options = { ...outgoing, connectMs, failures, stalledMs: this.#state.stalledMs };
+      this.#connection = sockets.connect(this.#address, options, this);
       this.#stopExpecting = challenges?.expect(outgoing.nonce, this) ?? this.#stopExpecting;
       this.#connection.sendFirst(outgoing.hello);
     } catch (error) {

@@ -49,6 +49,8 @@ export interface DealerOptions {
   readonly connectMs?: number;
   /** How many attempts have failed before this one. If a name has several addresses, each then gets its chance. */
   readonly failures?: number;
+  /** Lengthens the kernel's time limit for unacknowledged data, which cannot change once the socket is open. */
+  readonly stalledMs?: number;
 }
 
 /** One DEALER socket that connects once. */
