@@ -1,5 +1,5 @@
-import { DeadlineQueue, type QueueOwner } from "./deadline-queue.ts";
 import type { RunningCall } from "./call.ts";
+import { DeadlineQueue, type QueueOwner } from "./deadline-queue.ts";
 
 /** The memory that a waiting call takes besides its value. */
 const callBytes = 512;

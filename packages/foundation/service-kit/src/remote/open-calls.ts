@@ -1,6 +1,6 @@
 import type { Wait } from "@coterie/host";
 import { BusyError } from "@coterie/log-engine";
-import { DeadlineQueue, type QueueOwner, type Place } from "./deadline-queue.ts";
+import { DeadlineQueue, type Place, type QueueOwner } from "./deadline-queue.ts";
 import type { ErrorClasses } from "./errors.ts";
 import { type Kind, kinds, remoteLimits } from "./frames.ts";
 import { Queue } from "./queue.ts";

@@ -1,8 +1,8 @@
 import type { Clock } from "@coterie/host";
-import { DeadlineQueue, type Place } from "./deadline-queue.ts";
-import type { Carrier } from "./carrier.ts";
-import { FrameWriter, headerBytes, type Kind, kinds, type Message } from "./frames.ts";
 import { ByteWindow } from "./byte-window.ts";
+import type { Carrier } from "./carrier.ts";
+import { DeadlineQueue, type Place } from "./deadline-queue.ts";
+import { FrameWriter, headerBytes, type Kind, kinds, type Message } from "./frames.ts";
 
 /** A call or an answer. */
 export interface Parcel {
