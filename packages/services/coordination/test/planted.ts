@@ -12,7 +12,7 @@ export const planted = [
     name: "waiter-left-behind",
     what: "leaves requests of callers that gave up",
     file: "src/node/locker.ts",
-    find: "      void this.release(number);\n      throw error;",
+    find: "      else void this.release(number);\n      throw error;",
     replace: "      throw error;",
     test: "test/nodes.simulation.test.ts",
   },
