@@ -2,3 +2,4 @@
 import "./agreement.simulation.cases.ts";
 import "./crash-points.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";
+import "./overload.simulation.cases.ts";
