@@ -15,7 +15,7 @@ const recordBytes = 16_384;
 const reportMs = 100;
 /** TCP repeats a lost packet after this time. */
 const repeatMs = 200;
-/** Of the heartbeats that nobody has looked at, only so many are computed. */
+/** After a long idle time, `catchUp` computes only so many of the last heartbeats. */
 const heartbeatsMax = 3;
 const never = Number.POSITIVE_INFINITY;
 
