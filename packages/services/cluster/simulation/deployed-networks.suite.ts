@@ -70,7 +70,7 @@ async function live(deployment: Deployment, plan: Plan): Promise<void> {
   const id =
     caller === "client"
       ? "admin"
-      : nodes.find((one) => (one === groups()["store"]!.leader) === (caller === "leader"))!;
+      : nodes.find((one) => (one === groups().store!.leader) === (caller === "leader"))!;
   await holdLock(deployment, id);
   const value = "x".repeat(load === "one value" ? 400_000 : 80 * Number(bytesPerMs));
   deployment.did(String(load), id);

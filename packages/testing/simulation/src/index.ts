@@ -7,6 +7,7 @@ export type { InterruptedCall, Interruption, WaitOptions } from "./interrupt.ts"
 export type { HintModel } from "./network/hints.ts";
 export { calmNetwork, type Disturbance, type NetworkModel, type Pair } from "./network/network.ts";
 export { simulatedAddress } from "./network/transport.ts";
+export { wideAreaNetwork, wideAreaSettings } from "./network/wide-area.ts";
 export { type Answers, tellAnswers } from "./plan/answers.ts";
 export { drawPlan } from "./plan/draw.ts";
 export type { CountedException } from "./plan/exceptions.ts";
@@ -32,6 +33,7 @@ export type { Invariant, Operation, Script, Stage, Suite, Workload } from "./sui
 export type { Globals } from "./time/ambient.ts";
 export { type Delay, pick, shuffle } from "./time/chance.ts";
 export { watchTimers } from "./watch-timers.ts";
+export { checkHeavyLoad, type HeavyLoad } from "./workloads/heavy-load.ts";
 export { type RegisterCall, type RegistersAccess, registers } from "./workloads/registers.ts";
 export {
   type CounterCall,
@@ -45,5 +47,3 @@ export {
 export type { Fate, NodeStep } from "./world/machine.ts";
 export type { MachineModel } from "./world/machine-model.ts";
 export { type CrashKind, type NodeFailure, World, type WorldOptions } from "./world/world.ts";
-export { wideAreaNetwork, wideAreaSettings } from "./network/wide-area.ts";
-export { checkHeavyLoad, type HeavyLoad } from "./workloads/heavy-load.ts";

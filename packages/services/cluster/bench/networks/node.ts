@@ -13,7 +13,7 @@ const calls = {
   put: async (key: string, bytes: number, timeoutMs: number) =>
     void (await store.put(key, noise.slice(0, bytes), { timeoutMs })),
   lead: async (to: string) => void (await cluster.transferLeadership({ to, timeoutMs: 20_000 })),
-  leader: async () => cluster.status().groups["store"]?.leader,
+  leader: async () => cluster.status().groups.store?.leader,
   terms: async () => Object.values(cluster.status().groups).reduce((sum, { term }) => sum + term, 0),
   async lock() {
     lock = await new Promise((resolve, reject) => {

@@ -25,7 +25,7 @@ export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack
   const fronts: string[] = [];
   for (const [i, id] of ids.entries())
     fronts.push(
-      `tcp://127.0.0.1:${await proxy.front(id, Number(new URL(variables[i]!["COTERIE_LISTEN"]!).port))}`,
+      `tcp://127.0.0.1:${await proxy.front(id, Number(new URL(variables[i]!.COTERIE_LISTEN!).port))}`,
     );
   const children = variables.map((own, i) =>
     processes.start(new URL("./node.ts", import.meta.url), [], {
