@@ -3,6 +3,7 @@ import { calmNetwork, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../src/index.ts";
+import { ElectionsWarning } from "../src/node/operator-warnings.ts";
 
 const link = (mbit: number, roundTripMs = 20) => ({
   ...calmNetwork,
@@ -141,3 +142,13 @@ for (const network of [link(0.5), { ...link(10, 1_500), openingRoundTrips: 5 }])
     });
     t.true(received("n2", "n1") < 440_000);
   });
+
+test("a host warns once when several terms in a row end without a commit", (t) => {
+  const said = [];
+  const host = { clock: { now: () => 0 }, warn: (text) => said.push(text) };
+  const warnings = ["g", "h"].map((group) => new ElectionsWarning(host, group));
+  for (let term = 1; term < 20; term++) {
+    for (const warning of warnings) warning.entered(term, Math.min(term, 10));
+    t.is(said.length, term < 14 ? 0 : 1);
+  }
+});
