@@ -30,6 +30,14 @@ export interface WebSocketAcceptorSettings {
   readonly open: (socket: WebSocket, request: IncomingMessage) => void;
 }
 
+/** The reference is weak, because a simulation never closes its nodes, and the process would keep them all in memory. */
+function watchRequests(listener: WeakRef<(message: unknown) => void>): () => void {
+  const stop = (): void => void unsubscribe(HTTP_REQUESTS, pass);
+  const pass = (message: unknown): void => (listener.deref() ?? stop)(message);
+  subscribe(HTTP_REQUESTS, pass);
+  return stop;
+}
+
 /** Accepts the WebSockets of clients, and checks their origin. */
 export class WebSocketAcceptor {
   readonly #settings: WebSocketAcceptorSettings;
@@ -40,13 +48,14 @@ export class WebSocketAcceptor {
   readonly #cookies = new WeakMap<IncomingMessage, string>();
   /** Sockets whose clients have not proved their origin yet. */
   readonly #unchecked = new Set<WebSocket>();
+  readonly #unsubscribe: () => void;
   #hasWarnedOfOrigin = false;
   #isStopped = false;
 
   constructor(host: Host, settings: WebSocketAcceptorSettings) {
     this.#host = host;
     this.#settings = settings;
-    subscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+    this.#unsubscribe = watchRequests(new WeakRef(this.#noticePlainHandshake));
   }
 
   offersProtocol({ headers }: IncomingMessage): boolean {
@@ -106,7 +115,7 @@ export class WebSocketAcceptor {
 
   close(): void {
     this.#isStopped = true;
-    unsubscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+    this.#unsubscribe();
     for (const socket of this.#unchecked) socket.terminate();
   }
 
@@ -152,7 +161,7 @@ export class WebSocketAcceptor {
   /** A handshake without the header Upgrade goes to the program's HTTP handler, and never reaches `upgrade`. */
   readonly #noticePlainHandshake = (message: unknown): void => {
     if (!this.offersProtocol((message as { readonly request: IncomingMessage }).request)) return;
-    unsubscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+    this.#unsubscribe();
     this.#host.warn?.(
       `A client's WebSocket arrived as a plain HTTP request. Let the proxy pass on the headers Upgrade and Connection over HTTP/1.1, and call ${this.#settings.upgradeName} for the HTTP server's event upgrade. This is reported once.`,
     );
