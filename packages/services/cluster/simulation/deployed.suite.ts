@@ -20,6 +20,8 @@ export const suite: Suite<Process, Call | Incident> = {
   exceptions: {
     "leader-behind-bad-links":
       "A node outside the healthy majority goes on leading, although its links are slow or a member cannot reach it.",
+    "damage-before-founding":
+      "A node that has not joined a cluster yet refuses its damaged journal, which no other node vouches for. The operator empties its folder.",
     "gap-after-failover":
       "A node that has caught up from a snapshot lacks entries that the backup needs. It reports a gap, and uploads a full copy.",
   },

@@ -1,5 +1,7 @@
 import { type Host, type NodeId, type Random, StoppedError } from "@coterie/host";
 import { type CrashKind, type Operation, type Stage, type World, watchTimers } from "@coterie/simulation";
+import { isDamage } from "@coterie/storage";
+import { Origin } from "../../src/node/origin.ts";
 import type { ClusterStatus } from "../../src/index.ts";
 import { recoverOn } from "../../src/node/recovery.ts";
 import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
@@ -134,6 +136,12 @@ export class Deployment implements Environment {
     } catch (error) {
       if (process.isClosing || this.world.host(id) !== host) return;
       this.note(id, `has not started: ${error}`);
+      if (isDamage(error) && this.damaged.has(id) && !(await Origin.open(host)).isDecided) {
+        this.stage.except("damage-before-founding");
+        this.world.crash(id);
+        this.world.wipe(id);
+        return this.world.start(id);
+      }
       if (!isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
       // A program whose first calls time out exits, and its supervisor starts it again.
       await this.restart(id, "process", 100);

@@ -4,6 +4,7 @@ import { endsWithin, errorText, type Host, NewerDataError, type NodeId, type Wai
 import { type Consensus, hastenFirstElection, presumeVersion } from "@coterie/log-engine";
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
+import { committedLogOf } from "@coterie/raft/leader";
 import type { GroupOptions } from "@coterie/service-kit";
 import type { Group } from "@coterie/service-kit/node";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
@@ -60,6 +61,7 @@ export interface ServicesParts extends JumpParts {
   readonly meter: NodeMeter;
   readonly quotas: QuotaKeeper;
   readonly shards: ShardKeeper;
+  readonly backup?: { readonly backlogBytesMax: number } | undefined;
   /** Without `stateFolder`, the services keep their state in memory by default. */
   readonly options: ServicesOptions & {
     readonly stateFolder?: string | undefined;
@@ -207,7 +209,7 @@ export class Services implements AsyncDisposable {
     voters: readonly NodeId[],
     failed: Map<unknown, string>,
   ): Promise<AsyncDisposable> {
-    const { host, raft, groups, shards, options, peers, record } = this.#parts;
+    const { host, raft, groups, shards, options, peers, record, backup } = this.#parts;
     const log = async <Command, Result, Query, Answer>(
       _: Host,
       { group, ...rest }: GroupOptions<Command, Result, Query, Answer>,
@@ -218,6 +220,8 @@ export class Services implements AsyncDisposable {
         failed.set(error, group);
         throw error;
       });
+      // The group may take a snapshot before the backup has learned which entries it needs.
+      if (backup) committedLogOf(member).keepAfter(0, backup.backlogBytesMax);
       // A node opens shards that it does not hold. The `ShardKeeper` adds the others to `groups`.
       addGroup(shards.names.includes(group) ? new Map() : groups, group, member);
       this.#stops.get(group)?.();
