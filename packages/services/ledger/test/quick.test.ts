@@ -14,4 +14,5 @@ import "./overlaps.cases.ts";
 import "./readme.cases.ts";
 import "./refused.cases.ts";
 import "./stored.cases.ts";
+import "./syncs.cases.ts";
 import "./witness.cases.ts";

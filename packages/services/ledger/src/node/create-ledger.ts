@@ -35,6 +35,8 @@ export async function createLedger(folder: string, options: LedgerOptions): Prom
   const lock = await lockFolder(folder);
   try {
     const keys = readLogKeys(key ?? (await keyIn(folder, settings.name)), previousKeys, settings.name);
+    // A power failure must not leave the public folder without the key.
+    await disk.syncFolder("");
     return await openLedger({ disk, clock: systemClock(), ...keys, settings, lock });
   } catch (error) {
     await lock[Symbol.asyncDispose]();
@@ -63,7 +65,6 @@ async function keyIn(folder: string, name: string): Promise<string> {
   } finally {
     await file.close();
   }
-  // Writing the first checkpoint syncs the folder, which also makes the key durable.
   await rename(`${path}.draft`, path);
   return key;
 }
