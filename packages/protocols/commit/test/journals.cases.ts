@@ -226,3 +226,22 @@ test("a store whose values do not fit into one segment compacts its journal", as
   store = await openStore(host);
   t.deepEqual([store.size, store.peek("small"), store.peek("large 0") === large], [19, 1_099, true]);
 });
+
+test("a store answers a prepare and both kinds of commit only after a sync", async (t) => {
+  const host = diskHost();
+  const open = host.disk.open.bind(host.disk);
+  let syncs = 0;
+  host.disk.open = async (path, options) =>
+    Object.assign(await open(path, options), {
+      sync: () => new Promise(setImmediate).then(() => void syncs++),
+    });
+  await using store = await openStore(host);
+  for (const [serial, steps] of [["prepare", "commit"], ["commitAlone"]].entries()) {
+    await store.perform(id(serial), { op: "put", key: "x", value: serial });
+    for (const step of steps) {
+      const before = syncs;
+      await store[step](id(serial), []);
+      t.true(syncs > before, step);
+    }
+  }
+});

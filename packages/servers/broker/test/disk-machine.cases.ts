@@ -84,6 +84,29 @@ test("a restarted node has its last checkpoint, whatever happened after it", asy
   t.is(second.take(), all("a"));
 });
 
+test("the name of the messages' file is synced before a checkpoint can refer to it", async (t) => {
+  const disk = memoryDisk();
+  const synced: string[] = [];
+  disk.syncFolder = async (folder) => {
+    for (const name of await disk.list(folder)) synced.push(`${folder}/${name}`);
+  };
+  await DiskOverflow.open(disk);
+  t.true(synced.includes("broker/waiting"));
+});
+
+test("a check replaces a damaged checkpoint, so that the node can restart", async (t) => {
+  const disk = memoryDisk();
+  const member = await Member.start(disk);
+  member.put("a");
+  await member.keep(7);
+  for (const name of await disk.list("broker/checkpoints")) {
+    await using file = await disk.open(`broker/checkpoints/${name}`);
+    await file.write((await file.size()) >> 1, [Buffer.from("damage")]);
+  }
+  await Array.fromAsync(member.machine.verify());
+  t.is((await Member.start(disk)).take(), all("a"));
+});
+
 test("space on the disk is freed and reused", async (t) => {
   const disk = memoryDisk();
   const file = async (): Promise<number> => (await disk.open("broker/waiting")).size();
