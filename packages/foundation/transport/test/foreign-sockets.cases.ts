@@ -7,7 +7,8 @@ import test, { type ExecutionContext } from "ava";
 import { Dealer, Pull, Push, Request, Subscriber } from "zeromq";
 import { UnreportedHandshakes } from "../src/libzmq/unreported-handshakes.ts";
 import { question } from "../src/wire/link-frame.ts";
-import { greetingOf, nullMechanism } from "../src/zmtp/handshake.ts";
+import { command } from "../src/zmtp/frames.ts";
+import { greetingOf, metadataOf, nullMechanism } from "../src/zmtp/handshake.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { listenOnLoopback, until } from "./support/zmq.ts";
 
@@ -29,6 +30,18 @@ function foreign(t: ExecutionContext, Socket, address: string, message?: unknown
   t.teardown(() => socket.close());
   socket.connect(address);
   if (message !== undefined) socket.send(message).catch(() => {});
+}
+
+/**
+ * Sends a whole handshake at once. A real socket of the wrong type may read libzmq's READY first, and close before it has named
+ * its own type. libzmq then reports the same event as for a health check.
+ */
+function nameType(t: ExecutionContext, port: number, type: string): void {
+  const mechanism = nullMechanism(metadataOf(type as never));
+  const ready = mechanism.start()!;
+  const socket = connect(port, "127.0.0.1").on("error", () => {});
+  t.teardown(() => socket.destroy());
+  socket.resume().write(Buffer.concat([greetingOf(mechanism), Buffer.of(command, ready.length), ready]));
 }
 
 const wrongType = /its socket is not a ZeroMQ DEALER/;
@@ -63,7 +76,9 @@ for (const sockets of ["net", "libzmq"] as const) {
       // libzmq's sockets notice a wrong type by a timer. Those of the nodes above have begun earlier.
       const visits = Object.entries(strangers).map(async ([id, [Socket, message, sign]]) => {
         const node = await start(id, { sockets });
-        for (let i = 0; i < 5; i++) foreign(t, Socket, node.address, message);
+        for (let i = 0; i < 5; i++)
+          if (sockets === "libzmq" && sign === wrongType) nameType(t, portOf(node), id);
+          else foreign(t, Socket, node.address, message);
         await until(t, () => node.warnings().length > 0, `${id} causes a warning`);
         const { malformed } = node.metrics();
         for (let i = 0; i < 3; i++) foreign(t, Request, node.address, "more");
