@@ -218,3 +218,26 @@ test("a client has a limited number of calls and polls, and silent clients are d
   await clock.pass(70_000);
   t.is(gateways[0].size, 0);
 });
+
+test("calls and polls give their room back, however they end", async (t) => {
+  const ends = {
+    answered: () => "done",
+    failed: () => Promise.reject(new Error("failed")),
+    cancelled: never,
+  };
+  const argument = new Uint8Array(15 * 2 ** 20);
+  for (const isPoll of [false, true])
+    for (const [end, run] of Object.entries(ends)) {
+      let runs = 0;
+      const method = { isPoll, run: (sent, call) => ++runs && run(sent, call) };
+      const { client, failure, clock } = gatewaysOf({ method });
+      const { link, wires } = client();
+      // Together, these exceed each of a connection's limits in bytes.
+      for (let i = 0; i < 5; i++) {
+        const caller = new AbortController();
+        clock.wake(clock.now() + 2_000, () => caller.abort());
+        await failure(link.call("test.method", argument, { isPoll, signal: caller.signal }));
+      }
+      t.deepEqual([runs, wires.length], [5, 1], `${end}, isPoll: ${isPoll}`);
+    }
+});

@@ -117,7 +117,7 @@ test("overlaps: a task that is replaced while it runs is not repeated, and the n
   t.deepEqual(began, ["1 at 20", "2 at 45", "2 at 155"]);
 });
 
-test("overlaps: a leader restores a vote in two steps, and looks again after it has waited", async (t) => {
+const restoresVote = test.macro(async (t, options: object) => {
   const [clock, changes] = [new TestClock(), []];
   const group = { voters: ["a", "b", "c"], learners: ["d"], isUncounted: false, matched: 0, fails: false };
   let [receive, barriers] = [undefined, 0];
@@ -139,7 +139,7 @@ test("overlaps: a leader restores a vote in two steps, and looks again after it 
   };
   const channel = { receive: (listener) => (receive = listener), send() {}, [Symbol.dispose]() {} };
   const host = { id: "a", clock, transport: { open: () => channel } };
-  const keeper = VoteKeeper.open(host, member, { group: "g", voters: () => ["a", "b", "c"] });
+  const keeper = VoteKeeper.open(host, member, { group: "g", ...options });
   const report = async (state, facts = {}, count = 6) => {
     Object.assign(group, facts);
     for (const _ of upTo(count)) {
@@ -168,6 +168,11 @@ test("overlaps: a leader restores a vote in two steps, and looks again after it 
   keeper[Symbol.dispose]();
   t.is(clock.alarms, 0);
 });
+
+test("overlaps: a leader restores a vote in two steps, and looks again after it has waited", restoresVote, {
+  voters: () => ["a", "b", "c"],
+});
+test("overlaps: a leader restores a vote without a list of the voters", restoresVote, {});
 
 test("overlaps: the waits of closing parts add up only if their group may answer", async (t) => {
   const cases = [

@@ -10,7 +10,7 @@ import { gatewaysOf } from "./gateways.ts";
 
 /** Two gateways of a log whose state is the list of its commands. A barrier takes 50 ms. */
 function served() {
-  const log = { applied: [], index: 0, sessions: new Sessions(), afterApply: () => {} };
+  const log = { applied: [], index: 0, sessions: new Sessions(), beforeOpen: () => {}, afterApply: () => {} };
   const members = [{ index: 0 }, { index: 0 }];
   const world = gatewaysOf(
     (gateway, i) => {
@@ -27,6 +27,7 @@ function served() {
         barrier: () => sleep(world.clock, 50).then(catchUp),
         read: async () => member.index,
         async openSession() {
+          log.beforeOpen();
           log.sessions.open(next());
           return { id: log.index };
         },
@@ -90,6 +91,18 @@ test("commands keep their order while the session opens, and while a gateway cat
     await until(remote.propose(10).then(() => second));
     t.deepEqual(log.applied.slice(-2), [10, 11], `after ${depth} promises`);
   }
+});
+
+test("after a session has failed to open, the next command opens one", async (t) => {
+  const { client, until, failure, log } = served();
+  const one = client();
+  log.beforeOpen = () => {
+    throw new Error("No room.");
+  };
+  t.regex((await failure(one.log.propose(1))).message, /No room/);
+  log.beforeOpen = () => {};
+  await until(one.log.propose(2));
+  t.deepEqual(log.applied, [2]);
 });
 
 test("a stale read on another gateway does not go back in time", async (t) => {

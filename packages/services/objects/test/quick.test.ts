@@ -8,3 +8,4 @@ import "./endings.cases.ts";
 import "./arguments.cases.ts";
 import "./caller.cases.ts";
 import "./copies.cases.ts";
+import "./mailboxes.cases.ts";

@@ -6,6 +6,7 @@ import test from "ava";
 import { serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
 import { createQueues } from "../src/index.ts";
+import { queueTable } from "../src/options.ts";
 import { remoteQueues } from "../src/remote.ts";
 import { calmRaft } from "./calm-raft.ts";
 import { lowerLimits } from "./lagging-nodes.ts";
@@ -64,6 +65,29 @@ test("a running job, a waiting consumer and puts on their way survive the loss o
   await ask("a", () => running.acknowledge());
   t.deepEqual(begun, bodies);
   t.like(await ask("b", (queues) => queues.existing("q").counts()), { put: 21, acknowledged: 21 });
+});
+
+test("deliveries that wait for a client keep their order, and come once, however often it connects again", async (t) => {
+  const { world, ask, start } = await open("order");
+  const begun: number[] = [];
+  await ask("a", async (queues) => {
+    const queue = await queues.open("q");
+    await queue.pause();
+    for (const priority of [1, 3, 2, 0]) await queue.put(priority, { priority });
+    queue.notify(({ body }) => new Promise(() => begun.push(body)), { concurrency: 9 });
+  });
+  await world.runFor(200);
+  const heal = world.partition(["a"], ["g1", "b"]);
+  start("a", (_, { cut }) => cut());
+  await ask("g1", (queues) => queues.existing("q").resume());
+  await world.runFor(200);
+  t.deepEqual(begun, []);
+  heal();
+  for (let round = 0; round < 3; round++) {
+    await world.runFor(3_500);
+    t.deepEqual(begun, [3, 2, 1, 0]);
+    start("a", (_, { cut }) => cut());
+  }
 });
 
 test("a client learns of a time limit that has passed while it had no gateway", async (t) => {
@@ -262,6 +286,21 @@ test("no call reaches a queue outside the token's scopes", async (t) => {
     queues: [{ name: "my.new" }],
     next: "my.new",
   });
+});
+
+test("no option of a queue takes a name outside the token's scopes", async (t) => {
+  const { ask, codeOf } = await open("options", {
+    scopes: [{ service: "queues", right: "write", prefix: "my." }],
+  });
+  await ask("a", (queues) => queues.open("secret"));
+  const naming: string[] = [];
+  for (const option of Object.keys(queueTable))
+    for (const value of ["secret", ["secret"]]) {
+      const code = await codeOf("b", (queues) => queues.open("my.q", { [option]: value }));
+      if (code === denied) naming.push(option);
+      else t.is(code, "COTERIE_OPTION", option);
+    }
+  t.deepEqual(naming, ["deadLetters", "subjects", "failureQueue"]);
 });
 
 test("a client cannot use the session of another, and its consumers end when its token does", async (t) => {
