@@ -2,6 +2,7 @@ import test from "ava";
 import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./backup.cases.ts";
+import "./backup-uploads.cases.ts";
 import "./closing.cases.ts";
 import "./cluster-node.cases.ts";
 import "./commits.cases.ts";

@@ -64,9 +64,14 @@ test("quota: the limits follow the smallest disk, also while its node is down", 
   const disks = { a: 30.5 * GiB, b: 9.5 * GiB, c: 60.5 * GiB };
   const { nodes, limits } = await clusterWith("smallest", disks);
   for (const id of founders) t.deepEqual(limits(id), [3_072, 3_072]);
-  disks.b = 6.5 * GiB;
-  await nodes.world.runFor(20_000);
-  t.deepEqual(limits(), [2_048, 2_048]);
+  for (const [size, limit] of [
+    [12.5, 4_096],
+    [6.5, 2_048],
+  ]) {
+    disks.b = size * GiB;
+    await nodes.world.runFor(20_000);
+    t.deepEqual(limits(), [limit, limit]);
+  }
   nodes.world.crash("b");
   await nodes.world.runFor(30_000);
   t.deepEqual(limits(), [2_048, 2_048]);

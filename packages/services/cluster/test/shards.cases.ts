@@ -120,7 +120,19 @@ test("shards: a restart moves nothing, and the shards of a lost node get new rep
   await nodes.world.runFor(20_000);
   t.deepEqual(places("a"), before);
   nodes.world.crash("a");
+  // Each node's first proposal of a placement fails.
+  const refused = new Set<string>();
+  for (const id of ["b", "c", "d", "e"]) {
+    const { record } = nodes.world.node(id).tokenKeeper;
+    const propose = record.propose.bind(record);
+    record.propose = (command, wait) => {
+      if (command.type !== "place" || refused.has(id)) return propose(command, wait);
+      refused.add(id);
+      return Promise.reject(new Error("No majority."));
+    };
+  }
   await nodes.world.runFor(120_000);
+  t.true(refused.size > 0);
   t.true(
     places("b").every((place) => place.length === 3 && !place.includes("a")),
     `${places("b")}`,

@@ -143,7 +143,9 @@ test.serial("the members for operators work on a client", async (t) => {
   t.like(client.status(), { id: "a", services: ["store"], groups: { store: { voters: ["a"] } } });
   t.deepEqual([...(await client.reports()).keys()], ["a"]);
   t.regex(client.prometheus(), /^coterie_raft_term\{group="store"\} \d.*^coterie_client_connected 1/ms);
-  t.deepEqual((await checkBackup(client.backup())).services, ["store"]);
+  // Both clients number their backups from 1.
+  const backups = [client, client, await open()].map((one) => checkBackup(one.backup()));
+  for (const { services } of await Promise.all(backups)) t.deepEqual(services, ["store"]);
   for (let i = 0; i < 3; i++) for await (const _ of client.backup()) break;
   await t.throwsAsync(client.remove("unknown"), { instanceOf: ClusterMemberError });
   const decided = new Promise((resolve) => client.on("decision", resolve));

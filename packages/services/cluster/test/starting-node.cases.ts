@@ -14,7 +14,11 @@ test.serial("a node takes no clients until it has caught up once", async (t) => 
   const behind = async () => Promise.reject(Object.assign(new Error("behind"), { name: "TimeoutError" }));
   log.barrier = behind;
   const dial = webSocketDialer([new URL(url)], undefined);
-  await t.throwsAsync(dial(new AbortController().signal), { message: /status 503.* is still catching up/ });
+  // After an `AccessDeniedError`, the client would not try another node.
+  await t.throwsAsync(dial(new AbortController().signal), {
+    name: "Error",
+    message: /status 503.* is still catching up/,
+  });
   log.barrier = barrier;
   await using first = await openCluster({ url });
   // Under overload, all nodes are behind at times. They must not all refuse clients then.
