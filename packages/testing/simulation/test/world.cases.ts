@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { createRequire } from "node:module";
 import test from "ava";
 import { World } from "../src/index.ts";
@@ -94,4 +95,22 @@ test("AVA can load its library for comparisons inside a world", async (t) => {
   };
   await new World({ seed: 1, nodes: 1, start }).run(1);
   t.true(isEqual);
+});
+
+test("a disposed world leaves no listener on a combined signal, which Node.js would keep forever", async (t) => {
+  const { any } = AbortSignal;
+  const signals: AbortSignal[] = [];
+  const w = world({
+    start(host) {
+      signals.push(AbortSignal.any([host.failed]));
+      signals.at(-1)!.addEventListener("abort", () => t.fail());
+    },
+  });
+  const counts = () => signals.map((signal) => getEventListeners(signal, "abort").length);
+  await w.run(10);
+  w.crash("n1");
+  t.is(AbortSignal.any, any);
+  t.deepEqual(counts(), [1, 1, 1]);
+  w[Symbol.dispose]();
+  t.deepEqual(counts(), [0, 0, 0]);
 });

@@ -1,7 +1,8 @@
 import { WorldOptionsError } from "../errors.ts";
-import type { Globals } from "../time/ambient.ts";
+import { forbiddenGlobals, type Globals } from "../time/ambient.ts";
 import type { Timeline } from "../time/timeline.ts";
 import { inTurns } from "../time/turns.ts";
+import { CombinedSignals } from "./combined-signals.ts";
 import type { Event, Machine } from "./machine.ts";
 
 export interface LoopParts {
@@ -18,24 +19,31 @@ export interface LoopParts {
 /** Runs events one by one, each with all its microtasks. */
 export class Loop {
   readonly #parts: LoopParts;
+  readonly #signals: CombinedSignals;
   /** The machine of the last event, to be checked once its microtasks have run. */
   #touched: Machine | undefined;
   #running = false;
 
   constructor(parts: LoopParts) {
     this.#parts = parts;
+    this.#signals = new CombinedSignals(parts.globals ?? forbiddenGlobals);
+  }
+
+  /** Lets the garbage collector free the world. */
+  release(): void {
+    this.#signals.removeListeners();
   }
 
   async run(untilMs: number, stop: (() => boolean) | undefined): Promise<void> {
     if (this.#running)
       throw new WorldOptionsError("The world is already running. Wait until run() has resolved.");
     this.#running = true;
-    const { timeline, threw, globals } = this.#parts;
+    const { timeline, threw } = this.#parts;
     try {
       await inTurns(
         () => this.#turn(untilMs, stop),
         (reason) => threw(undefined, reason),
-        globals,
+        this.#signals,
       );
     } finally {
       this.#running = false;

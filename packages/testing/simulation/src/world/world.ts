@@ -175,6 +175,7 @@ export class World<Node> {
   /** Frees the connections and temporary files of `machines.stateFiles`. Nodes cannot use their state afterwards. */
   [Symbol.dispose](): void {
     for (const disk of this.#stateDisks.values()) disk.release();
+    this.#loop.release();
   }
 
   // --- Running -----------------------------------------------------------------------------------------------------
