@@ -6,7 +6,7 @@ import { checkBackup } from "../src/index.ts";
 import { provenVersion } from "../src/node/latest-version.ts";
 import { versionOfService } from "../src/node/services.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
-import { began, codeOf, founders, Nodes, sleep } from "./nodes.ts";
+import { began, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
 
 const denied = "COTERIE_ACCESS_DENIED";
 const declared = "0123456789abcdef0123456789abcdef";
@@ -219,6 +219,15 @@ test("a service that is first used while a node is down gets its latest version"
   });
   const duringUpgrade = { status: () => ({ requiredVersion: 2 }) };
   t.is(provenVersion(duringUpgrade as never, "queues"), 0);
+});
+
+test("a founder that fails before the first election does not hold back the latest versions", async (t) => {
+  const nodes = new Nodes("early failure", founders);
+  const log = (line) => line.includes("begin a new cluster") && nodes.world.crash("c");
+  for (const id of founders) await nodes.start(id, { ...together, log: id === "a" ? log : undefined });
+  t.true(await nodes.up("a", "b"));
+  t.false(nodes.world.isUp("c"));
+  await t.notThrowsAsync(nodes.ask("a", create({})));
 });
 
 test("a new cluster has the latest versions, so its first token needs no member that is down", async (t) => {

@@ -25,13 +25,13 @@ const silentMs = 1_000;
 /** Digests are kept and compared for this many of the latest indexes. */
 const keptMax = 8;
 
-const presumedVersions: WeakMap<object, () => number> = new WeakMap();
+const presumedVersions: WeakMap<object, (member: NodeId) => number> = new WeakMap();
 
 /**
- * For a caller that knows from another group which version of this state machine all members have at least. That version counts
+ * For a caller that knows from elsewhere which version of this state machine a member has at least. That version counts
  * for a member that has never reported one and does not answer. `version` returns 0 while nothing is known.
  */
-export function presumeVersion(stateMachine: object, version: () => number): void {
+export function presumeVersion(stateMachine: object, version: (member: NodeId) => number): void {
   presumedVersions.set(stateMachine, version);
 }
 
@@ -61,8 +61,10 @@ export class Agreement {
     const deadline = began + timeoutMs;
     if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
     while (version > replica.level) {
-      const presumed = (stateMachine && presumedVersions.get(stateMachine)?.()) ?? 0;
-      const behind = others().filter((id) => (this.#versions.get(id)?.version ?? presumed) < version);
+      const presumed = stateMachine && presumedVersions.get(stateMachine);
+      const behind = others().filter(
+        (id) => (this.#versions.get(id)?.version ?? presumed?.(id) ?? 0) < version,
+      );
       const now = clock.now();
       if (now >= deadline && behind.length > 0) throw new errors.MembersBehindError(version, behind);
       this.#ask(now);

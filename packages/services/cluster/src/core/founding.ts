@@ -13,6 +13,8 @@ export interface Introduction {
   readonly founders: readonly NodeId[];
   /** Set on founders once they have agreed. */
   readonly charter?: Charter | undefined;
+  /** The version of the cluster's record that the node has. With a charter: the version that all its founders have. */
+  readonly recordVersion?: number | undefined;
   /** Whether the node is a member of a cluster. */
   readonly isMember: boolean;
   /** Whether the node's settings name a backup, or its cluster began from one. */
@@ -81,6 +83,16 @@ export function firstStep(
   const charter = Object.fromEntries(voters.map((node) => [node, answers.get(node)!.disk]));
   const isConfirmed = voters.every((node) => proposed?.[node] === charter[node]);
   return { type: isConfirmed ? "found" : "confirm", charter };
+}
+
+/** The version of the cluster's record that all founders of a charter have. 0 if that is not known. */
+export function versionOfFounders(
+  charter: Charter,
+  answers: ReadonlyMap<NodeId, Introduction | undefined>,
+): number {
+  const founders = Object.keys(charter).map((id) => answers.get(id));
+  const agreed = founders.filter((answer) => answer?.charter);
+  return Math.min(...(agreed.length > 0 ? agreed : founders).map((answer) => answer?.recordVersion ?? 0));
 }
 
 /** A backup is restored by one founder alone. Founders without a disk do not vote next to founders with disks. */

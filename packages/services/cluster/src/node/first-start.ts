@@ -2,7 +2,14 @@ import type { Membership } from "@coterie/gossip";
 import { endsWithin, type Host, type NodeId, sleepUntil, TimeoutError } from "@coterie/host";
 import { nodeCall } from "@coterie/service-kit/node";
 import type { Method, Rpc } from "@coterie/transport";
-import { type Charter, type FirstStep, firstStep, type Introduction } from "../core/founding.ts";
+import {
+  type Charter,
+  type FirstStep,
+  firstStep,
+  type Introduction,
+  versionOfFounders,
+} from "../core/founding.ts";
+import { recordVersion } from "../core/record.ts";
 import type { Origin } from "./origin.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
 import type { SeedSearch } from "./seed-search.ts";
@@ -51,6 +58,7 @@ export function introduction(origin: Origin, { founders, restores, inMemory }: I
     disk,
     founders: isDecided ? [] : founders,
     charter,
+    recordVersion: charter ? origin.foundersVersion : recordVersion,
     isMember: earlierServices !== undefined,
     restores: restores || (isDecided && isFromBackup),
     isRestoring: origin.restored !== undefined,
@@ -60,7 +68,7 @@ export function introduction(origin: Origin, { founders, restores, inMemory }: I
 
 /** How a node with an empty disk starts. */
 export type Beginning =
-  | Extract<FirstStep, { readonly type: "found" }>
+  | { readonly type: "found"; readonly charter: Charter; readonly version: number }
   /** `restores`: whether the cluster that the node has found began from a backup, or its members' settings name one. */
   | { readonly type: "join"; readonly restores: boolean };
 
@@ -94,7 +102,7 @@ export async function meetOthers(parts: FirstStartParts, log: (text: string) => 
     const wanted = withCommonIdentity(parts, answers, firstStep(host.id, answers, proposed));
     const doubt = wanted.type === "confirm" || wanted.type === "found" ? search?.doubt : undefined;
     const step: FirstStep = doubt === undefined ? wanted : { type: "wait", reason: doubt };
-    if (step.type === "found") return step;
+    if (step.type === "found") return { ...step, version: versionOfFounders(step.charter, answers) };
     if (step.type === "join") {
       for (const answer of answers.values()) if (answer?.sizes) await parts.quotas.demandRoom(answer.sizes);
       const restores = [...answers.values()].some((one) => one?.restores && (one.isMember || one.charter));

@@ -8,6 +8,7 @@ import type { TokenTable } from "../core/token-table.ts";
 interface Stored {
   readonly disk: string;
   readonly charter?: Charter;
+  readonly foundersVersion?: number;
   readonly earlierServices?: readonly string[];
   readonly restored?: readonly string[];
   readonly restoredTokens?: TokenTable;
@@ -83,6 +84,11 @@ export class Origin {
     return this.#stored.charter;
   }
 
+  /** The version of the cluster's record that all founders had when they agreed. 0 if that is not known. */
+  get foundersVersion(): number {
+    return this.#stored.foundersVersion ?? 0;
+  }
+
   /** Whether the node has decided if it begins a cluster or joins one. */
   get isDecided(): boolean {
     return this.#stored.firstVoters !== undefined;
@@ -145,10 +151,10 @@ export class Origin {
   }
 
   /** Stores the decision of the first start: with a charter, this node is a founder. */
-  decide(charter: Charter | undefined): Promise<void> {
+  decide(charter: Charter | undefined, foundersVersion = 0): Promise<void> {
     return this.update({
       firstVoters: Object.keys(charter ?? {}),
-      ...(charter && { charter, earlierServices: [] }),
+      ...(charter && { charter, foundersVersion, earlierServices: [] }),
     });
   }
 

@@ -1,6 +1,6 @@
 import type { Membership } from "@coterie/gossip";
 import { type Clock, chooseOptions, type Host, type Log, type NodeId, withHost } from "@coterie/host";
-import { hastenFirstElection } from "@coterie/log-engine";
+import { hastenFirstElection, presumeVersion } from "@coterie/log-engine";
 import {
   createRaftGroups,
   type RaftGroups,
@@ -199,12 +199,13 @@ export async function startCluster(
     // For folders of the first release, whose identity is not fixed yet.
     else if (origin.firstVoters.length === 1) await host.beginCluster?.();
     await quotas.start();
-    const openRecord = (): Promise<ClusterNodeParts["record"]> =>
-      raft.open(recordGroup, {
-        ...snapshots,
-        voters: origin.firstVoters,
-        stateMachine: clusterRecord(() => node?.onRecord()),
-      });
+    const openRecord = async (): Promise<ClusterNodeParts["record"]> => {
+      const stateMachine = clusterRecord(() => node?.onRecord());
+      const member = await raft.open(recordGroup, { ...snapshots, voters: origin.firstVoters, stateMachine });
+      // A founder may fail before the first leader has asked for its version.
+      presumeVersion(stateMachine, (id) => (origin.firstVoters.includes(id) ? origin.foundersVersion : 0));
+      return member;
+    };
     const record = await openRecord().catch((error: unknown) =>
       damagedLogs.discard(raft, recordGroup, error, undefined, { signal }).then(openRecord),
     );
@@ -292,5 +293,5 @@ async function decide(
     );
   } else if (intent.founders.length > 1)
     log.write(`${intent.founders.join(", ")} begin a new cluster, because all their disks are empty.`);
-  await origin.decide(step.charter);
+  await origin.decide(step.charter, step.version);
 }
