@@ -253,3 +253,16 @@ test("clients: no message and no stored record stops a node", async (t) => {
     await t.throwsAsync(call("odd", "box", `${field}!`, "add"), { code: "OBJECTS_VERSION" });
   }
 });
+
+test("clients: a call reaches a worker although the link between their nodes is cut", async (t) => {
+  const { open, call, world } = await withClients({ c1: "n1", c2: "n2", c3: "n3" });
+  const { leader } = world.node("n1").store.status();
+  const [from, to] = ["n1", "n2", "n3"].filter((id) => id !== leader);
+  const clientOn = { n1: "c1", n2: "c2", n3: "c3" };
+  for (const [node, id] of Object.entries(clientOn)) await open(id, { box }, { runs: node === to });
+  world.cut([
+    [from, to],
+    [to, from],
+  ]);
+  t.is(await call(clientOn[from], "box", "a", "add"), 1);
+});

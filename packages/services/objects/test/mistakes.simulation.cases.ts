@@ -234,7 +234,10 @@ test("mistakes: a retry that arrives after its run was deleted does not start th
         : ({} as never),
     { options: { leaseMs: 600_000 } },
   );
-  const heal = world.cut([["n2", "n3"]]);
+  const heal = world.cut([
+    ["n2", "n1"],
+    ["n2", "n3"],
+  ]);
   const started = begin("n3", (objects) => objects.call("flow", "1", "start", [], { timeoutMs: 600_000 }));
   await world.runFor(40_000);
   const { entries } = await ask("n1", (objects) => objects.store.range({ prefix: "$objects/data/" }));

@@ -9,6 +9,7 @@ import "./crowds.simulation.cases.ts";
 import "./attempts.simulation.cases.ts";
 import "./placement.simulation.cases.ts";
 import "./channels.simulation.cases.ts";
+import "./routes.simulation.cases.ts";
 import "./runs.simulation.cases.ts";
 import "./removals.simulation.cases.ts";
 import "./clients.simulation.cases.ts";

@@ -178,6 +178,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.#port = wiring.openPort({
       session,
       runs: options.runs,
+      listed: () => this.#registry.placement.members.keys(),
       receive: (from, message) => this.#receive(from, message),
     });
     const registry = new Registry(parts, () => this.#onPlacement());

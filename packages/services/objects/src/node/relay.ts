@@ -3,6 +3,7 @@ import { type Cancel, type Channel, type Host, jsonCodec, type NodeId } from "@c
 import { ChannelInUseError } from "@coterie/transport";
 import { clientOf, isClient } from "../core/addresses.ts";
 import { isMessage, isResponse, type Message } from "../core/messages.ts";
+import { type Routed, Routes } from "./routes.ts";
 import type { Endpoint, Port } from "./wiring.ts";
 
 /** A message from or to a client, between two nodes. Earlier releases ignore it. */
@@ -39,7 +40,8 @@ export const prefixesOn = (host: Host): string[] => [...(relaysByHost.get(host.t
 /** A node's channel for the objects with one prefix. The node's own objects and its clients share it. */
 export class Relay {
   readonly #host: Host;
-  readonly #channel: Channel<Message | Envelope>;
+  readonly #channel: Channel<Routed<Message | Envelope>>;
+  readonly #routes: Routes<Message | Envelope>;
   readonly #onUnused: () => void;
   /** By session. */
   readonly #endpoints: Map<string, Endpoint> = new Map();
@@ -59,10 +61,21 @@ export class Relay {
     this.#host = host;
     this.#onUnused = onUnused;
     this.#channel = host.transport.open(`objects.${murmur3.string!(prefix, 0).toString(36)}`, jsonCodec());
-    this.#channel.receive((node, message) => {
-      if (message?.kind === "relayed") this.#onEnvelope(node, message);
-      else if (isMessage(message)) this.#arrive(node, message);
+    this.#routes = new Routes<Message | Envelope>({
+      host,
+      channel: this.#channel,
+      nodes: () => peersByHost.get(host.transport)?.() ?? this.#listedNodes(),
+      isProbe: (sent) => (sent?.kind === "relayed" ? sent.message : sent)?.kind === "probe",
+      receive: (node, message) => {
+        if (message?.kind === "relayed") this.#onEnvelope(node, message);
+        else if (isMessage(message)) this.#arrive(node, message);
+      },
     });
+  }
+
+  #listedNodes(): NodeId[] {
+    const listed = [...this.#endpoints.values()].flatMap((endpoint) => [...endpoint.listed()]);
+    return [...new Set(listed)].filter((id) => !isClient(id));
   }
 
   /** Throws `ChannelInUseError` if the node runs these objects already. */
@@ -93,8 +106,8 @@ export class Relay {
     if (isClient(to)) this.#sendToClient({ kind: "relayed", from, to, message });
     else if (to === this.#host.id) this.#arrive(from, message);
     else if (isClient(from) && isResponse(message))
-      this.#channel.send(to, { kind: "relayed", from, to, message });
-    else this.#channel.send(to, message);
+      this.#routes.send(to, { kind: "relayed", from, to, message });
+    else this.#routes.send(to, message);
   }
 
   #sendToClient(envelope: Envelope): void {
@@ -103,7 +116,7 @@ export class Relay {
     const place = this.#places.get(to);
     const isKnown = place !== undefined && this.#host.clock.now() - place.at < placeMs;
     for (const node of isKnown ? [place.node] : (peersByHost.get(this.#host.transport)?.() ?? []))
-      this.#channel.send(node, envelope);
+      this.#routes.send(node, envelope);
   }
 
   #onEnvelope(node: NodeId, { from, to, message }: Envelope): void {

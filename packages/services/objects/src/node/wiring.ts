@@ -27,6 +27,8 @@ export interface Endpoint {
   readonly session: string;
   /** Whether it runs objects. Otherwise it gets only responses. */
   readonly runs: boolean;
+  /** The addresses of the processes that run objects. */
+  listed(): Iterable<string>;
   receive(from: string, message: Message): void;
 }
 
