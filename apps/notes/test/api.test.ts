@@ -2,8 +2,10 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { memoryDisk } from "@coterie/storage";
 import test from "ava";
 import { newPrivateName } from "../src/api.ts";
+import { openStored } from "../src/server/stored.ts";
 import { server } from "./server.ts";
 
 test("the server checks passwords, sessions and owners, also after a crash", async (t) => {
@@ -52,4 +54,15 @@ test("the server checks passwords, sessions and owners, also after a crash", asy
   t.is(await statusOf(ann("lists", { key: "" })), 401, "the cookie without the key");
   t.is(await statusOf(ann("sign-out")), 200);
   t.is(await statusOf(ann("lists")), 401);
+});
+
+test("a stored map takes changes again after a failed write", async (t) => {
+  const disk = memoryDisk();
+  const { rename } = disk;
+  const stored = await openStored(disk, "notes/map");
+  disk.rename = () => Promise.reject(new Error("The disk is full."));
+  await t.throwsAsync(stored.change((entries) => entries.set("a", 1)));
+  disk.rename = rename;
+  await stored.change((entries) => entries.set("b", 2));
+  t.deepEqual([...(await openStored(disk, "notes/map")).entries], [["b", 2]]);
 });

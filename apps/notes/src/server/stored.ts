@@ -1,4 +1,4 @@
-import { type Disk, openAtomicFile } from "@coterie/storage";
+import { type AtomicFile, type Disk, openAtomicFile } from "@coterie/storage";
 import { ApiError } from "../api.ts";
 
 /** The limit of an atomic file. */
@@ -12,7 +12,7 @@ export interface Stored<Value> {
 }
 
 export async function openStored<Value>(disk: Disk, path: string): Promise<Stored<Value>> {
-  const file = await openAtomicFile(disk, path);
+  let file: AtomicFile | undefined = await openAtomicFile(disk, path);
   let entries = new Map<string, Value>(file.value ? JSON.parse(Buffer.from(file.value).toString()) : []);
   let last = Promise.resolve();
   return {
@@ -25,7 +25,12 @@ export async function openStored<Value>(disk: Disk, path: string): Promise<Store
         act(next);
         const bytes = Buffer.from(JSON.stringify([...next]));
         if (bytes.length > bytesMax) throw new ApiError(507, `The server's file ${path} is full.`);
-        await file.replace(bytes);
+        file ??= await openAtomicFile(disk, path);
+        await file.replace(bytes).catch((error: unknown) => {
+          // After a failed write, the file must be opened again.
+          file = undefined;
+          throw error;
+        });
         entries = next;
       });
       last = changing.catch(() => {});

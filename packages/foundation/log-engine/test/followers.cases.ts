@@ -130,6 +130,20 @@ test("the latest voters are known after a restart, and a report that arrives dur
   t.deepEqual(await start(), ["b", 0, "loaded"]);
 });
 
+test("the voters are stored again after a failed write", async (t) => {
+  const host = hostOf();
+  const known = new KnownMembers(host, "g", ["a"], () => {});
+  for (const rename of [() => Promise.reject(new Error("The disk is full.")), host.disk.rename]) {
+    host.disk.rename = rename;
+    known.learn(membersOf(1, "bc"));
+    await known.idle;
+  }
+  t.regex(host.said.join(), /The disk is full/);
+  const restarted = new KnownMembers(host, "g", ["a"], () => {});
+  await restarted.idle;
+  t.deepEqual(restarted.current, ["b", "c"]);
+});
+
 test("a follower holds back later versions while it is connected, and one that is too old is refused", (t) => {
   const host = hostOf();
   const versions = new FollowerVersions(host, "g");

@@ -179,6 +179,9 @@ test("a witness that cannot read or store its checkpoint signs nothing, and work
   await writeFile(join(folder, "signed"), "not a folder");
   await t.throwsAsync(witness.addCheckpoint(request));
   await rm(join(folder, "signed"));
+  t.is(await witness.latest(name), undefined);
+  await rm(join(folder, "signed"), { recursive: true });
+  await t.throwsAsync(witness.addCheckpoint(request), { name: "AtomicFileFailedError" });
   t.like(await witness.addCheckpoint(request), { status: 200 });
 });
 

@@ -15,6 +15,8 @@ export class KnownMembers {
   #known: CurrentMembers | undefined;
   #version = 0;
   #file: AtomicFile | undefined;
+  /** After a failed write, the file must be opened again. */
+  #hasFailed = false;
   /** The latest disk operation. Never rejects. */
   #working: Promise<void>;
 
@@ -47,7 +49,10 @@ export class KnownMembers {
     this.#use(members);
     this.#working = this.#working
       .then(() => this.#store(members))
-      .catch((error) => this.#warn("store", error));
+      .catch((error) => {
+        this.#hasFailed = true;
+        this.#warn("store", error);
+      });
   }
 
   #use(members: CurrentMembers): void {
@@ -81,7 +86,9 @@ export class KnownMembers {
 
   /** A damaged file is reported when it is loaded, and replaced once the node has learned the voters. */
   async #open(discardsDamage: boolean): Promise<AtomicFile> {
-    this.#file ??= await openAtomicFile(this.#host.disk, `${folder}/${this.#name}`, { discardsDamage });
+    if (this.#file === undefined || this.#hasFailed)
+      this.#file = await openAtomicFile(this.#host.disk, `${folder}/${this.#name}`, { discardsDamage });
+    this.#hasFailed = false;
     return this.#file;
   }
 

@@ -32,21 +32,22 @@ const votersPath = "cluster/first-voters";
  * Otherwise, two former voters with empty disks could elect a leader for an empty copy of the group.
  */
 export class Origin {
-  readonly #id: NodeId;
+  readonly #host: Host;
   readonly #file: MirroredFile<Stored>;
   readonly #votersFile: AtomicFile;
   #stored: Stored;
   #updating: Promise<void> = Promise.resolve();
 
-  private constructor(id: NodeId, file: MirroredFile<Stored>, votersFile: AtomicFile, stored: Stored) {
-    this.#id = id;
+  private constructor(host: Host, file: MirroredFile<Stored>, votersFile: AtomicFile, stored: Stored) {
+    this.#host = host;
     this.#file = file;
     this.#votersFile = votersFile;
     this.#stored = stored;
   }
 
   /** Throws the disk's errors. */
-  static async open({ id, disk, random, health }: Host): Promise<Origin> {
+  static async open(host: Host): Promise<Origin> {
+    const { id, disk, random, health } = host;
     const file = await openMirroredFile<Stored>(disk, "cluster/origin", reportRepair(id, health));
     const votersFile = await openAtomicFile(disk, votersPath, {
       discardsDamage: file.value?.firstVoters !== undefined,
@@ -57,17 +58,17 @@ export class Origin {
       // A folder of the first release has only the first voters.
       ...(votersFile.value && { earlierServices: [] }),
     };
-    const origin = new Origin(id, file, votersFile, stored);
+    const origin = new Origin(host, file, votersFile, stored);
     const earlier = votersFile.value && JSON.parse(new TextDecoder().decode(votersFile.value));
     if (file.value === undefined || (earlier && !stored.firstVoters))
-      await origin.update({ firstVoters: earlier });
+      await origin.#store({ firstVoters: earlier });
     else await origin.#copyVoters();
     return origin;
   }
 
   /** Verifies the files in the background. Returns a function that stops this. */
   scrub(health: Health | undefined): (() => void) | undefined {
-    const [file, votersFile, repaired] = [this.#file, this.#votersFile, reportRepair(this.#id, health)];
+    const [file, votersFile, repaired] = [this.#file, this.#votersFile, reportRepair(this.#host.id, health)];
     return health?.scrub(async function* () {
       const damage = await votersFile.repair!();
       if (damage) repaired(damage.message);
@@ -142,12 +143,12 @@ export class Origin {
   /** The first voters with which this node opens the record's group. Empty: it is added by the leader. */
   get firstVoters(): readonly NodeId[] {
     const { firstVoters = [] } = this.#stored;
-    return firstVoters.includes(this.#id) ? firstVoters : [];
+    return firstVoters.includes(this.#host.id) ? firstVoters : [];
   }
 
   /** The first voters with which this node opens a service that began with `voters`. */
   firstVotersOf(service: string, voters: readonly NodeId[]): readonly NodeId[] {
-    return voters.includes(this.#id) && !this.earlierServices?.includes(service) ? voters : [];
+    return voters.includes(this.#host.id) && !this.earlierServices?.includes(service) ? voters : [];
   }
 
   /** Stores the decision of the first start: with a charter, this node is a founder. */
@@ -170,13 +171,17 @@ export class Origin {
   }
 
   #change(changesOf: (stored: Stored) => Changed): Promise<void> {
-    this.#updating = this.#updating.then(async () => {
-      const stored = { ...this.#stored, ...changesOf(this.#stored) } as Stored;
-      await this.#file.replace(stored);
-      this.#stored = stored;
-      await this.#copyVoters();
-    });
+    this.#updating = this.#updating.then(() => this.#store(changesOf(this.#stored)));
+    // After a failed write, the files refuse all others. Only a restart shows which value they have.
+    this.#updating.catch((error: Error) => this.#host.fail(error));
     return this.#updating;
+  }
+
+  async #store(changed: Changed): Promise<void> {
+    const stored = { ...this.#stored, ...changed } as Stored;
+    await this.#file.replace(stored);
+    this.#stored = stored;
+    await this.#copyVoters();
   }
 
   async #copyVoters(): Promise<void> {

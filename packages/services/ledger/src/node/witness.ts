@@ -82,7 +82,11 @@ class WitnessNode implements Witness {
     const time = Math.floor(this.#parts.clock.wall() / 1_000);
     const line = signatureLine(cosign(parsed.note.text, time, this.#parts.signer));
     // Stores the checkpoint before replying, so that the witness never signs a contradictory checkpoint after a crash.
-    await file.replace(Buffer.from(parsed.checkpoint + line));
+    await file.replace(Buffer.from(parsed.checkpoint + line)).catch((error: unknown) => {
+      // After a failed write, the file must be opened again.
+      this.#lastSigned.delete(parsed.next.origin);
+      throw error;
+    });
     return { status: 200, body: line };
   }
 
