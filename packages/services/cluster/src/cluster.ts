@@ -192,7 +192,10 @@ export interface Cluster extends AsyncDisposable {
    * after two minutes.
    */
   leave(wait?: Wait): Promise<void>;
-  /** Like `leave`, for any node, whether it is running or not. Throws `ClusterMemberError` if the node is not a member. */
+  /**
+   * Like `leave`, for any node, whether it is running or not. Throws `ClusterMemberError` if the node is not a member, unless it
+   * was removed recently.
+   */
   remove(id: NodeId, wait?: Wait): Promise<void>;
   /** Makes another voter the leader. Works on any node. Throws `ClusterMemberError` and `TimeoutError`. */
   transferLeadership(options?: TransferOptions): Promise<void>;

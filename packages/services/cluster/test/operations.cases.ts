@@ -47,6 +47,9 @@ test("any node removes another one, which is told, and joins again with an empty
   t.true(isTold);
   t.is(await nodes.ask("a", (cluster) => codeOf(cluster.ready())), "COTERIE_STOPPED");
   nodes.world.crash("a");
+  const isGone = () => nodes.world.node("b").status().members.length === 3;
+  t.true(await nodes.world.until(isGone, 60_000));
+  t.is(await nodes.ask("b", (cluster) => codeOf(cluster.remove("a"))), "done", "a client repeats its call");
   nodes.world.wipe("a");
   await nodes.start("a");
   t.true(await nodes.up("a"));
@@ -136,4 +139,22 @@ test("an operator's first command of a newer version works while a member is dow
   nodes.world.crash("c");
   await t.notThrowsAsync(nodes.ask("a", async (cluster) => (await cluster.tasks()).work("mail", () => {})));
   await t.notThrowsAsync(nodes.ask("b", async (cluster) => (await cluster.tasks()).pause("mail")));
+});
+
+test("a node that cannot write its origin stops, and works after a restart", async (t) => {
+  const nodes = new Nodes("origin", ["a"]);
+  await nodes.start("a", { founders: ["a"] });
+  await nodes.up("a");
+  nodes.world.on("a", (cluster) => {
+    const { disk } = cluster.host;
+    const rename = disk.rename.bind(disk);
+    disk.rename = (from, to) =>
+      to === "cluster/origin" ? Promise.reject(new Error("No space.")) : rename(from, to);
+    void codeOf(cluster.documents());
+  });
+  t.true(await nodes.world.until(() => !nodes.world.isUp("a"), 5_000));
+  t.like(nodes.world.failures, [{ how: "failed", error: { name: "AtomicFileFailedError" } }]);
+  await nodes.start("a");
+  await nodes.up("a");
+  t.is(await nodes.ask("a", (cluster) => codeOf(cluster.documents())), "done");
 });

@@ -135,3 +135,26 @@ test("a node that has left reports no problem of the backup", async (t) => {
   t.notRegex(lines.join(), /lacks the latest/);
   t.is(nodes.world.node("b").status().backup.problem, undefined);
 });
+
+test("shards: late duplicates of its requests do not end a backup", async (t) => {
+  let duplicates = 0;
+  const prepare = ({ transport, clock }) => {
+    const open = transport.open.bind(transport);
+    transport.open = (name, ...rest) => {
+      const channel = open(name, ...rest);
+      const send = channel.send.bind(channel);
+      if (name === "cluster/calls")
+        channel.send = (...args) => {
+          clock.wake(clock.now() + 100, () => (duplicates += Number(send(...args))));
+          return send(...args);
+        };
+      return channel;
+    };
+  };
+  const nodes = await began("duplicates", founders, { store: { shards: 2 }, prepare });
+  duplicates = 0;
+  await nodes.ask("c", async (cluster) => {
+    for await (const _ of cluster.backup()) await sleep(cluster, 500);
+  });
+  t.true(duplicates > 0);
+});

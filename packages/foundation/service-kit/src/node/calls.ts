@@ -11,7 +11,8 @@ export interface NodeReport {
 }
 
 export function openCalls(host: Host, channel: string = "cluster/calls"): Rpc {
-  return createRpc(host, { channel });
+  // A backup makes a few calls a second whose answers are kept.
+  return createRpc(host, { channel, answersMax: 1_024 });
 }
 
 export function nodeCall<Request, Response>(name: string): Method<Request, Response> {

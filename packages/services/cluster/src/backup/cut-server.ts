@@ -143,8 +143,9 @@ export class CutServer implements Disposable {
     this.#host = host;
     this.#raft = raft;
     this.#groups = groups;
-    rpc.serve(hold, (request) => this.#hold(request));
-    rpc.serve(release, (id, { signal }) => this.#release(id, signal));
+    // A duplicate of either request would replace or end the cut.
+    rpc.serve(hold, (request) => this.#hold(request), { once: true });
+    rpc.serve(release, (id, { signal }) => this.#release(id, signal), { once: true });
     rpc.serve(keep, ({ id, isNeeded }) => {
       if (this.#cuts.has(id)) this.#endIn(id, isNeeded ? keepMs : 0);
       return null;

@@ -43,11 +43,12 @@ export class Removal {
     const isSelf = id === this.#id;
     const { members } = cluster.status();
     const member = members.find((one) => one.id === id);
-    if (member === undefined)
+    // A call may be repeated after its effect, as by a client that was connected to the removed node.
+    if (member === undefined && !Object.hasOwn(this.#parts.leaving(), id))
       throw new ClusterMemberError(
         `${String(id)} is not a member. The members are ${members.map((one) => one.id).join(", ")}.`,
       );
-    if (!member.isLeaving && !(isSelf && this.isRemoved)) {
+    if (member && !member.isLeaving && !(isSelf && this.isRemoved)) {
       const inMemory = (node: NodeId): boolean => hasDisk(membership.member(node)) === false;
       const needsDisk = members.some((one) => hasDisk(membership.member(one.id))) && member.votes;
       const others = members.filter(
