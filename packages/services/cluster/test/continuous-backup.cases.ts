@@ -483,3 +483,17 @@ test("retention keeps the base before its start, and a base is due in proportion
   t.is(roleIn(last, { writers: ["w"] }, ["copy"]), "stranger");
   t.is(roleIn(last, { writers: ["clone"] }, ["m"]), "stranger");
 });
+
+test("snapshots right after a service has opened leave no gap in the backup", async (t) => {
+  const snapshots = { snapshotEntries: 10, trailingEntries: 1 };
+  const { bucket, nodes } = await backedUp("early snapshots", {}, { snapshots });
+  const gaps = () => nodes.world.node("a").metrics().backup_gaps_total;
+  const before = gaps();
+  await nodes.ask("a", async (cluster) => {
+    const queue = await (await cluster.queues()).open("early");
+    for (let i = 0; i < 40; i++) await queue.put(i);
+    t.true(cluster.status().groups.queues.snapshotIndex > 0);
+  });
+  await nodes.world.runFor(2_000);
+  t.deepEqual([gaps(), await problemsOf(bucket)], [before, []]);
+});
