@@ -202,6 +202,7 @@ export class Deployment implements Environment {
       invokedAt: world.now,
       outcome: "unknown",
     };
+    const process = world.node(id)!;
     this.told.push(operation);
     this.history.push(operation);
     try {
@@ -216,7 +217,10 @@ export class Deployment implements Environment {
       Object.assign(operation, { outcome: outcomeOf(input, error), completedAt: world.now });
       const text = `${input.op} ${input.id} at ${id}: ${error}`;
       this.note(id, text);
-      if (!isTransient(error)) this.stage.violate("unexpected error", `${text}\n${(error as Error).stack}`);
+      // This is how a document server refuses calls while it closes.
+      const isClosed = process.isClosing && (error as Error).name === "DocumentsFullError";
+      if (!isTransient(error) && !isClosed)
+        this.stage.violate("unexpected error", `${text}\n${(error as Error).stack}`);
       return text;
     }
   }
