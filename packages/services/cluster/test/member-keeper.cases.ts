@@ -175,6 +175,17 @@ test("keeper: in a busy group, a learner has caught up if it has what was commit
   }
 });
 
+test("keeper: a leader that knew no commit at its previous check gives no vote to an empty learner", async (t) => {
+  const cluster = new FakeGroup("a", "bc", { commitIndex: 0, role: "follower" });
+  cluster.matches.c = 0;
+  const scene = keeping("abc", { cluster });
+  await scene.clock.pass(5_000);
+  Object.assign(cluster, { commitIndex: 9, role: "leader" });
+  t.is(await nextCall(scene, cluster, 2), "none");
+  cluster.matches.c = 9;
+  t.like(await nextCall(scene, cluster), [1, "changeMembers"]);
+});
+
 test("keeper: a vote is restored only if gossip and the group agree that it is lost, and gossip has had time", async (t) => {
   const [cluster, store] = [new FakeGroup(), new FakeGroup()];
   const scene = keeping("abc", { cluster, store });

@@ -132,7 +132,9 @@ export class MemberKeeper implements Disposable {
     const { host, membership } = this.#parts;
     const now = host.clock.now();
     const inspection = group.inspect();
-    const committed = this.#committed.get(name) ?? inspection.commitIndex;
+    // After a restart, the previous check may have known no commit at all.
+    const { membersIndex } = group.status();
+    const committed = Math.max(this.#committed.get(name) ?? inspection.commitIndex, membersIndex);
     const restored = this.#restored.get(name);
     return [...this.#since].flatMap(([id, { isAlive, at, wasAway }]) => {
       const { metadata = {} } = membership.member(id) ?? {};
