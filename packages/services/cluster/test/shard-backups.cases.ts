@@ -136,7 +136,7 @@ test("a node that has left reports no problem of the backup", async (t) => {
   t.is(nodes.world.node("b").status().backup.problem, undefined);
 });
 
-test("shards: late duplicates of its requests do not end a backup", async (t) => {
+test("shards: a late duplicate of its first request does not end a backup", async (t) => {
   let duplicates = 0;
   const prepare = ({ transport, clock }) => {
     const open = transport.open.bind(transport);
@@ -145,15 +145,17 @@ test("shards: late duplicates of its requests do not end a backup", async (t) =>
       const send = channel.send.bind(channel);
       if (name === "cluster/calls")
         channel.send = (...args) => {
-          clock.wake(clock.now() + 100, () => (duplicates += Number(send(...args))));
+          if (args[1].body?.message?.copies)
+            clock.wake(clock.now() + 100, () => (duplicates += Number(send(...args))));
           return send(...args);
         };
       return channel;
     };
   };
   const nodes = await began("duplicates", founders, { store: { shards: 2 }, prepare });
-  duplicates = 0;
   await nodes.ask("c", async (cluster) => {
+    // The backup pauses between the pieces of a large copy.
+    for (let i = 0; i < 12; i++) await (await cluster.store()).put(`key/${i}`, "x".repeat(100_000));
     for await (const _ of cluster.backup()) await sleep(cluster, 500);
   });
   t.true(duplicates > 0);
