@@ -18,6 +18,8 @@ const transportGauges: readonly string[] = [
   "transport_links",
   "transport_outbox_bytes",
   "transport_outbox_records",
+  "transport_round_trip_min_seconds",
+  "transport_round_trip_max_seconds",
 ];
 
 const requestSeconds: readonly number[] = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];

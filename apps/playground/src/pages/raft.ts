@@ -48,8 +48,9 @@ function commandOf(data: Uint8Array): string {
 /** The members never change here, so an entry is a command, or the empty entry that a new leader appends. */
 const whatOf = ({ kind, data }: Entry): string => (kind === 0 ? commandOf(data) : "no-op");
 
-function describe(_: string, { term, body }: { term: number; body: OneOf }): Description {
+function describe(channel: string, { term, body }: { term: number; body: OneOf }): Description {
   const { $case: type, value } = body;
+  if (channel.startsWith("placement/")) return { topic: "probes", what: "measures the link" };
   const say = (topic: string, what: string, more = {}): Description => ({
     topic,
     what,
@@ -297,8 +298,8 @@ const raft: Setup<Node, State> = {
   jitterMs: 30,
   fromMs: 4_000,
   toMs: 124_000,
-  topics: ["elections", "heartbeats", "log", "clients", "greetings"],
-  hidden: ["greetings"],
+  topics: ["elections", "heartbeats", "log", "clients", "greetings", "probes"],
+  hidden: ["greetings", "probes"],
   commands: [
     { verb: "write", label: "Write x" },
     { verb: "read", label: "Read x" },

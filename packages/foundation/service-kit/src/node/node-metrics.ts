@@ -2,6 +2,7 @@
 import type { Host } from "@coterie/host";
 import type { ConsensusStatus, LogStatus, ReplicatedLog } from "@coterie/log-engine";
 import { type HistogramData, labelsOf, type MetricsText } from "./prometheus.ts";
+import { addRoundTrips, measureRoundTrips } from "./round-trips.ts";
 
 /** This node's member of a group, under any protocol. */
 export type MeasuredLog = Pick<
@@ -86,7 +87,11 @@ export const hostCounters: Readonly<Record<string, string>> = {
 };
 
 /** Adds all of the common metrics, for a server that does not export the host's metrics itself. */
-export function addServerMetrics(text: MetricsText, host: Pick<Host, "metrics">, log: MeasuredLog): void {
+export function addServerMetrics(
+  text: MetricsText,
+  host: Partial<Pick<Host, "metrics" | "transport">>,
+  log: MeasuredLog,
+): void {
   const values = host.metrics?.() ?? {};
   for (const [type, descriptions] of [
     ["gauge", hostGauges],
@@ -95,4 +100,5 @@ export function addServerMetrics(text: MetricsText, host: Pick<Host, "metrics">,
     for (const [name, help] of Object.entries(descriptions))
       if (name in values) text[type](`coterie_${name}`, values[name]!, help);
   addGroupMetrics(text, [measureGroup(log)]);
+  addRoundTrips(text, measureRoundTrips(host, [log]));
 }

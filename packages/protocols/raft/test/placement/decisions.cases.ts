@@ -8,7 +8,7 @@ import { TestPace } from "../../src/core/placement/test-pace.ts";
 const members = new Members(1, { voters: ["a", "b", "c"].map((id) => ({ id })), outgoing: [], learners: [] });
 
 /** Runs the leader a for a minute. Its followers are 1 ms apart. */
-function lead({ rttMs, lateMs = 0, groups = 1, ofB = {}, bytesPerSecond = 0, paddingMs = 0 }) {
+function lead({ rttMs, lateMs = [0], diskMs = 0, groups = 1, ofB = {}, bytesPerSecond = 0, paddingMs = 0 }) {
   const sent = [];
   const placement = new Placement("a", (to, body) => sent.push({ to, ...body }) > 0, new TestPace());
   for (let group = 0; group < groups; group++) placement.lineups.set(group, members, true);
@@ -16,11 +16,14 @@ function lead({ rttMs, lateMs = 0, groups = 1, ofB = {}, bytesPerSecond = 0, pad
   for (let now = 1_000; now <= 60_000; now += 1_000) {
     const from = sent.length;
     const traffic = () => ({ deliveredBytes: (bytesPerSecond * now) / 1_000, receivedBytes: 0 });
-    for (const { decision } of placement.endRound({ lateMs, traffic }, now))
+    for (const { decision } of placement.endRound(
+      { lateMs: lateMs[(now / 1_000) % lateMs.length], diskMs, traffic },
+      now,
+    ))
       for (const { to } of decision.choices) chosen.add(to);
     for (const { to, $case, value } of sent.slice(from)) {
       const peer = to === "b" ? "c" : "b";
-      const report = { roundTrips: [{ peer, ms: 1 }], diskMs: 0, ...(to === "b" && ofB) };
+      const report = { roundTrips: [{ peer, ms: 1 }], diskMs, ...(to === "b" && ofB) };
       const answer = {
         probe: { $case: "probeAnswer", value: { sentAt: value.sentAt, report } },
         loadRequest: { $case: "loadResult", value: { test: value.test, peer, ms: paddingMs } },
@@ -39,7 +42,13 @@ test("placement: a healthy leader sends one probe to each peer in three seconds,
 test("placement: small differences and the leader's busy event loop are no reasons", (t) => {
   t.is(lead({ rttMs: 15 }).chosen, "");
   t.is(lead({ rttMs: 200 }).chosen, "bc");
-  t.is(lead({ rttMs: 200, lateMs: 80 }).chosen, "");
+  t.is(lead({ rttMs: 200, lateMs: [10, 150, 90, 50, 190] }).chosen, "");
+  t.is(lead({ rttMs: 400, lateMs: [5, 20, 300, 10, 40] }).chosen, "bc", "a few stalls hide no slow link");
+});
+
+test("placement: equally slow disks are no reason, and hide no slow link", (t) => {
+  t.is(lead({ rttMs: 1, diskMs: 500 }).chosen, "");
+  t.is(lead({ rttMs: 200, diskMs: 500 }).chosen, "bc");
 });
 
 test("placement: a loaded leader hands over only if the others carry its load faster, and seldom tests that", (t) => {

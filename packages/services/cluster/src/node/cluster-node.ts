@@ -86,7 +86,7 @@ export interface ClusterNodeParts {
   /** The shards that this node's options ask for. */
   readonly counts?: ShardCounts | undefined;
   readonly gateway: GatewaySettings;
-  readonly options: ServicesOptions & { readonly cluster?: string | undefined };
+  readonly options: ServicesOptions & Partial<Record<"cluster" | "preferredZone", string | undefined>>;
   readonly voting: Chosen<VotingOptions>;
   readonly version: string;
   readonly backup?: BackupSettings | undefined;

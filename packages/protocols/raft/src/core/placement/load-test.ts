@@ -38,6 +38,8 @@ export function sendPadding(send: Send, leader: NodeId, { test, loads }: LoadReq
 interface TestedLink {
   readonly bytes: number;
   readonly roundTripMs: number;
+  /** The round trip without the delay of the event loop. */
+  readonly linkMs: number;
   /** The link is known to carry the bytes in this time. */
   readonly carriesMs: number;
 }
@@ -68,7 +70,12 @@ export class LoadTest {
       if (!peer?.isReachable) continue;
       const bytes = loadOf(peer);
       const carriesMs = (1_000 * bytes) / Math.max(1, peer.rates.highest(), peer.capacity ?? 0);
-      this.#links.set(member, { bytes, roundTripMs: peer.roundTripMs!, carriesMs });
+      this.#links.set(member, {
+        bytes,
+        roundTripMs: peer.roundTripMs!,
+        linkMs: survey.linkMs(peer),
+        carriesMs,
+      });
     }
   }
 
@@ -112,7 +119,7 @@ export class LoadTest {
       if (from !== this.#id)
         return ms === undefined ? Number.POSITIVE_INFINITY : ms + (scale - 1) * Math.max(0, ms - idleMs);
       const aloneMs = link.roundTripMs + scale * ownShare * ((ms ?? 0) - link.roundTripMs);
-      return Math.max(0, Math.max(link.roundTripMs, Math.min(aloneMs, link.carriesMs)) - this.#ownDelayMs);
+      return Math.max(link.linkMs, Math.min(aloneMs, link.carriesMs) - this.#ownDelayMs);
     };
     return { ...unloaded, roundTripMs };
   }

@@ -20,6 +20,7 @@ export class Peer {
   roundTripMs: number | undefined;
   /** The round trip of the last probe that was answered. */
   answerMs = 0;
+  readonly answers: Recent = new Recent(5);
   /** Undefined while the peer is unreachable, and for a node of an earlier release. */
   report: Report | undefined;
   /** The rate of the link, if the link has lately been the limit. */
@@ -42,6 +43,7 @@ export class Peer {
     this.#answeredProbe = sentAt;
     this.#unanswered = 0;
     this.answerMs = now - sentAt;
+    this.answers.add(this.answerMs);
     if (!this.isReachable) this.roundTripMs = this.answerMs;
     this.report = report;
   }

@@ -36,6 +36,7 @@ export class Survey {
   readonly #send: Send;
   readonly #disk: Recent = new Recent(5);
   readonly #lateness: Recent = new Recent(20);
+  readonly #latestLateness: Recent = new Recent(10);
   #round = 0;
   #comparesUntil = 0;
   #askedUntil = 0;
@@ -57,6 +58,7 @@ export class Survey {
   endRound({ lateMs, diskMs, traffic }: Readings, isPreferred: boolean, now: number): void {
     this.#round++;
     this.#lateness.add(lateMs);
+    this.#latestLateness.add(lateMs);
     if (diskMs !== undefined) this.#disk.add(diskMs);
     let hasReason = this.#disk.last > clearMs;
     for (const [id, peer] of this.peers) {
@@ -98,9 +100,27 @@ export class Survey {
     this.#send(from, { $case: "probeAnswer", value: { sentAt, report } });
   }
 
-  /** How much this node's busy event loop adds to its measurements. The work would move with the leadership. */
+  /** How much this node's busy event loop may add to a measurement. The work would move with the leadership. */
   get ownDelayMs(): number {
     return turns * Math.max(this.#lateness.last, this.#lateness.highest(1));
+  }
+
+  /** The same for the lowest of several measurements, which an occasional stall does not affect. */
+  get #usualDelayMs(): number {
+    return turns * this.#latestLateness.highest(4);
+  }
+
+  /** The part of a round trip that this node's event loop does not explain. */
+  linkMs({ roundTripMs = 0, answers }: Peer): number {
+    const steadyMs = Math.min(roundTripMs, answers.lowest) - this.#usualDelayMs;
+    return Math.max(0, roundTripMs - this.ownDelayMs, steadyMs);
+  }
+
+  /** Similar disks do not count. Their times may be left over from an earlier load, and would hide a difference in the links. */
+  get #areDisksSimilar(): boolean {
+    const [lowest, highest] = [this.#disk.lowest, this.#disk.highest()];
+    const isSimilar = (ms: number): boolean => ms <= 2 * highest && lowest <= 2 * ms;
+    return [...this.peers.values()].every(({ report }) => report === undefined || isSimilar(report.diskMs));
   }
 
   /**
@@ -109,9 +129,12 @@ export class Survey {
    */
   measurements(isPreferred: boolean, judged: "leader" | "successor"): Measurements {
     const [id, { peers }] = [this.#id, this];
-    const delayMs = judged === "leader" ? this.ownDelayMs : 0;
+    // A write and its sync each wait for the event loop.
+    const delayMs = Math.min(this.ownDelayMs, 2 * this.#usualDelayMs);
     const diskMs = judged === "leader" ? Math.max(0, this.#disk.lowest - delayMs) : this.#disk.highest();
-    const ownMs = (to: NodeId): number => Math.max(0, (peers.get(to)?.roundTripMs ?? 0) - delayMs);
+    const own = new Map<NodeId, number | undefined>();
+    for (const [to, peer] of peers) own.set(to, judged === "leader" ? this.linkMs(peer) : peer.roundTripMs);
+    const ownMs = (to: NodeId): number => own.get(to) ?? 0;
     const reportedMs = (from: NodeId, to: NodeId): number | undefined =>
       peers.get(from)?.report?.roundTrips.find(({ peer }) => peer === to)?.ms;
     return {
@@ -121,7 +144,9 @@ export class Survey {
         const back = reportedMs(to, from);
         return back === Number.POSITIVE_INFINITY ? back : (reportedMs(from, to) ?? ownMs(to));
       },
-      diskMs: (node) => (node === id ? diskMs : (peers.get(node)?.report?.diskMs ?? 0)),
+      diskMs: this.#areDisksSimilar
+        ? () => 0
+        : (node) => (node === id ? diskMs : (peers.get(node)?.report?.diskMs ?? 0)),
       isPreferred: (node) => (node === id ? isPreferred : peers.get(node)?.report?.isPreferred === true),
     };
   }
