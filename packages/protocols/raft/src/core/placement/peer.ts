@@ -1,4 +1,3 @@
-import type { LinkStatus } from "@coterie/transport";
 import type { ProbeAnswer, Report } from "../../gen/placement.ts";
 import { Recent } from "./recent.ts";
 
@@ -9,7 +8,12 @@ export const lightBytes: number = 1_500;
 /** A link is busy if it carries this share of its measured rate. */
 const busyShare = 0.2;
 
-export type Traffic = Pick<LinkStatus, "deliveredBytes" | "receivedBytes" | "bytesPerSecond">;
+/** A part of the transport's `LinkStatus`. */
+export interface Traffic {
+  readonly deliveredBytes: number;
+  readonly receivedBytes: number;
+  readonly bytesPerSecond: number | undefined;
+}
 
 /** What a node has measured about another node, and what that node has reported. */
 export class Peer {
