@@ -12,6 +12,7 @@ export {
   type StandardSchema,
   validateInput,
 } from "./input-schema.ts";
+export { insist } from "./insist.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
 export { LeaseDeadline } from "./lease-deadline.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";
@@ -54,4 +55,3 @@ export {
 } from "./tracing/trace-context.ts";
 export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
 export { waitForGroup } from "./wait-for-group.ts";
-export { insist } from "./insist.ts";

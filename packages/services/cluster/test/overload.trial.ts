@@ -18,7 +18,7 @@ const limits = { link: { mbit: 2 }, disk: { diskBytesPerMs: 250 }, CPU: { applyM
 const definitions = {
   note: defineObject({
     initial: { text: "" },
-    methods: { set: ({ state }, text) => void (state.text = text) },
+    methods: { set: ({ state }, text) => void Object.assign(state, { text }) },
   }),
 };
 
@@ -40,7 +40,7 @@ async function open(host, current) {
       }),
       {},
     );
-  let node;
+  let node = null;
   serveClients(host, () => node?.gateway);
   const membership = createMembership(host, { seeds: together.seeds });
   node = await startCluster(slowHost(host, current), membership, {

@@ -2,8 +2,8 @@ import {
   type ByteCodec,
   type LogPosition,
   type StateMachine,
-  values,
   type Urgency,
+  values,
 } from "@coterie/state-machine";
 import { expire, processChanges } from "./delivering.ts";
 import { type Entry, entries } from "./entries.ts";

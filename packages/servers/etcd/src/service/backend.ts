@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
-import type { Wait } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
 import { insist } from "@coterie/service-kit";
-import type { Host } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import {
   apiOf,

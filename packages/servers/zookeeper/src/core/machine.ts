@@ -2,8 +2,8 @@ import {
   type ByteCodec,
   type LogPosition,
   type StateMachine,
-  values,
   type Urgency,
+  values,
 } from "@coterie/state-machine";
 import { JuteReader, MarshallingError } from "../jute/reader.ts";
 import { openToAll } from "./acl.ts";
