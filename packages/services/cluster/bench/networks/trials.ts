@@ -62,37 +62,39 @@ export const largeWrite: Trial = async (system, proxy) => {
 export const burst: Trial = async (system, proxy) => {
   const [megabits, valueBytes] = [4, 20_000];
   await proxy.shape({ megabits, roundTripMs });
-  let [bytes, count, isOver] = [0, 0, false];
-  /** When the last write began that has not succeeded within a second. */
-  let lastSlowAt = 0;
-  const write = async (key: string): Promise<void> => {
-    const began = performance.now();
-    const timer = setTimeout(() => {
-      lastSlowAt = began;
-    }, 1_000);
+  let [bytes, isOver] = [0, false];
+  const writes: { readonly began: number; isFast: boolean }[] = [];
+  const write = async (): Promise<void> => {
+    const own = { began: performance.now(), isFast: false };
+    const key = `key/${writes.push(own) % 100}`;
     for (let tries = 0; tries < 3 && !isOver; tries++)
       if (await succeeds(system.put(key, valueBytes, timeoutMs))) {
         bytes += valueBytes;
-        return clearTimeout(timer);
+        own.isFast = performance.now() - own.began < 1_000;
+        return;
       }
   };
-  const offer = async (share: number, until: () => number): Promise<void> => {
-    for (let at = performance.now(); at < until(); at += valueBytes / (125 * megabits * share)) {
+  const offer = async (share: number, forMs: number, isDone = (): boolean => false): Promise<void> => {
+    const everyMs = valueBytes / (125 * megabits * share);
+    const began = performance.now();
+    for (let at = began; performance.now() < began + forMs && !isDone(); at += everyMs) {
       if (at > performance.now()) await sleep(at - performance.now());
-      void write(`key/${count++ % 100}`);
+      void write();
     }
   };
-  const endsAt = performance.now() + 20_000;
   // Until the first calls time out, even a system without any defence uses its links well.
   const share = sleep(timeoutMs).then(() => shareOf(megabits, 10_000, () => bytes));
-  await offer(5, () => endsAt);
-  const normalAt = (): number => Math.max(endsAt, lastSlowAt);
-  await offer(0.4, () => Math.min(normalAt(), endsAt + patienceMs) + 4_000);
+  await offer(5, 20_000);
+  const endedAt = performance.now();
+  writes.length = 0;
+  /** The first of 30 fast writes in a row. */
+  const normal = () =>
+    writes.find((_, i) => writes.slice(i, i + 30).filter((one) => one.isFast).length === 30);
+  await offer(0.4, patienceMs, () => normal() !== undefined);
   isOver = true;
-  const tookMs = normalAt() - endsAt;
   return {
     "% of the link": await share,
-    "seconds until normal": tookMs < patienceMs ? tookMs / 1_000 : never,
+    "seconds until normal": ((normal()?.began ?? never) - endedAt) / 1_000,
   };
 };
 
