@@ -61,6 +61,11 @@ export class LateAnswers {
     );
   }
 
+  /** Call this when no answer is awaited any more. */
+  clear(): void {
+    if (this.#traffic.size > 0) this.#traffic.clear();
+  }
+
   #trafficOf(peer: NodeId): Traffic {
     let traffic = this.#traffic.get(peer);
     if (traffic !== undefined) return traffic;

@@ -189,7 +189,7 @@ export class Calls {
 
   #settle(call: Call): void {
     this.#waiting.delete(call);
-    if (call.retry || call.silence) this.#checked--;
+    if ((call.retry || call.silence) && --this.#checked === 0) this.#late.clear();
     call.unwatch?.();
   }
 

@@ -74,6 +74,10 @@ export function createStreams(
   let lastId = Math.floor(clock.wall()) * 1_024;
   let closed = false;
 
+  const ended = (): void => {
+    if (incoming.size + outgoing.size === 0) late.clear();
+  };
+
   const open = (from: NodeId, { id, name, offset, credit }: StreamMessage): void => {
     const refuse = (code: string, message: string): void =>
       void channel.send(from, { ...emptyMessage, kind: StreamKind.FAILURE, id, code, message });
@@ -84,7 +88,10 @@ export function createStreams(
     const key = `${from} ${id}`;
     const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs, late });
     outgoing.set(key, stream);
-    void withoutContext(() => stream.run(source, offset)).then(() => outgoing.delete(key));
+    void withoutContext(() => stream.run(source, offset)).then(() => {
+      outgoing.delete(key);
+      ended();
+    });
   };
 
   channel.receive((from, message) => {
@@ -135,6 +142,7 @@ export function createStreams(
     } finally {
       signal?.removeEventListener("abort", abort);
       for (const id of ids) incoming.delete(id);
+      ended();
     }
   }
 

@@ -73,7 +73,8 @@ export class Requests<Question, Answer> {
     const open = this.#open.get(number);
     if (open?.to !== from) return;
     this.#open.delete(number);
-    this.#options.lateAnswers?.answered(from, open.askedAt, now);
+    if (this.#open.size === 0) this.#options.lateAnswers?.clear();
+    else this.#options.lateAnswers?.answered(from, open.askedAt, now);
     open.settle(answer, now);
   }
 
