@@ -1,5 +1,12 @@
-import { type Host, type NodeId, sleepUntil, type Wait } from "@coterie/host";
-import { type Method, RemoteError, type Rpc, UnreachableError } from "@coterie/transport";
+import { allowingForLinks, type Host, type NodeId, Patience, sleepUntil, type Wait } from "@coterie/host";
+import {
+  type CallOptions,
+  CallTimeoutError,
+  type Method,
+  RemoteError,
+  type Rpc,
+  UnreachableError,
+} from "@coterie/transport";
 import { BusyError, MemberRefusedError, StoppedError, TimeoutError } from "../errors.ts";
 import type { CurrentMembers, ForwardResponse } from "../gen/follow.ts";
 import { refusalIn } from "../outsiders.ts";
@@ -9,7 +16,7 @@ import { KnownMembers } from "./known-members.ts";
 /** A member without a leader for this long counts as partitioned. If it is the only member, it may be silent for this long. */
 const leaderlessMs = 5_000;
 /** The longest timeout of a read-only request that is repeated. */
-const patienceMsMax = 4 * silenceMs;
+const patienceMsMax = 16 * silenceMs;
 /** How long to pause once all members have refused a request. */
 const pauseMs = 100;
 
@@ -45,6 +52,8 @@ export class AskedMembers implements Disposable {
   #ledAt: number;
   #silentSince: number | undefined;
   #moves = 0;
+  /** The timeout of `callCurrent`. */
+  readonly #patience: Patience = new Patience(silenceMs);
 
   /** `question`: a request that any member can answer. With `group`, this node also asks voters that join the group later. */
   constructor(host: Host, members: readonly NodeId[], calls: Rpc, question: Errand<unknown>, group?: string) {
@@ -198,15 +207,11 @@ export class AskedMembers implements Disposable {
       const member = this.current;
       // A lost request must not be repeated if it may have changed something. So the member first gets a read-only request.
       const isProved = errand.isQuestion || this.#proved === member;
-      // A read-only request gets a short timeout, because it can be repeated. A command gets all the remaining time.
+      // A read-only request is given up after a short silence, because it can be repeated.
       const sent = (isProved ? errand : this.#question) as Errand<unknown>;
       try {
-        const response = await this.#call(
-          member,
-          sent,
-          sent.isQuestion ? Math.min(leftMs, patienceMs) : leftMs,
-          signal,
-        );
+        const limits = sent.isQuestion ? this.#questionLimits(leftMs, patienceMs) : { timeoutMs: leftMs };
+        const response = await this.#call(member, sent, limits, signal);
         this.#proved = member;
         if (!isProved) continue;
         const { refusal } = response;
@@ -242,22 +247,38 @@ export class AskedMembers implements Disposable {
     method: Method<Request, ForwardResponse>,
     request: Request,
   ): Promise<ForwardResponse> {
-    const wait = { timeoutMs: silenceMs, signal: this.closed };
-    const response = await this.#calls.call(this.current, method, request, wait);
+    const { clock, transport } = this.#host;
+    const [member, began] = [this.current, clock.now()];
+    // The member's handler may choose its wait by the timeout, so the timeout is only as long as the link requires.
+    const timeoutMs = allowingForLinks(transport, [member], this.#patience.ms, 2);
+    const response = await this.#calls
+      .call(member, method, request, { timeoutMs, signal: this.closed })
+      .catch((error: unknown) => {
+        const { silentMs = Number.POSITIVE_INFINITY } = transport.link?.(member) ?? {};
+        if (error instanceof CallTimeoutError && silentMs < timeoutMs / 2) this.#patience.expired();
+        throw error;
+      });
+    this.#patience.succeeded((clock.now() - began) / 2);
     if (response.refusal) throw new Error(response.refusal.message);
     return response;
+  }
+
+  /** Only a transport that measures its links can tell silence from a slow response. */
+  #questionLimits(leftMs: number, patienceMs: number): CallOptions {
+    if (this.#host.transport.link) return { timeoutMs: leftMs, silenceMs: patienceMs };
+    return { timeoutMs: Math.min(leftMs, patienceMs) };
   }
 
   #call(
     member: NodeId,
     { method, request }: Errand<unknown>,
-    timeoutMs: number,
+    limits: CallOptions,
     signal: AbortSignal | undefined,
   ): Promise<ForwardResponse> {
     const ended = this.#left.signal;
     // Combine the signals only if necessary, because this takes longer than the rest of the call.
     const either = signal ? AbortSignal.any([ended, signal]) : ended;
-    return this.#calls.call(member, method, request, { timeoutMs, signal: either });
+    return this.#calls.call(member, method, request, { ...limits, signal: either });
   }
 
   [Symbol.dispose](): void {
