@@ -74,6 +74,7 @@ export const gauges: Readonly<Record<string, string>> = {
   membership_health_multiplier:
     "Factor by which this node extends its probe timeouts. A value above 1 suggests that the node itself is slow or poorly connected.",
   membership_news_waiting: "Membership updates that are waiting to be gossiped.",
+  membership_events_waiting: "Application events that are waiting to be gossiped.",
   membership_queries: "Queries from this node that are still collecting responses.",
   transport_peers: "Number of known peers.",
   transport_links: "Number of open links. A peer can have more than one.",
@@ -153,6 +154,7 @@ export const counters: Readonly<Record<string, string>> = {
   membership_events_received_total: "New application events received through gossip.",
   membership_events_repeated_total: "Duplicate application events received.",
   membership_events_refused_total: "Application events rejected as invalid.",
+  membership_events_dropped_total: "Application events that were not passed on, because their queue was full.",
   membership_comparisons_total:
     "Number of times this node started to compare its full member list with a peer's.",
   membership_comparisons_agreed_total:
