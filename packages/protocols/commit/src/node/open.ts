@@ -6,8 +6,8 @@ import { type CoordinatorOptions, chooseCoordinatorOptions } from "../options.ts
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { CoordinatorNode } from "./coordinator-node.ts";
-import { subordinateName } from "./subordinate.ts";
 import { Partners } from "./partners.ts";
+import { subordinateName } from "./subordinate.ts";
 
 /** Serial numbers reserved for each start of a node, so that no number is reused. */
 const serialsPerStart = 2 ** 31;

@@ -154,7 +154,8 @@ export const counters: Readonly<Record<string, string>> = {
   membership_events_received_total: "New application events received through gossip.",
   membership_events_repeated_total: "Duplicate application events received.",
   membership_events_refused_total: "Application events rejected as invalid.",
-  membership_events_dropped_total: "Application events that were not passed on, because their queue was full.",
+  membership_events_dropped_total:
+    "Application events that were not passed on, because their queue was full.",
   membership_comparisons_total:
     "Number of times this node started to compare its full member list with a peer's.",
   membership_comparisons_agreed_total:

@@ -1,9 +1,9 @@
 import {
   type Channel,
   type Chosen,
-  drive,
   type Driver,
   type DrivingHost,
+  drive,
   guarded,
   type LateAnswers,
   sleep,
