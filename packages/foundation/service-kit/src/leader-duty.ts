@@ -30,6 +30,8 @@ export class LeaderDuty {
   readonly #options: LeaderDutyOptions;
   readonly #closed: AbortController = new AbortController();
   #current: unknown;
+  /** Counts the changes of the task, because an id may come back. */
+  #changes = 0;
   #cancel: Cancel = () => {};
 
   constructor(host: Host, log: { status(): LogStatus }, options: LeaderDutyOptions) {
@@ -43,6 +45,7 @@ export class LeaderDuty {
     const task = this.#options.task();
     if (task?.id === this.#current) return;
     this.#current = task?.id;
+    this.#changes++;
     this.#cancel();
     if (task === undefined) return;
     const isLeader = this.#log.status().leader === this.#host.id;
@@ -55,10 +58,10 @@ export class LeaderDuty {
   }
 
   async #perform(): Promise<void> {
-    const current = this.#current;
+    const changes = this.#changes;
     const againInMs = await this.#options.perform(this.#closed.signal).catch(() => this.#options.retryMs);
     // If there is another task by now, `onChange` has scheduled it.
-    if (againInMs !== undefined && current === this.#current) this.#performIn(againInMs);
+    if (againInMs !== undefined && changes === this.#changes) this.#performIn(againInMs);
   }
 
   close(): void {

@@ -117,6 +117,25 @@ test("overlaps: a task that is replaced while it runs is not repeated, and the n
   t.deepEqual(began, ["1 at 20", "2 at 45", "2 at 155"]);
 });
 
+test("overlaps: a task that goes and comes back while it runs leaves no timer after closing", async (t) => {
+  const [clock, began] = [new TestClock(), []];
+  let id = 1;
+  const perform = async () => {
+    began.push(clock.now());
+    await sleep(clock, 10);
+    return 100;
+  };
+  const options = { task: () => ({ id, inMs: 20 }), perform, patienceMs: 0, retryMs: 0 };
+  const duty = new LeaderDuty({ id: "a", clock }, { status: () => ({ leader: "a" }) }, options);
+  duty.onChange();
+  await clock.pass(25);
+  for (id of [2, 1]) duty.onChange();
+  await clock.pass(10);
+  duty.close();
+  await clock.pass(1_000);
+  t.deepEqual(began, [20]);
+});
+
 const restoresVote = test.macro(async (t, options: object) => {
   const [clock, changes] = [new TestClock(), []];
   const group = { voters: ["a", "b", "c"], learners: ["d"], isUncounted: false, matched: 0, fails: false };
