@@ -2,7 +2,9 @@ import { apiOf } from "@coterie/store/face";
 import test from "ava";
 import { limitOf } from "../src/core/quota.ts";
 import { checkBackup } from "../src/index.ts";
+import { QuotaKeeper } from "../src/node/quota-keeper.ts";
 import { settingsOf } from "../src/settings.ts";
+import { FakeGroup, surroundings } from "./fakes.ts";
 import { addressOf, codeOf, founders, Nodes, together } from "./nodes.ts";
 
 const [KiB, MiB, GiB] = [2 ** 10, 2 ** 20, 2 ** 30];
@@ -174,4 +176,22 @@ test("quota: the history of a store in a small heap stays small", async (t) => {
     return sizes.slice(20);
   });
   t.true(Math.min(...sizes) > 40 && Math.max(...sizes) < 125, `${sizes}`);
+});
+
+test("quota: the size of a service lowers the other one's limit only once the node has caught up", async (t) => {
+  const [store, queues] = [new FakeGroup("a", "", { leader: null }), new FakeGroup("a")];
+  const scene = surroundings("a", { store, queues });
+  const measure = async () => all(disk(GiB));
+  using keeper = new QuotaKeeper({ ...scene, log: { write() {} }, measure, quotaBytes: 8 * MiB });
+  await keeper.start();
+  let bytesMax = GiB;
+  store.answer = () => Promise.reject(new Error("No leader."));
+  keeper.add("store", { metrics: () => ({ store_bytes: 6 * MiB }) }, {});
+  keeper.add("queues", { metrics: () => ({ bytesMax }), setLimit: (bytes) => (bytesMax = bytes) }, {});
+  await keeper.prepare("queues", {});
+  await scene.clock.pass(3_000);
+  t.is(inMiB(bytesMax), 8);
+  store.answer = async () => {};
+  await scene.clock.pass(3_000);
+  t.is(inMiB(bytesMax), 2);
 });

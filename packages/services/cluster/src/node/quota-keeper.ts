@@ -57,6 +57,8 @@ const sizeText = (bytes: number): string =>
 export class QuotaKeeper implements Disposable {
   readonly #parts: QuotaKeeperParts;
   readonly #services: Map<LimitedService, LimitedGroups> = new Map();
+  /** The services that have not caught up since they opened, with the barrier that is running. Their sizes may be old. */
+  readonly #behind: Map<string, Promise<unknown> | undefined> = new Map();
   /** The proposals of limits that are running, by group. */
   readonly #setting: Map<string, Promise<void>> = new Map();
   readonly #failsSince: Map<string, number> = new Map();
@@ -81,6 +83,7 @@ export class QuotaKeeper implements Disposable {
   /** Begins to keep the limit of a service that has opened. Other services than the store and the queues have none. */
   add(name: string, service: object, shards: ShardKeeper): void {
     const { host, membership, groups } = this.#parts;
+    if (name === "queues" || name === "store") this.#behind.set(name, undefined);
     if (name === "queues") this.#services.set(name, groupsOfQueues(service as Queues, groups));
     if (name !== "store") return;
     this.#services.set(name, groupsOfStore(service as Store, groups, shards));
@@ -90,8 +93,12 @@ export class QuotaKeeper implements Disposable {
       boundHistory(service as Store, space.bytes, host.clock, this.#closed.signal).catch(() => {});
   }
 
-  /** Sets the limit before the program gets the service, because the program could fill a small node before the next check. */
+  /**
+   * Sets the limit of a service that has caught up, before the program gets it. The program could otherwise fill a small node
+   * before the next check.
+   */
   async prepare(name: string, wait: Wait): Promise<void> {
+    this.#behind.delete(name);
     const service = this.#services.get(name as LimitedService);
     const limit = service && this.#wanted(name as LimitedService);
     if (limit) await Promise.all(service.all.map((group) => this.#set(group, limit, wait)));
@@ -158,8 +165,23 @@ export class QuotaKeeper implements Disposable {
       if (capacity) capacities.set(id, capacity);
       else if (isUp(member)) isComplete = false;
     }
+    const { ofGroup: current = 0 } = usageOf(service);
     const limit = limitOf(name, capacities, this.#sizes, service.perNode());
-    return isComplete || (limit && limit.bytesMax <= (usageOf(service).ofGroup ?? 0)) ? limit : undefined;
+    if (limit === undefined || limit.bytesMax > current) return isComplete ? limit : undefined;
+    if ([...this.#behind.keys()].every((one) => one === name)) return limit;
+    // The other service may be replaying a time when it was full, so its size must not lower the limit.
+    const alone = limitOf(name, capacities, {}, service.perNode())!;
+    return { ...alone, bytesMax: Math.min(alone.bytesMax, current) };
+  }
+
+  /** After a failure, the next check tries again. */
+  #catchUp(name: LimitedService, { all }: LimitedGroups): void {
+    if (!this.#behind.has(name) || this.#behind.get(name) !== undefined) return;
+    const barriers = Promise.all(all.map((group) => this.#parts.groups.get(group.name)?.barrier())).then(
+      () => this.#behind.delete(name),
+      () => this.#behind.has(name) && this.#behind.set(name, undefined),
+    );
+    this.#behind.set(name, barriers);
   }
 
   #check(): void {
@@ -169,6 +191,7 @@ export class QuotaKeeper implements Disposable {
     this.#cancel = clock.wake(nextInstant(clock.now(), checkEveryMs), () => this.#check());
     if (clock.now() >= this.#measureAt) void this.#measure();
     for (const [name, service] of this.#services) {
+      this.#catchUp(name, service);
       const led = service.all.filter((group) => groups.get(group.name)?.inspect().leader === id);
       if (led[0] === service.all[0]) this.#warn(name, service);
       const limit = led.length > 0 && this.#wanted(name);
