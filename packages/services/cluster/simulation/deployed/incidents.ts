@@ -98,7 +98,17 @@ export const incidents = {
   },
   "move the leaders": (deployment, id, random) =>
     deployment.on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership()),
-  "take a backup file": (deployment, id, random) => takeFile(deployment, pick(random, [id, "admin"])),
+  async "take a backup file"(deployment, id, random) {
+    const { world } = deployment;
+    const before = new Map(world.ids.map((one) => [one, world.host(one)]));
+    await takeFile(deployment, pick(random, [id, "admin"])).catch((error: Error) => {
+      // A copy ends with the process that holds it. The error tells the operator to take the backup again.
+      const sender = /^(\w+) has not sent its copy/.exec(error.message)?.[1];
+      if (sender === undefined || (world.isUp(sender) && world.host(sender) === before.get(sender)))
+        throw error;
+      deployment.did("lose the sender of a backup file", sender);
+    });
+  },
   "use a token": (deployment, _, random) => useToken(deployment, pick(random, ["keep", "revoke"] as const)),
   "lose data": (deployment, id, random) =>
     loseData(deployment, id, pick(random, ["wipe", "rot"] as const), someTime(random)),
