@@ -1,8 +1,8 @@
 import { type Host, type NodeId, type Random, StoppedError } from "@coterie/host";
 import { type CrashKind, type Operation, type Stage, type World, watchTimers } from "@coterie/simulation";
 import { isDamage } from "@coterie/storage";
-import { Origin } from "../../src/node/origin.ts";
 import type { ClusterStatus } from "../../src/index.ts";
+import { Origin } from "../../src/node/origin.ts";
 import { recoverOn } from "../../src/node/recovery.ts";
 import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
 import { outcomeOf } from "../workload/audit.ts";
