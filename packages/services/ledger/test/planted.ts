@@ -53,8 +53,8 @@ export const planted = [
     name: "forgetful-witness",
     what: "lets a witness sign two contradicting logs",
     file: "src/node/witness.ts",
-    find: "await file.replace(Buffer.from(parsed.checkpoint + line));",
-    replace: "",
+    find: "file.replace(Buffer.from(parsed.checkpoint + line))",
+    replace: "Promise.resolve()",
     test: "test/quick.test.ts",
   },
   {
