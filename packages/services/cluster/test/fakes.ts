@@ -66,6 +66,14 @@ export class FakeMembership {
     }
   }
 
+  on() {
+    return () => {};
+  }
+
+  remove(id) {
+    this.set([id], "left");
+  }
+
   forget(id) {
     this.#members.delete(id);
   }

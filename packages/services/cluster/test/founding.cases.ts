@@ -106,7 +106,10 @@ test("founding: the two equal rounds must follow each other", async (t) => {
   };
   const outcome = meet();
   await clock.pass(1_000);
-  t.deepEqual([outcome.value, disks], [{ type: "found", charter: { a: "a", b: "b", c: "2" } }, ["3"]]);
+  t.deepEqual(
+    [outcome.value, disks],
+    [{ type: "found", charter: { a: "a", b: "b", c: "2" }, version: 0 }, ["3"]],
+  );
   const again = meeting("abc", "abc");
   let rounds = 0;
   again.answers.c = () => (++rounds === 2 ? silent() : fresh("c"));

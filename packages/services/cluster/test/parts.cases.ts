@@ -120,8 +120,8 @@ test("parts: a backup that is aborted, abandoned or stopped ends at once, and re
     ["close", "StoppedError"],
   ]) {
     const [clock, stop, open] = [new TestClock(), new AbortController(), new Set()];
-    const group = { barrier: async () => {}, status: () => ({ leader: "a" }) };
-    const groups = new Map(["store", "queues"].map((name) => [name, group]));
+    const group = { barrier: async () => {}, status: () => ({ leader: "a", voters: ["a"] }) };
+    const groups = new Map(["cluster", "store", "queues"].map((name) => [name, group]));
     const call = async (_, method) => {
       if (open.size > 0 && ending === "stop") throw new StoppedError();
       if (open.size > 0 && ending === "close") throw new Error("No answer.");
@@ -146,13 +146,14 @@ test("parts: a backup that is aborted, abandoned or stopped ends at once, and re
     };
     const raft = { pause: () => ({ copyAt, [Symbol.dispose]() {} }) };
     const parts = {
+      host: { transport: {} },
       clock,
       groups,
       sharding() {},
       raft,
       demandOpen,
       rpc: { call },
-      catchUp: async () => [...groups.keys()],
+      catchUp: async () => ["store", "queues"],
     };
     const read = async () => {
       for await (const chunk of takeBackup(parts, new Deadline(clock, {}, 10_000), stop.signal)) {

@@ -58,15 +58,15 @@ test("while a voter is down, the other nodes stay ready, unless the caller asks 
 test("a metric shows a node that cannot reach its leader, although gossip counts all voters as up", async (t) => {
   const nodes = await began("cut link");
   await nodes.ask("a", (cluster: Cluster) => cluster.transferLeadership({ to: "a" }));
-  const scrape = async (): Promise<object> => {
+  const scrape = async (ms = 15_000): Promise<object> => {
     nodes.world.node("c")!.metrics();
-    await nodes.world.runFor(15_000);
+    await nodes.world.runFor(ms);
     return nodes.world.node("c")!.metrics();
   };
   t.like(await scrape(), { cluster_ready: 1 });
-  const mend = nodes.world.partition(["a"], ["c"]);
-  t.like(await scrape(), { cluster_ready: 0, cluster_voters_up: 3 });
-  mend();
+  nodes.world.partition(["a"], ["c"]);
+  t.like(await scrape(6_000), { cluster_ready: 0, cluster_voters_up: 3 });
+  // The leader hands over to b, which reaches both.
   await scrape();
   t.like(await scrape(), { cluster_ready: 1 });
 });

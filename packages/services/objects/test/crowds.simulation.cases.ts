@@ -151,7 +151,12 @@ test("crowds: transactions that share a commit get their own outcome, and take e
       situations.reach("unknown", all.length > 1);
       throw pick(new Error("unknown"), Object.assign(new Error("unknown"), { mayCommit: true }));
     };
-    const committer = new Committer({ store: { txn }, counters: {}, stopped: new AbortController().signal });
+    const committer = new Committer({
+      host: {},
+      store: { txn },
+      counters: {},
+      stopped: new AbortController().signal,
+    });
     const commit = async (_, i) => {
       await pause(below(100));
       const [count, length] = pick([1, 1], [1, 1], [1, 1], [256, 1], [513, 1], [1, 65_000], [1, 140_000]);

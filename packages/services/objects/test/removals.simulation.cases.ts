@@ -71,6 +71,7 @@ test("removals: with shards, objects share no transaction, and only a deletion u
   };
   const store = { txn, get: async () => null, put: async () => {} };
   const committer = new Committer({
+    host: {},
     store,
     isSharded: true,
     options: { prefix: "" },

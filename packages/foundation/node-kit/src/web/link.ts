@@ -1,4 +1,3 @@
-import { Patience } from "../patience.ts";
 import { ORIGIN_COOKIE, POLICY, WRONG_ORIGIN } from "./handshake.ts";
 
 const PING_MS = 20_000;
@@ -68,9 +67,8 @@ export class WebSocketLink {
   /** Cancels the next ping, or the deadline for a connection or an answer. */
   #cancelTimer: (() => void) | undefined;
   #isPinging = false;
-  /** A browser does not show a message that has arrived in part, so a slow download looks like a dead connection. */
-  readonly #patience = new Patience(ANSWER_MS);
-  #pingedAt = 0;
+  /** A browser does not show a message that has arrived in part, so a slow download looks like a dead connection. This limit grows then. */
+  #answerMs = ANSWER_MS;
   /** Number of tries since a connection was last open. */
   #failures = 0;
   #answersHttp = false;
@@ -138,7 +136,7 @@ export class WebSocketLink {
     this.#setTimer(CONNECT_MS, () => this.reconnect());
     socket.onopen = () => this.#opened(socket);
     socket.onmessage = ({ data }) => {
-      if (this.#isPinging) this.#patience.succeeded(Date.now() - this.#pingedAt);
+      if (this.#isPinging) this.#answerMs = ANSWER_MS;
       this.#schedulePing();
       this.#diagnose(undefined);
       this.#settings.received(data);
@@ -179,7 +177,6 @@ export class WebSocketLink {
   ping(): void {
     if (this.#isPinging) return;
     this.#isPinging = true;
-    this.#pingedAt = Date.now();
     this.#settings.sendPing();
     this.#awaitAnswer();
   }
@@ -187,9 +184,9 @@ export class WebSocketLink {
   /** On a slow network, the ping waits behind other data. The connection is alive as long as that data is leaving. */
   #awaitAnswer(): void {
     const unsent = this.#settings.unsentBytes();
-    this.#setTimer(this.#patience.ms, () => {
+    this.#setTimer(this.#answerMs, () => {
       if (this.#settings.unsentBytes() < unsent - this.#settings.progressBytes) return this.#awaitAnswer();
-      this.#patience.expired();
+      this.#answerMs += ANSWER_MS;
       this.reconnect();
     });
   }
