@@ -311,7 +311,9 @@ export class RemoteShard implements AsyncDisposable {
     }
   }
 
-  read(query: Query, { signal, timeoutMs, ...options }: ReadOptions = {}): Promise<Result> {
+  /** A transaction passes the options of its write on to its reads. Their `caller` exists only in this process. */
+  read(query: Query, given: ReadOptions & { readonly caller?: unknown } = {}): Promise<Result> {
+    const { signal, timeoutMs, caller: _, ...options } = given;
     return this.#ask({ type: "read", query, options }, { signal, timeoutMs }) as Promise<Result>;
   }
 
