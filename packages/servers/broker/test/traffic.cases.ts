@@ -59,14 +59,19 @@ test("messages of any size arrive once and in order, whatever the log does with 
       situations.reach("a body fills its frames exactly", size > 0 && size % (frameMax - 8) === 0);
       return publisher.encode(channel, "basic.publish", to(key), body);
     };
-    const bursts = { 9: Array(4_200).fill(5), 0: [messageBytesMax, 600_000, 600_000, 5] };
+    const bursts = { 0: Array(8_400).fill(5), 9: [messageBytesMax, 600_000, 600_000, 5] };
     const sizes = () => {
-      if (isLikely(0.005)) return bursts[0];
+      if (isLikely(0.005)) return bursts[9];
       return range(between(0, 5)).map(() =>
         pick([0, 5, 5, 5, between(1, 2) * (frameMax - 8) + between(-1, 1)]),
       );
     };
     for (let step = 0; step < 30; step++) {
+      if (isFirst && step === 0) {
+        // Entries reach their largest size only after the log has been quick.
+        publisher.socket.push(Buffer.concat(Array(600).fill(5).map(publish)));
+        await node.settle();
+      }
       const bytes = Buffer.concat((isFirst && step in bursts ? bursts[step] : sizes()).map(publish));
       for (let at = 0, cuts = 0; at < bytes.length; cuts++) {
         const from = at;

@@ -131,7 +131,7 @@ test("metrics for Prometheus have one family for all groups", async (t) => {
   for (const line of text.trimEnd().split("\n"))
     t.regex(
       line,
-      /^(# HELP \w+ .+|# TYPE \w+ (counter|gauge|histogram)|\w+(\{group="\w+"(,le="[+\w.]+")?\})? [-+\w.]+)$/,
+      /^(# HELP \w+ .+|# TYPE \w+ (counter|gauge|histogram)|\w+(\{(group|peer)="\w+"(,le="[+\w.]+")?\})? [-+\w.]+)$/,
     );
 });
 

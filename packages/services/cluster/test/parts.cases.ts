@@ -57,8 +57,8 @@ test("parts: a backup is of one term and has all services, whatever happens at a
         if (event === "error" && mayFail) throw new Error("No answer.");
         return event !== "no copy";
       };
-      const group = { barrier: () => step(), status: () => ({ leader: "a" }) };
-      const groups = new Map(["store", "queues", "coordination"].map((name) => [name, group]));
+      const group = { barrier: () => step(), status: () => ({ leader: "a", voters: ["a"] }) };
+      const groups = new Map(["cluster", "store", "queues", "coordination"].map((name) => [name, group]));
       const call = async (_, method, names) => {
         await step();
         if (method === confirmLeader) return names.map(() => term);
@@ -91,6 +91,7 @@ test("parts: a backup is of one term and has all services, whatever happens at a
         return [...services];
       };
       const parts = {
+        host: { transport: {} },
         clock,
         groups,
         sharding() {},

@@ -141,7 +141,7 @@ test("cancel and retry tell the truth if another call comes first, and leave oth
     await pause(100);
     const [lost, tried] = [await queues.existing("lost").peek(), await queues.existing("tried").poll()];
     await tried.reject({ retryAfterMs: 60_000 });
-    once(/"put".*replies/, busy);
+    once(/"put".*replies/, () => Promise.reject(Object.assign(new Error("failed"), { mayCommit: false })));
     t.deepEqual([await tasks.cancel(lost[0].id), await tasks.cancel(tried.id)], [true, true]);
     t.deepEqual(await Promise.all(calls), ["TaskFailedError true", "TaskCancelledError true"]);
   }));

@@ -66,21 +66,22 @@ test("blocks that arrive before their parent wait for it, and are not requested 
 });
 
 test("overdue blocks are requested again, and given up after the last attempt", (t) => {
-  const { fetcher, next, receive, overdue } = fetcherOf();
+  const { fetcher, next, overdue } = fetcherOf();
   fetcher.setGoal(chain.at(3));
   next(5);
   t.is(fetcher.deadline, 1_005);
-  receive(2);
-  t.deepEqual(overdue(1_004), []);
-  t.deepEqual(overdue(1_005), [1, 3]);
-  t.is(fetcher.deadline, 2_005);
+  fetcher.receive(hashAt(2), hashAt(1), none, 105);
+  t.deepEqual(overdue(1_104), [], "the other blocks may be behind the one that has arrived");
+  t.deepEqual(overdue(1_105), [1, 3]);
+  t.is(fetcher.deadline, 2_105);
   t.is(fetcher.goal, chain.at(3));
-  t.deepEqual(overdue(2_005), []);
+  t.deepEqual(overdue(2_105), []);
   t.is(fetcher.goal, undefined);
   t.is(fetcher.size, 0);
   // Nothing is left of the branch that was given up.
   fetcher.setGoal(chain.at(3));
   t.deepEqual(next(3_000), [1, 2, 3]);
+  t.is(fetcher.deadline, 5_000, "the next attempt has more time");
 });
 
 test("an invalid copy is requested again at once, and after several invalid copies the branch is given up", (t) => {
