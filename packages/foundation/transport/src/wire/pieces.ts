@@ -18,7 +18,8 @@ export const unfinishedBytesMax: number = 32 * 1024 * 1024;
 const pieceHeaderBytes = 2;
 
 export function pieceHeader(slot: number, lengths: readonly number[]): Buffer {
-  const header = Buffer.allocUnsafe(pieceHeaderBytes + 4 * lengths.length);
+  // Browsers bundle this file, but only links with sockets send pieces.
+  const header = globalThis.Buffer.allocUnsafe(pieceHeaderBytes + 4 * lengths.length);
   header[0] = pieceMagic;
   header[1] = slot;
   for (const [i, length] of lengths.entries()) header.writeUInt32LE(length, pieceHeaderBytes + 4 * i);
