@@ -52,8 +52,12 @@ export class LateAnswers {
     this.#roundTripMs = this.#transport.link?.(peer)?.roundTripMs ?? this.#roundTripMs;
     const traffic = this.#trafficOf(peer);
     // A channel keeps its order. So answers to earlier questions are progress, and answers to later ones show a loss.
-    if (now - traffic.answeredAt < Math.max(limitMs, 2 * this.#roundTripMs))
-      return traffic.askedAt <= askedAt;
+    const recentMs = Math.max(limitMs, 2 * this.#roundTripMs);
+    if (now - traffic.answeredAt < recentMs) {
+      if (traffic.askedAt <= askedAt) return true;
+      // But a handler that waits for news lets later questions pass, and its own answer may be arriving now.
+      return now - askedAt < limitMs + recentMs && this.#channel.isTransferring?.(peer) === true;
+    }
     if (this.#channel.isTransferring?.(peer)) traffic.transferredAt = now;
     return (
       now - askedAt < roundTripsPerAnswer * this.#roundTripMs ||

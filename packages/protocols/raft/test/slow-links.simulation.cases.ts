@@ -1,4 +1,4 @@
-import { followLog, openFollowed } from "@coterie/log-engine";
+import { followLog, LogClient, openFollowed } from "@coterie/log-engine";
 import { calmNetwork, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
@@ -142,6 +142,44 @@ for (const network of [link(0.5), { ...link(10, 1_500), openingRoundTrips: 5 }])
     });
     t.true(received("n2", "n1") < 440_000);
   });
+
+test("a listening client gets a large answer once, and still leaves a silent member soon", async (t) => {
+  const [waits, heard] = [[], []];
+  const start = async (host) => {
+    if (host.id === "n2") return new LogClient(host, "g", ["n1"]);
+    const ask = async ([isPoll], _, { timeoutMs }) => {
+      if (!isPoll) return new Uint8Array(1);
+      waits.push(timeoutMs);
+      await new Promise((resolve) => host.clock.wake(host.clock.now() + timeoutMs / 3, resolve));
+      return new Uint8Array(heard.length === 0 ? 2e6 : 1);
+    };
+    return openFollowed(host, createRaft, { group: "g", ...options(["n1"]) }, () => ({ ask, order: ask }));
+  };
+  const world = new World({ seed: 1, nodes: 2, start, network: link(0.5) });
+  await world.runFor(2_000);
+  const next = () => Uint8Array.of(1);
+  world.on("n2", (client) => void client.listen(next, ({ length }) => heard.push(length)));
+  await world.runFor(100);
+  // The answer to this later question overtakes the large one.
+  await world.call("n2", (client) => client.ask(Uint8Array.of(0), { timeoutMs: 1_000 }));
+  await world.until(() => heard.length > 0, 36_000);
+  t.deepEqual([heard, world.node("n2").moves], [[2e6], 0]);
+  await world.runFor(500);
+  t.true(Math.max(...waits) < 1_000, `${waits}`);
+  world.crash("n1");
+  await world.runFor(1_000);
+  t.is(world.node("n2").moves, 1);
+});
+
+test("an import through a follower fills its link in both directions", async (t) => {
+  const { world, begin, terms } = await scene(shared, link(2));
+  const before = terms();
+  const calls = Array.from({ length: 40 }, () => begin("n2", 100_000));
+  await world.runFor(15_000);
+  const share = (calls.filter(({ ms }) => ms > 0).length * 100_000) / (250 * 15_000);
+  t.true(share > 0.85, `${share} of the link`);
+  t.deepEqual(terms(), before);
+});
 
 test("a host warns once when several terms in a row end without a commit", (t) => {
   const said = [];

@@ -52,7 +52,7 @@ export class AskedMembers implements Disposable {
   #ledAt: number;
   #silentSince: number | undefined;
   #moves = 0;
-  /** The timeout of `callCurrent`. */
+  /** How long `callCurrent` waits for a response of which the transport sees nothing. */
   readonly #patience: Patience = new Patience(silenceMs);
 
   /** `question`: a request that any member can answer. With `group`, this node also asks voters that join the group later. */
@@ -249,16 +249,17 @@ export class AskedMembers implements Disposable {
   ): Promise<ForwardResponse> {
     const { clock, transport } = this.#host;
     const [member, began] = [this.current, clock.now()];
-    // The member's handler may choose its wait by the timeout, so the timeout is only as long as the link requires.
-    const timeoutMs = allowingForLinks(transport, [member], this.#patience.ms, 2);
+    // The member's handler may choose its wait by this limit, so it is only as long as the link requires.
+    const limitMs = allowingForLinks(transport, [member], this.#patience.ms, 2);
+    const limits = this.#questionLimits(Number.POSITIVE_INFINITY, limitMs);
     const response = await this.#calls
-      .call(member, method, request, { timeoutMs, signal: this.closed })
+      .call(member, method, request, { ...limits, signal: this.closed })
       .catch((error: unknown) => {
         const { silentMs = Number.POSITIVE_INFINITY } = transport.link?.(member) ?? {};
-        if (error instanceof CallTimeoutError && silentMs < timeoutMs / 2) this.#patience.expired();
+        if (error instanceof CallTimeoutError && silentMs < limitMs / 2) this.#patience.expired();
         throw error;
       });
-    this.#patience.succeeded((clock.now() - began) / 2);
+    this.#patience.succeeded(Math.min(clock.now() - began, limitMs) / 2);
     if (response.refusal) throw new Error(response.refusal.message);
     return response;
   }

@@ -20,6 +20,9 @@ const sampling = 16;
 /** The default timeout of a call with `silenceMs`. */
 const progressingMsMax = 600_000;
 
+/** Once a silence was excused, it is checked again after this share of `silenceMs`. */
+const recheckShare = 1 / 8;
+
 export interface CallOptions extends Wait {
   /** The W3C trace context (`traceparent`) for the handler. */
   readonly trace?: string;
@@ -31,7 +34,8 @@ export interface CallOptions extends Wait {
   readonly retryMs?: number;
   /**
    * Gives up after this time without a response, unless a slow link still carries the call or its response. `timeoutMs` then
-   * defaults to ten minutes. Default: only `timeoutMs` counts.
+   * defaults to ten minutes. If it is `Infinity`, the handler's deadline follows from `silenceMs`. Default: only
+   * `timeoutMs` counts.
    */
   readonly silenceMs?: number;
 }
@@ -121,7 +125,7 @@ export class Calls {
       incarnation: this.#incarnation,
       id: this.#waiting.nextId(),
       method: methodId(method.name),
-      timeoutMs: onTheWire(waitMs),
+      timeoutMs: onTheWire(waitMs === Number.POSITIVE_INFINITY ? (options?.silenceMs ?? waitMs) : waitMs),
       trace: options?.trace ?? "",
       code: "",
       message: "",
@@ -220,7 +224,7 @@ export class Calls {
     const expired: Call[] = [];
     const repeated: Call[] = [];
     for (const call of this.#waiting) {
-      if (call.deadline <= now || this.#isOverdue(call.to, call.silence, now)) expired.push(call);
+      if (call.deadline <= now || this.#isOverdue(call.to, call.silence, now, recheckShare)) expired.push(call);
       else {
         if (this.#isOverdue(call.to, call.retry, now)) repeated.push(call);
         next = Math.min(next, dueAt(call));
@@ -238,9 +242,9 @@ export class Calls {
     if (next < Number.POSITIVE_INFINITY) this.#armSweep(Math.max(next, now + sweepMs));
   }
 
-  #isOverdue(to: NodeId, check: Check | undefined, now: number): boolean {
+  #isOverdue(to: NodeId, check: Check | undefined, now: number, share: number = 1): boolean {
     if (check === undefined || now < check.at) return false;
-    check.at = now + check.everyMs;
+    check.at = now + share * check.everyMs;
     return !this.#late.mayArrive(to, check.sentAt, check.everyMs, now);
   }
 }
