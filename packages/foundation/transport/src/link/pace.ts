@@ -147,7 +147,11 @@ export class Pace {
     const period = Math.floor((now + this.#wallOffsetMs) / periodMs);
     const isNewPeriod = period !== this.#period;
     this.#period = period;
+    const formerSpanMs = this.#spanMs;
     const bareMs = this.#roundTrip.add(ms, isNewPeriod);
+    // A long queue was taken for distance. The window of that time would build the same queue again.
+    if (formerSpanMs > this.#spanMs + growth * queueMs)
+      this.#bytes = Math.max(windowBytesMin, (this.#bytes * this.#spanMs) / formerSpanMs);
     this.#trustedMs = Math.min(bareMs, isNewPeriod ? 2 * this.#trustedMs + queueMs / 4 : this.#trustedMs);
     // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
     if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;

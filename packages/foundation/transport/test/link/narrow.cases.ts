@@ -2,6 +2,7 @@
 import test from "ava";
 import { bytesCodec, jsonCodec } from "../../src/codecs.ts";
 import { LinkKind } from "../../src/gen/link.ts";
+import { Window } from "../../src/link/window.ts";
 import { createPusher } from "../../src/pipeline/pusher.ts";
 import { createWorker } from "../../src/pipeline/worker.ts";
 import { NarrowSockets } from "../support/narrow-sockets.ts";
@@ -94,6 +95,31 @@ test("a link that suddenly becomes slow keeps its connection, and both ends see 
   await sockets.run(30_000, watch, 50);
   t.true(silentMs <= 300, `${silentMs} ms`);
   t.is(a.wires().length, 1);
+});
+
+test("a window that a long queue has inflated shrinks as soon as the round trip is short again", (t) => {
+  const window = new Window({ bytes: 4 << 20, frames: 1_000 });
+  const exchange = (bytes, sentAt, answeredAt) => {
+    window.sent(bytes, sentAt);
+    window.asked(sentAt);
+    window.answered(answeredAt);
+    return window.pace.windowBytes;
+  };
+  t.true(exchange(900_000, 0, 15_000) > 900_000);
+  for (let at = 1_000; at < 15_000; at += 1_000) exchange(100, at, 15_000);
+  t.true(exchange(100, 15_000, 15_050) < 30_000);
+});
+
+test("after a connection has broken with data in flight, the kernel gives the next one the time for that data", async (t) => {
+  const { sockets, a, flood } = pair({ mbit: 100 });
+  await sockets.run(500, flood);
+  a.wires()[0].cut();
+  await sockets.run(2_000, undefined, 20);
+  await sockets.run(2_000, undefined, 100);
+  a.wires()[1].cut();
+  await sockets.run(500, undefined, 100);
+  const [first, afterData, afterRest] = a.wires().map(({ stalledMs }) => stalledMs);
+  t.deepEqual([first, afterData > 5_000, afterRest], [0, true, 0]);
 });
 
 test("a peer without pieces gets a large message whole, and the time for it", async (t) => {

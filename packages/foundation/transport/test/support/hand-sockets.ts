@@ -121,7 +121,7 @@ export class HandSockets {
     return router;
   }
 
-  #connect(owner, address, { routingId, serverKey }, user) {
+  #connect(owner, address, { routingId, serverKey, stalledMs }, user) {
     if (this.shortage) throw this.shortage;
     const route = routingId ?? `\0${this.wires.length}`;
     const router = this.#routers.get(address);
@@ -131,6 +131,7 @@ export class HandSockets {
         address,
         route,
         serverKey,
+        stalledMs,
         user,
         router,
         keepsTexts: this.keepsTexts,
