@@ -19,7 +19,8 @@ const localRoundTripMs = 2;
 const cautiousBytes = 65_536;
 /** Data is arriving if the rate over at least `arrivalMs` is at least this high. Heartbeats alone stay below it. */
 const arrivingBytesPerMs = 16;
-const arrivalMs = 250;
+/** TLS hands over 16 KB at a time. At 0.5 Mbit/s, a shorter interval may contain no record. */
+const arrivalMs = 750;
 /** With fewer bytes in its queues, a link does not delay messages. */
 const backlogBytes = 16_384;
 /** For how many timeouts data explains a silence. Without heartbeats between the hosts, it may be hiding a failed group. */
@@ -38,6 +39,8 @@ interface Peer {
   older: Sample;
   /** When the last heartbeat of the peer's host arrived. */
   beatAt: number | undefined;
+  /** For how long heartbeats had then been arriving without a gap. */
+  steadyMs: number;
 }
 
 /**
@@ -83,9 +86,15 @@ export class Links {
     return Math.ceil(((this.status(peer, now)?.bytesPerSecond ?? Number.POSITIVE_INFINITY) * ms) / 1_000);
   }
 
-  /** Called for each heartbeat of a host with many groups. It shows that urgent messages get through. */
-  beatArrived(peer: NodeId, now: number): void {
-    this.#peer(peer, now).beatAt = now;
+  /**
+   * Called for each heartbeat of a host with many groups. A steady series shows that urgent messages get through. A single one
+   * may have waited between the data.
+   */
+  beatArrived(id: NodeId, now: number, gapMsMax: number): void {
+    const peer = this.#peer(id, now);
+    const gapMs = now - (peer.beatAt ?? now);
+    peer.steadyMs = gapMs > gapMsMax ? 0 : peer.steadyMs + gapMs;
+    peer.beatAt = now;
   }
 
   /**
@@ -105,14 +114,15 @@ export class Links {
   ): boolean {
     const timeoutMs = this.timeoutMs(peer, msMin, now);
     if (waitedMs < timeoutMs) return false;
-    const { latest, older, beatAt } = this.#peer(peer, now);
+    const { latest, older, beatAt, steadyMs } = this.#peer(peer, now);
     const { status } = latest;
     const mayHideFailure = awaited !== "data" && beatAt === undefined;
     if (!status || waitedMs >= timeoutMs * excusedTimeouts[mayHideFailure ? "uncertain" : "certain"])
       return true;
     const silentMs = status.silentMs + now - latest.at;
     if (awaited !== "heartbeat" && status.queuedBytes >= backlogBytes && silentMs < timeoutMs) return false;
-    if (awaited !== "data" && beatAt !== undefined && now - beatAt < msMin / 2) return true;
+    const isBeating = beatAt !== undefined && now - beatAt < msMin / 2 && steadyMs >= msMin / 2;
+    if (awaited !== "data" && isBeating) return true;
     const bytes = status.receivedBytes - (older.status?.receivedBytes ?? 0);
     return silentMs >= msMin / 2 || bytes <= arrivingBytesPerMs * (latest.at - older.at);
   }
@@ -123,7 +133,7 @@ export class Links {
     const latest = { at: now, status: this.#transport.link?.(id) };
     if (peer === undefined) {
       if (this.#peers.size >= peersMax) this.#peers.clear();
-      peer = { latest, newer: latest, older: latest, beatAt: undefined };
+      peer = { latest, newer: latest, older: latest, beatAt: undefined, steadyMs: 0 };
       this.#peers.set(id, peer);
     }
     peer.latest = latest;

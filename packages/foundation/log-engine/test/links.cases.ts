@@ -19,12 +19,12 @@ test("timeouts follow the round trip, and windows and messages follow the rate",
 
 test("data explains a silence only while it moves, and not once the heartbeats of the host get through", (t) => {
   /** After how many seconds a heartbeat, a response and data are overdue. */
-  const waits = (statusAt, beatsUntil = -1) =>
+  const waits = (statusAt, beatsUntil = -1, beatsEveryMs = 100) =>
     ["heartbeat", "response", "data"].map((awaited) => {
       let now = 0;
       const links = new Links({ link: () => ({ ...idle, ...statusAt(now) }) });
       for (; !links.isOverdue(awaited, "a", now, 1_000, now); now += 100)
-        if (now <= beatsUntil) links.beatArrived("a", now);
+        if (now <= beatsUntil && now % beatsEveryMs === 0) links.beatArrived("a", now, 500);
       return now / 1_000;
     });
   const arriving = (now) => ({ receivedBytes: 50 * now });
@@ -34,6 +34,9 @@ test("data explains a silence only while it moves, and not once the heartbeats o
   t.deepEqual(waits(arriving), [5, 5, 30]);
   t.deepEqual(waits(arriving, 0), [30, 30, 30]);
   t.deepEqual(waits(arriving, 1e6), [1, 1, 30]);
+  t.deepEqual(waits(arriving, 1e6, 3_000), [30, 30, 30], "single heartbeats between the data");
+  const records = (now) => ({ receivedBytes: 16_384 * Math.floor(now / 450), silentMs: now % 450 });
+  t.deepEqual(waits(records, 0), [30, 30, 30]);
   t.deepEqual(waits(leaving), [1, 5, 30]);
   t.deepEqual(waits(trickling), [1, 1, 1]);
   t.deepEqual(waits(failed), [1, 1, 1]);

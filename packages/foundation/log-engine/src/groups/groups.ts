@@ -149,7 +149,7 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
     this.#control = new SharedChannel({
       errors,
       channel: channels.control,
-      beatArrived: (from) => links.beatArrived(from, clock.now()),
+      beatArrived: (from) => links.beatArrived(from, clock.now(), intervalMs + timeoutMs / 4),
       epoch,
       weigh: parts.weigh,
       unknown,

@@ -224,7 +224,8 @@ export class Calls {
     const expired: Call[] = [];
     const repeated: Call[] = [];
     for (const call of this.#waiting) {
-      if (call.deadline <= now || this.#isOverdue(call.to, call.silence, now, recheckShare)) expired.push(call);
+      if (call.deadline <= now || this.#isOverdue(call.to, call.silence, now, recheckShare))
+        expired.push(call);
       else {
         if (this.#isOverdue(call.to, call.retry, now)) repeated.push(call);
         next = Math.min(next, dueAt(call));
