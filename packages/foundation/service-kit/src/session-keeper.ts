@@ -62,6 +62,8 @@ export class SessionKeeper<Command, Result, Renewal> {
   #session: number | undefined;
   /** When the latest renewal was sent. */
   #renewedAt = Number.NEGATIVE_INFINITY;
+  /** Whether the last renewal took much of the lease. Twice as many renewals then leave more time for each. */
+  #isSlow = false;
   #isStarted = false;
   /** Whether `start` was called since the latest scheduled renewal. */
   #wasUsed = false;
@@ -138,7 +140,8 @@ export class SessionKeeper<Command, Result, Renewal> {
   #keep(): void {
     const { clock, leaseMs } = this.#options;
     this.#isStarted = true;
-    this.#cancelRenewal = clock.wake(nextInstant(clock.now(), leaseMs / renewals), () => this.#onDue());
+    const everyMs = leaseMs / renewals / (this.#isSlow ? 2 : 1);
+    this.#cancelRenewal = clock.wake(nextInstant(clock.now(), everyMs), () => this.#onDue());
     void (this.#session === undefined ? this.#open() : this.#renew(this.#session));
   }
 
@@ -188,6 +191,7 @@ export class SessionKeeper<Command, Result, Renewal> {
     this.#renewedAt = askedAt;
     try {
       const renewal = commands.renewed(await log.propose(command, { timeoutMs: leaseMs }));
+      this.#isSlow = clock.now() - askedAt > leaseMs / renewals;
       if (renewal === undefined) this.end(session);
       else if (session === this.#session) {
         this.#lease.extend(askedAt);

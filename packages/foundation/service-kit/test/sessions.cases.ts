@@ -217,3 +217,12 @@ test("a request is sent once in each session, and again if it has failed", async
   requests.repeat();
   t.is(sent.length, 3);
 });
+
+test("slow renewals are sent more often, so the lease survives those that take 70 % of it", async (t) => {
+  let delayMs = 0;
+  const propose = () => new Promise((resolve) => clock.wake(clock.now() + delayMs, () => resolve(1)));
+  const { keeper, clock, events } = new Group({ log: { propose } });
+  keeper.start();
+  for (delayMs of [400, 630]) await clock.pass(3_000);
+  t.deepEqual([keeper.isAlive, events.includes("lapsed")], [true, false]);
+});

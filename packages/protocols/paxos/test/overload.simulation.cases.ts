@@ -1,3 +1,4 @@
+import { SendWindow } from "@coterie/log-engine";
 import { createRaft } from "@coterie/raft";
 import { calmNetwork } from "@coterie/simulation";
 import test from "ava";
@@ -79,3 +80,42 @@ for (const [what, happen] of Object.entries({
     await group.world.runFor(1_500);
     t.true(calls.every(({ value }) => value));
   });
+
+const change = ({ world }, link) => world.network.remodel(world.ids, { ...calmNetwork, ...linkOf(link) });
+
+test("a light load on a fast link earns no window that blocks the link once it is narrow", async (t) => {
+  const group = await loadedGroup(createRaft, { rttMs: 0.2 });
+  const { world, leader, begin, steadily } = group;
+  const write = (node) => node.propose(work(10_000));
+  await steadily([leader], 20, 500, write);
+  change(group, { mbit: 0.5 });
+  const calls = many(200, () => begin(leader, write));
+  await steadily([leader], 30, 7_000, write);
+  const later = await steadily([leader], 30, 3_000, write);
+  await world.runFor(3_000);
+  t.is(calls.filter(({ error }) => error?.mayCommit).length, 0);
+  t.true(later.filter(({ value }) => value).length >= 10);
+});
+
+test("a window accepts a base latency above a second once the round trips explain it", (t) => {
+  let [now, distanceMs] = [0, 0];
+  const window = new SendWindow(() => distanceMs);
+  const baseAfter = (ms) => {
+    const flight = window.send(1_000, now);
+    now += ms;
+    window.complete(flight, now);
+    return window.baseMs;
+  };
+  t.deepEqual([20, 2_100, 2_100].map(baseAfter), [20, 1_000, 1_000]);
+  distanceMs = 2_000;
+  t.is(baseAfter(2_100), 2_000);
+});
+
+test("on a long link, old commands give way to younger ones before the rate is known", async (t) => {
+  const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
+  const calls = await steadily([follower], 12, 14_000, (node) => node.propose(work(50_000)));
+  await world.runFor(10_000);
+  // The last commands have no younger ones behind them.
+  const { length } = calls.slice(0, 100).filter(({ error }) => error?.mayCommit);
+  t.true(length <= 3, `${length} commands were sent too late`);
+});

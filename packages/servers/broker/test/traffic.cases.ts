@@ -1,10 +1,12 @@
 // What a node does at its limits, and while its log or its clients are slow.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { calmNetwork } from "@coterie/simulation";
 import test from "ava";
 import rhea from "rhea";
 import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { importDefinitions } from "../src/management/import.ts";
+import { publish, startBrokers, VirtualClient } from "./clients.ts";
 import { declare, operation, subscribe } from "./harness.ts";
 import { HeldNode } from "./held-node.ts";
 
@@ -464,4 +466,18 @@ test("a full node reads on from consumers of every protocol, and a publisher wai
   t.true(amqp.socket.isPaused());
   await node.settle();
   t.false(amqp.socket.isPaused());
+});
+
+test("a publisher that sends more than the links can carry is slowed down, and loses nothing", async (t) => {
+  const world = await startBrokers(3);
+  const client = await VirtualClient.open(world);
+  await client.send([1, "confirm.select", { noWait: false }]);
+  world.network.remodel(world.ids, { ...calmNetwork, bytesPerMs: 125 });
+  const heard = await client.send(...Array.from({ length: 200 }, () => publish("x".repeat(10_000))));
+  t.true(client.isPaused);
+  await world.runFor(25_000);
+  heard.push(...(await client.send()));
+  t.deepEqual([...new Set(heard)], ["basic.ack"]);
+  t.deepEqual([client.isPaused, client.socket.destroyed], [false, false]);
+  t.is(world.node("n1").messages("q", { limit: 1_000 }).length, 200);
 });

@@ -1,6 +1,6 @@
 // How a server ends connections, and what it leaves behind, in virtual time.
 import { createRaft } from "@coterie/raft";
-import { World } from "@coterie/simulation";
+import { calmNetwork, World } from "@coterie/simulation";
 import test from "ava";
 import { MemorySocket } from "../simulation/memory-socket.ts";
 import { code, op } from "../src/core/codes.ts";
@@ -153,4 +153,21 @@ test("a server that is opened again on the same host does not repeat the name of
   await first.server[Symbol.asyncDispose]();
   const second = await HeldServer.start({}, {}, { random: first.host.random });
   t.not(second.server.newName(), name);
+});
+
+test("a client that writes more than the links can carry gets slower replies, and keeps its connection", async (t) => {
+  const world = await open(3);
+  const { socket, frames, call } = await connect(world, "n1", { timeoutMs: 6_000 });
+  await call(op.create, creating("/a"));
+  world.network.remodel(world.ids, { ...calmNetwork, bytesPerMs: 125 });
+  const record = setting("/a", "x".repeat(10_000)).finish();
+  const since = world.now;
+  world.on("n1", () => {
+    for (let xid = 1; xid <= 150; xid++)
+      socket.sendFrame(new JuteWriter().int(xid).int(op.setData).raw(record).finish());
+  });
+  await world.until(() => frames.length === 150 || socket.destroyed, 30_000);
+  const codes = frames.map((reply) => [reply.int(), reply.long(), reply.int()][2]);
+  t.deepEqual([codes, socket.destroyed], [Array(150).fill(code.ok), false]);
+  t.true(world.now - since > 10_000, "the burst has outlasted the session's timeout");
 });

@@ -1,5 +1,7 @@
 import { createMembership } from "@coterie/gossip";
 import { sleep } from "@coterie/host";
+import { defineWorkflow } from "@coterie/objects/workflows";
+import { answerSafely } from "@coterie/service-kit/http-api";
 import { simulatedDialer } from "@coterie/service-kit/testing";
 import { calmNetwork, World } from "@coterie/simulation";
 import { Replica } from "@coterie/state-machine";
@@ -116,3 +118,70 @@ for (const [limit, service, id] of [
     t.deepEqual([app.lock.signal.aborted, app.lease.lost.aborted, attempts], [false, false, [1, 1]]);
     t.true(seen.used >= 0.8 && seen.afterMs < 1_000 && seen.errors.BusyError > 0);
   });
+
+/** Opens a service on one node, and then limits the links between the voters. */
+async function narrowed(id, mbit, openService) {
+  const nodes = [...new Set([...founders, id])];
+  const world = new World({ seed: 1, nodes, start: (host) => open(host, {}) });
+  const service = await world.call(id, openService);
+  world.network.remodel(founders, { ...calmNetwork, ...linkOf({ mbit }) });
+  return { service, ...callersOf(world) };
+}
+
+const all = (length, act) => Promise.all(Array.from({ length }, (_, i) => act(i)));
+
+test.serial("50,000 puts at once are not refused if they can end in time", async (t) => {
+  const { world, service: store } = await narrowed("a", 5, (cluster) => cluster.store());
+  const since = world.now;
+  await world.call("a", () => all(50_000, (i) => store.put(`${i}`, "x")));
+  t.true(world.now - since > 7_000, "the puts have needed most of their time");
+});
+
+test.serial("puts of a queue wait beyond the default timeout, unless they have their own", async (t) => {
+  const openQueue = async (cluster) => (await cluster.queues()).open("jobs");
+  const { world, begin, service: queue } = await narrowed("a", 10, openQueue);
+  const patient = begin("a", () => all(1_800, () => queue.put(value)));
+  await world.runFor(6_000);
+  const hurried = begin("a", () => queue.put("x", { timeoutMs: 2_000 }));
+  await world.until(() => patient.ms, 60_000);
+  t.is(patient.error, undefined);
+  t.like(hurried.error, { name: "BusyError", mayCommit: false });
+  t.true(patient.ms > 10_000 && hurried.ms < 100);
+});
+
+test.serial("a node without a vote gets refusals, which HTTP answers with 503, and recovers", async (t) => {
+  const { service: store, ...group } = await narrowed("d", 2, (cluster) => cluster.store());
+  let refusal = null;
+  const seen = await burst({ ...group, renew: async () => true }, ["d"], capacity, () =>
+    store.put("key", value).catch((error) => Promise.reject((refusal = error))),
+  );
+  t.false(group.world.node("a").status().groups.store.voters.includes("d"));
+  t.true(seen.used >= 0.8 && seen.afterMs < 1_000 && seen.errors.BusyError > 0, JSON.stringify(seen));
+  t.like(refusal, { name: "BusyError", mayCommit: false });
+  const answer = await answerSafely("PUT", Promise.reject(refusal));
+  t.like(answer, { status: 503, headers: { "retry-after": "1" } });
+});
+
+test.serial("the steps of a workflow run once while the store refuses writes", async (t) => {
+  const steps = [];
+  const { service, ...group } = await narrowed("a", 2, async (cluster) => {
+    const step = (i) => sleep(cluster.host.clock, 500).then(() => steps.push(i));
+    const flow = defineWorkflow({
+      async run(run) {
+        for (let i = 0; i < 8; i++) await run.step(`step ${i}`, () => step(i));
+      },
+    });
+    await (await cluster.objects({ flow })).get("flow", "1").start();
+    return cluster.store();
+  });
+  let refusedCommits = 0;
+  const txn = service.txn.bind(service);
+  service.txn = (...given) =>
+    txn(...given).catch((error) => {
+      if (error.name === "BusyError") refusedCommits++;
+      throw error;
+    });
+  await group.steadily(["a"], 5 * capacity, 20_000, () => service.put("key", value));
+  t.deepEqual(steps, [0, 1, 2, 3, 4, 5, 6, 7]);
+  t.true(refusedCommits > 0);
+});

@@ -1,6 +1,7 @@
 import { type Cancel, type Clock, type WaitFailures, Waiting } from "@coterie/host";
 import type { LoggedCommand, Outcome, Urgency } from "@coterie/state-machine";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
+import { linksOf } from "../links.ts";
 import { Checks, type ProposeOptions } from "../options.ts";
 import { Backlog, type BacklogCall, costOfCall } from "../overload/backlog.ts";
 import { type Flight, SendWindow } from "../overload/send-window.ts";
@@ -39,7 +40,7 @@ export class Proposer<Result> {
   readonly #parts: ProposerParts | undefined;
   readonly #checks: Checks;
   readonly #waiting: Waiting<Outcome<Result>>;
-  readonly #window: SendWindow = new SendWindow();
+  readonly #window: SendWindow = new SendWindow(() => this.#distanceMs());
   readonly #backlog: Backlog<Proposal>;
   /** By the core's id. */
   readonly #sent: Map<number, Proposal> = new Map();
@@ -141,6 +142,14 @@ export class Proposer<Result> {
     // A client needs a session even for its acknowledgements.
     if (logged.kind === "open") return "first";
     return logged.kind === "close" ? "in-order" : this.#parts?.urgencyOf(logged.command);
+  }
+
+  /** A forwarded command takes two round trips. This member knows only the first one. */
+  #distanceMs(): number {
+    const { leader } = this.#core.inspection;
+    const { id, transport } = this.#opened.host;
+    if (leader === null || leader === id) return 0;
+    return 2 * linksOf(transport).roundTripMs(leader, this.#clock.now());
   }
 
   #send(proposal: Proposal, now: number): void {

@@ -16,6 +16,10 @@ const shortMs = 400;
 const keptMs = 2_000;
 /** Without a window, calls also queue after their start. During overload, they may do so for this long. */
 const unseenMs = 1_000;
+/** A call in a full window takes about this many times the latency without a queue. */
+const fullWindowFactor = 2.5;
+/** A line is long if it can fill the window this many times. */
+const longLineWindows = 2;
 
 export interface BacklogCall {
   readonly cost: number;
@@ -49,6 +53,9 @@ export class Backlog<Call extends BacklogCall> {
   #rest: Iterator<Call, undefined> | undefined;
   #first: Call | undefined;
   #cost = 0;
+  /** When the youngest call has arrived, and when it expires. */
+  #addedAt = 0;
+  #addedUntil = 0;
   #reviewedAt = Number.NEGATIVE_INFINITY;
   #missedAt = Number.NEGATIVE_INFINITY;
   #missedCost = 0;
@@ -108,6 +115,8 @@ export class Backlog<Call extends BacklogCall> {
   add(call: Call): void {
     this.#line.add(call);
     this.#cost += call.cost;
+    this.#addedAt = call.since;
+    this.#addedUntil = call.since + call.timeoutMs;
   }
 
   /** Returns whether the call was waiting. */
@@ -149,12 +158,27 @@ export class Backlog<Call extends BacklogCall> {
       const call = this.#first;
       if (!fits(call)) return;
       this.delete(call);
-      if (perMs === undefined || this.#isInTime(call, running() / perMs, now)) start(call);
+      const runningMs =
+        perMs === undefined ? fullWindowFactor * (this.#parts.baseMs?.() ?? 0) : running() / perMs;
+      const mayStart =
+        perMs === undefined ? !this.#givesWay(call, runningMs, now) : this.#isInTime(call, runningMs, now);
+      if (mayStart) start(call);
       else {
         this.#miss(call.cost, call.timeoutMs, now);
-        this.#parts.refuse(call, reasonOf(now - call.since + running() / perMs));
+        this.#parts.refuse(call, reasonOf(now - call.since + runningMs));
       }
     }
+  }
+
+  /**
+   * On a long link, it takes as long as a timeout to measure the rate. Until then, a call that would probably end too late gives
+   * way to a long line with much younger calls. The calls of a single burst have the same age, so they all get their chance.
+   */
+  #givesWay({ since, timeoutMs, cost }: Call, runningMs: number, now: number): boolean {
+    const endsAt = now + runningMs;
+    if (since + timeoutMs >= endsAt || this.#addedUntil < endsAt) return false;
+    if (this.#addedAt < since + timeoutMs / 4) return false;
+    return runningMs > 0 && this.#cost > longLineWindows * (this.#parts.running() + cost);
   }
 
   #isInTime(call: Call, runningMs: number, now: number): boolean {

@@ -1,4 +1,4 @@
-/** Commands may queue for this long on their way, in addition to twice the base latency. */
+/** Commands may queue for this long on their way, in addition to up to twice the base latency. */
 const queueMs = 500;
 /** The size before any measurement. A link of 0.5 Mbit/s carries it in two seconds. */
 const firstSize = 131_072;
@@ -11,6 +11,7 @@ const memoryMs = 10_000;
 const sharedBaseMsMax = 1_000;
 /** A sender may always have this share of the group's work on the way, so that no member starves. */
 const shareMin = 1 / 8;
+/** The size stays within this multiple of a load that was really carried, because a fast link may become slow at any moment. */
 const growthMax = 32;
 
 /** Commands that were sent nearly at once. */
@@ -37,6 +38,7 @@ export interface Flight {
  * bottleneck may be a link, a disk or a CPU. Each command scales the load that it was sent with by target / latency.
  */
 export class SendWindow {
+  readonly #distanceMs: () => number;
   #size: number = firstSize;
   #sizedAt = Number.NEGATIVE_INFINITY;
   #cost = 0;
@@ -50,6 +52,11 @@ export class SendWindow {
   #baseLoad = 0;
   /** The first in a row of similarly late commands. */
   #late: { readonly endedAt: number; readonly tookMs: number; readonly load: number } | undefined;
+
+  /** `distanceMs` returns the latency that the round trips of the links can explain. */
+  constructor(distanceMs: () => number = () => 0) {
+    this.#distanceMs = distanceMs;
+  }
 
   /** The cost of the commands on the way. */
   get cost(): number {
@@ -106,17 +113,21 @@ export class SendWindow {
     this.passed(flight.cost);
     if (this.#baseMs === undefined || tookMs < 0.8 * this.#baseMs) this.#setBase(tookMs, load);
     else if (tookMs < this.#baseMs) this.#setBase(tookMs, Math.min(load, this.#baseLoad));
+    // The links report a longer round trip only seconds after the first late command.
+    else if (this.#baseMs === sharedBaseMsMax && this.#distanceMs() > sharedBaseMsMax)
+      this.#setBase(Math.min(tookMs, this.#distanceMs()), load);
     else if (tookMs > this.#targetMs) this.#reviewBase(flight, tookMs, load);
     this.#lastTookMs = tookMs;
     const share = shareMin * (this.#passedCost - flight.passedCost);
-    const scale = this.#targetMs / tookMs;
+    const scale = Math.min(growthMax, this.#targetMs / tookMs);
     if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * scale + flight.cost, now);
     this.#size = Math.min(this.#size, Math.max(load, share) * Math.min(scale, 0.7));
     this.#sizedAt = now;
   }
 
+  /** A long way gets a shorter queue in proportion, because leases and timeouts do not grow with it. */
   get #targetMs(): number {
-    return queueMs + 2 * this.baseMs;
+    return queueMs + Math.max(1.75 * this.baseMs, 2 * Math.min(this.baseMs, sharedBaseMsMax));
   }
 
   #setBase(ms: number, load: number): void {
@@ -150,7 +161,8 @@ export class SendWindow {
     if (!isFew && !hasJumped && !hasLasted) return;
     const isBeyondContest = load <= smallCost && tookMs > 3 * sharedBaseMsMax;
     const wantedMs = isFew || hasJumped ? tookMs : (1.5 * tookMs - queueMs) / 2;
-    const baseMs = isBeyondContest ? wantedMs : Math.min(wantedMs, sharedBaseMsMax);
+    const baseMsMax = Math.max(sharedBaseMsMax, this.#distanceMs());
+    const baseMs = isBeyondContest ? wantedMs : Math.min(wantedMs, baseMsMax);
     if (baseMs <= this.baseMs) return;
     this.#setBase(baseMs, load);
     this.#size = Math.max(this.#size, this.#late.load);

@@ -23,6 +23,10 @@ const reviewMs = 250;
 const tolerance = 1.25;
 /** How long the queue counts as overloaded after it has refused an item. */
 const memoryMs = 2_000;
+/** An overload is heavy once the refused new items amount to this much time of work. */
+const heavyMs = 2_000;
+/** The share of its time for which an item may wait during a heavy overload. */
+const heavyShares = { new: 0.1, waiting: 0.2 } as const;
 
 /** A queue that measures how fast it drains, and refuses the items that would miss their deadlines. */
 export class DeadlineQueue<Item> {
@@ -37,6 +41,10 @@ export class DeadlineQueue<Item> {
   #measuredAt = 0;
   #reviewedAt = 0;
   #refusedAt: number = Number.NEGATIVE_INFINITY;
+  /** The cost of the new items that this overload has refused. */
+  #refusedCost = 0;
+  /** The longest time that was not enough for one of them. Clearly more patient items may wait as usual. */
+  #refusedTimeMs = 0;
 
   constructor(owner: QueueOwner<Item>) {
     this.#owner = owner;
@@ -48,8 +56,13 @@ export class DeadlineQueue<Item> {
     else {
       // In a lasting overload, all items would otherwise end just at their deadlines.
       const caution = now - this.#refusedAt < memoryMs ? 2 : 1;
-      if (this.#isLate(caution * this.cost + cost, deadline, now))
-        return void this.#refuse(item, this.cost + cost, now);
+      const isLate = this.#isLate(caution * this.cost + cost, deadline, now);
+      if (isLate || this.#waitsTooLong(this.cost / heavyShares.new, deadline, now)) {
+        this.#refuse(item, this.cost + cost, now);
+        this.#refusedCost += cost;
+        if (isLate) this.#refusedTimeMs = Math.max(this.#refusedTimeMs, deadline - now);
+        return undefined;
+      }
     }
     const place: Place<Item> = { item, deadline, cost, previous: this.#last, next: undefined };
     if (this.#last) this.#last.next = place;
@@ -57,6 +70,12 @@ export class DeadlineQueue<Item> {
     this.#last = place;
     this.cost += cost;
     return place;
+  }
+
+  /** In a heavy overload, a long queue would leave its items no time for the rest of their way, and delay the recovery. */
+  #waitsTooLong(cost: number, deadline: number, now: number): boolean {
+    if (now - this.#refusedAt >= memoryMs || deadline - now > 1.5 * this.#refusedTimeMs) return false;
+    return this.#refusedCost > heavyMs * this.#rate.perMs! && this.#isLate(cost, deadline, now);
   }
 
   #begin(now: number): void {
@@ -92,7 +111,10 @@ export class DeadlineQueue<Item> {
     this.#reviewedAt = now;
     let ahead = 0;
     for (let place = this.first; place; place = place.next)
-      if (this.#isLate(ahead / tolerance + place.cost, place.deadline, now)) {
+      if (
+        this.#isLate(ahead / tolerance + place.cost, place.deadline, now) ||
+        this.#waitsTooLong(ahead / heavyShares.waiting, place.deadline, now)
+      ) {
         this.remove(place);
         this.#refuse(place.item, ahead + place.cost, now);
       } else ahead += place.cost;
@@ -107,6 +129,7 @@ export class DeadlineQueue<Item> {
   }
 
   #refuse(item: Item, cost: number, now: number): void {
+    if (now - this.#refusedAt >= memoryMs) this.#refusedCost = this.#refusedTimeMs = 0;
     this.#refusedAt = now;
     this.#owner.refuse(item, Math.round(this.#neededMs(cost)));
   }
