@@ -126,7 +126,8 @@ for (const [limit, options, perSecond, timeoutMs, call] of [
     const refused = named("BusyError", later);
     t.true(named("done", later).length > 0.9 * 10 * perSecond);
     t.is(named("TimeoutError", later).length, 0);
-    if (limit === "the uplink") t.true(longest(later) < timeoutMs / 3, "a lasting overload has a short queue");
+    if (limit === "the uplink")
+      t.true(longest(later) < timeoutMs / 3, "a lasting overload has a short queue");
     t.true(longest(refused) < 800 && longest(renewals) < 800);
     t.true(refused.every(({ mayCommit }) => mayCommit === false));
     t.false(written.some((id) => calls[id].name === "BusyError"));

@@ -153,7 +153,10 @@ test.serial("a node without a vote gets refusals, which HTTP answers with 503, a
   const { service: store, ...group } = await narrowed("d", 2, (cluster) => cluster.store());
   let refusal = null;
   const seen = await burst({ ...group, renew: async () => true }, ["d"], capacity, () =>
-    store.put("key", value).catch((error) => Promise.reject((refusal = error))),
+    store.put("key", value).catch((error) => {
+      refusal = error;
+      throw error;
+    }),
   );
   t.false(group.world.node("a").status().groups.store.voters.includes("d"));
   t.true(seen.used >= 0.8 && seen.afterMs < 1_000 && seen.errors.BusyError > 0, JSON.stringify(seen));
