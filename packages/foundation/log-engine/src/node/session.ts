@@ -134,9 +134,9 @@ export class Session<Command, Result> {
     return Math.max(0, deadline - clock.now());
   }
 
-  /** Whether commands wait for earlier ones. No command of this session can overtake them. */
-  get isHolding(): boolean {
-    return this.#backlog.size > 0;
+  /** Whether commands wait for earlier ones. No command of the session can overtake them. */
+  static isHolding<Command, Result>(session: Session<Command, Result>): boolean {
+    return session.#backlog.size > 0;
   }
 
   /** The number of the latest command, for `retry`. */

@@ -121,7 +121,8 @@ export class RemoteLog<Command, Result, Query, Answer> {
       });
     }
     const urgency = this.#options.urgencyOf?.(command);
-    if (urgency === "first" && this.#session?.isHolding) return this.#overtake(command, options);
+    if (urgency === "first" && this.#session && Session.isHolding(this.#session))
+      return this.#overtake(command, options);
     const deadline = new Deadline(this.link.clock, { signal, timeoutMs }, this.#options.timeoutMs);
     let hasWaited = false;
     for (let wait: Wait = { signal, timeoutMs: timeoutMs ?? deadline.timeoutMs }; ; wait = deadline.left) {
