@@ -1,5 +1,5 @@
 import type { StateDisk, StateReader } from "@coterie/host";
-import type { SqliteFile } from "./sqlite-file.ts";
+import { SqliteFile } from "./sqlite-file.ts";
 
 const chunkBytes = 262_144;
 /** A copy is synced in parts, because one long sync also delays the syncs of the journal on many file systems. */
@@ -37,7 +37,7 @@ export class FileCopies {
     if (busy !== 0 || log !== checkpointed) return undefined;
     const bytes = pages * pragma("page_size");
     file.demandInPlace();
-    this.#descriptor ??= file.disk.openReader(file.path);
+    this.#descriptor ??= SqliteFile.diskOf(file).openReader(file.path);
     const reader = file.reader();
     this.#running++;
     return this.#read(this.#descriptor, reader, bytes);

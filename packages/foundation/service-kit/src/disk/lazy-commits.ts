@@ -1,5 +1,5 @@
 import { mergeChanges, type ReplicaChanges } from "@coterie/state-machine";
-import type { SqliteFile } from "./sqlite-file.ts";
+import { SqliteFile } from "./sqlite-file.ts";
 
 /** A service's state in an open file. */
 export interface OpenState {
@@ -42,7 +42,7 @@ export class LazyCommits {
 
   constructor(state: OpenState) {
     this.#state = state;
-    this.#logBytesMax = state.file.disk.checkpointBytes ?? logBytesMax;
+    this.#logBytesMax = SqliteFile.diskOf(state.file).checkpointBytes ?? logBytesMax;
     this.#checkpointAt = this.#logBytesMax;
     // SQLite cuts the log to this limit when it reuses the log. So the file is larger only if its content is.
     state.file.exec(`PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = ${this.#logBytesMax}`);
@@ -63,7 +63,7 @@ export class LazyCommits {
     for (let [hasMore, logBytes] = [isSweeping, firstLogBytes]; ; logBytes = this.#commitIfDue()) {
       if (logBytes > this.#checkpointAt) await this.#checkpoint(logBytes);
       if (!hasMore) return;
-      await this.#state.file.disk.pause();
+      await SqliteFile.diskOf(this.#state.file).pause();
       this.#batches++;
       hasMore = this.#sweep();
     }
@@ -88,11 +88,14 @@ export class LazyCommits {
   /** Returns the size of the write-ahead log after a commit, and otherwise 0. */
   #commitIfDue(): number {
     const { file, changedBytes = 0 } = this.#state;
-    if (changedBytes + this.#batches * batchBytes >= (file.disk.commitBytes ?? uncommittedBytesMax))
+    if (
+      changedBytes + this.#batches * batchBytes >=
+      (SqliteFile.diskOf(file).commitBytes ?? uncommittedBytesMax)
+    )
       this.commit();
     if (!this.#isLogUnchecked) return 0;
     this.#isLogUnchecked = false;
-    const log = file.disk.stat(`${file.path}-wal`);
+    const log = SqliteFile.diskOf(file).stat(`${file.path}-wal`);
     this.#logIdentity ??= log?.identity;
     // A checkpoint opens the log by its name.
     if (!log || log.identity !== this.#logIdentity)
@@ -118,7 +121,7 @@ export class LazyCommits {
  */
 async function checkpoint(file: SqliteFile): Promise<boolean> {
   file.demandInPlace();
-  const answer = await file.disk.checkpoint(file.path);
+  const answer = await SqliteFile.diskOf(file).checkpoint(file.path);
   // SQLite reuses the write-ahead log only in a transaction that has begun after the checkpoint.
   file.exec("COMMIT");
   // If the file or the disk has made the thread fail, this statement throws the error.

@@ -46,7 +46,7 @@ export function ifAvailable<Answer>(read: () => Answer): Answer | undefined {
 /** A connection to one of a service's files. Once it has found damage, it refuses all further statements. */
 export class SqliteFile {
   readonly path: string;
-  readonly disk: StateDisk;
+  readonly #disk: StateDisk;
   readonly #errors: FileErrors;
   readonly #database: StateDatabase;
   readonly #statements: Map<string, StateStatement> = new Map();
@@ -60,10 +60,14 @@ export class SqliteFile {
     return new SqliteFile(disk, path, errors);
   }
 
+  static diskOf(file: SqliteFile): StateDisk {
+    return file.#disk;
+  }
+
   private constructor(disk: StateDisk, path: string, errors: FileErrors) {
     this.path = path;
     this.#errors = errors;
-    this.disk = disk;
+    this.#disk = disk;
     this.#database = connect(disk, path, errors);
     this.#identity = disk.stat(path)?.identity;
   }
@@ -71,7 +75,7 @@ export class SqliteFile {
   /** Opens a second connection, which sees the committed data without later changes. */
   reader(): SqliteFile {
     this.demandInPlace();
-    const reader = new SqliteFile(this.disk, this.path, this.#errors);
+    const reader = new SqliteFile(this.#disk, this.path, this.#errors);
     reader.onDamage = (error) => this.#report(error);
     try {
       // The query starts the read transaction.
@@ -123,7 +127,7 @@ export class SqliteFile {
   /** Throws if the file was deleted or replaced. Writes would still succeed, but the next process would not find them. */
   demandInPlace(): void {
     if (this.#failure) throw this.#failure;
-    if (this.disk.stat(this.path)?.identity !== this.#identity)
+    if (this.#disk.stat(this.path)?.identity !== this.#identity)
       throw this.damaged("it was deleted or replaced while the node was running");
   }
 
@@ -141,7 +145,7 @@ export class SqliteFile {
     const error = thrown as SqliteError;
     if (this.#failure) return this.#failure;
     if (this.#isClosed) return new FileClosedError(`${this.path} has been closed.`, { cause: error });
-    if (provesDamage(error, this.disk, this.path))
+    if (provesDamage(error, this.#disk, this.path))
       return this.damaged(`SQLite reports "${error.message}"`, error);
     const failure = diskErrorOf(error, this.path);
     // Further statements would see and store a wrong state.

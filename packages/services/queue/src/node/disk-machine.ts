@@ -1,5 +1,5 @@
 import type { StateDisk } from "@coterie/host";
-import { StateFiles } from "@coterie/service-kit/disk";
+import { SqliteFile, StateFiles } from "@coterie/service-kit/disk";
 import type {
   FileTransfer,
   LogPosition,
@@ -124,5 +124,5 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
 }
 
 async function tidy({ collections, file }: StateFile): Promise<void> {
-  for (const _ of collections.tidy()) await file.disk.pause();
+  for (const _ of collections.tidy()) await SqliteFile.diskOf(file).pause();
 }

@@ -1,7 +1,7 @@
 import { type NodeId, warnOfUnknown } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
 import type { NodeStep } from "../world/machine.ts";
-import { type Place, type StepFault, type SteppedOperation, TrialRun } from "./trial.ts";
+import { type GivenScene, type Place, type StepFault, type SteppedOperation, TrialRun } from "./trial.ts";
 
 /** What `faultAtEveryStep` has tried. A test uses it to prove that the faults had an effect. */
 export interface StepCounts {
@@ -36,8 +36,9 @@ const leftOut: Readonly<Record<NodeStep["type"], readonly StepFault[]>> = {
  * Tries each kind of step, and samples its repeats. `EVERY_PLACE=1` tries every fault at every step.
  */
 export async function faultAtEveryStep<Node, Prepared, Value>(
-  operation: SteppedOperation<Node, Prepared, Value>,
+  given: SteppedOperation<Node, Prepared, Value, GivenScene<Node>>,
 ): Promise<StepCounts> {
+  const operation = given as SteppedOperation<Node, Prepared, Value>;
   checkOptions(operation);
   const scene = await operation.prepare();
   const { at } = scene;

@@ -25,6 +25,11 @@ export interface Scene<Node> {
   readonly secondAt?: NodeId;
 }
 
+/** A scene as a parameter. A new method of `World` must not change which arguments the compiler accepts. */
+export interface GivenScene<Node> extends Omit<Scene<Node>, "world"> {
+  readonly world: Pick<World<Node>, "node" | "onStep">;
+}
+
 /** The current run of an operation. */
 export interface Trial<Value> {
   /** Undefined in the first run, which records the steps. */
@@ -36,9 +41,9 @@ export interface Trial<Value> {
 }
 
 /** What `faultAtEveryStep` needs to know about an operation. Times are virtual. */
-export interface SteppedOperation<Node, Prepared, Value> {
+export interface SteppedOperation<Node, Prepared, Value, Setting = Scene<Node>> {
   /** Builds a new world, the same each time. */
-  readonly prepare: () => Promise<Prepared & Scene<Node>>;
+  readonly prepare: () => Promise<Prepared & Setting>;
   /** Runs the operation on the calling node. It is called again until it succeeds. */
   readonly call: (node: Node, scene: Prepared, trial: Trial<unknown>) => Promise<Value>;
   /** Acts on a success in the same instant. */
