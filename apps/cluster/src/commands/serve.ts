@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
-import { errorText } from "@coterie/host";
+import { allowingForLinks, errorText } from "@coterie/host";
 import {
   addProcessMetrics,
   ListenerCertificates,
@@ -141,12 +141,20 @@ function routesOf(cluster: ClusterHandle): Route {
     response.setHeader("www-authenticate", 'Basic realm="Coterie"');
     answer(response, 401, "Log in with any name, and with a token that has the scope all as the password.\n");
   };
+  // The first check also exchanges the documents.
+  const readyLimitMs = (): number =>
+    allowingForLinks(
+      cluster.host.transport,
+      cluster.membership.alive().map(({ id }) => id),
+      readyMs,
+      10,
+    );
   return (request, response) => {
     if (cluster.handle(request, response)) return;
     if (/^\/console(\/|$)/.test(pathOf(request))) return showConsole(request, response);
     switch (pathOf(request)) {
       case "/readyz":
-        return cluster.ready({ timeoutMs: readyMs }).then(
+        return cluster.ready({ timeoutMs: readyLimitMs() }).then(
           () => answer(response, 200, "ok\n"),
           (error: unknown) => answer(response, 503, `${errorText(error)}\n`),
         );

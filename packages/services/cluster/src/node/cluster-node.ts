@@ -321,11 +321,14 @@ export class ClusterNode implements ClusterHandle {
 
   /** Catches up with the record, and with all services in it. */
   async #catchUpWithAll(deadline: Deadline): Promise<ServiceName[]> {
-    await this.#parts.record.barrier(deadline.rest());
+    // Open services need not wait for the record. That saves a follower two round trips.
+    const open = [...this.#caughtUp.keys()];
+    const catchUp = (name: ServiceName): Promise<unknown> => this.#catchUp(name, deadline);
+    await Promise.all([this.#parts.record.barrier(deadline.rest()), ...open.map(catchUp)]);
     await this.#update();
     demandKnownServices(this.#record);
     const names = this.#used();
-    await Promise.all(names.map((name) => this.#catchUp(name, deadline)));
+    await Promise.all(names.filter((name) => !open.includes(name)).map(catchUp));
     return names;
   }
 
