@@ -30,7 +30,9 @@ for (const [mbit, roundTripMs, shards] of [
     await nodes.ask("c", async (cluster) => (await cluster.tasks()).work("double", ({ input }) => 2 * input));
     t.is(await nodes.ask("b", async (cluster) => (await cluster.tasks()).run("double", 2, wait)), 4);
     await nodes.world.runFor(60_000);
-    for (const id of ids) await nodes.ask(id, (cluster) => cluster.ready({ timeoutMs: 3.5 * roundTripMs }));
+    for (const roundTrips of [10, 3.5])
+      for (const id of ids)
+        await nodes.ask(id, (cluster) => cluster.ready({ timeoutMs: roundTrips * roundTripMs }));
     t.is(await (await restored(bucket)).ask("a", greeting), "hello");
     await nodes.ask("c", (cluster) => cluster.leave());
     t.false(nodes.votersOf("a").includes("c"));

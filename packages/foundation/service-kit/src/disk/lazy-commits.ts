@@ -79,7 +79,7 @@ export class LazyCommits {
   /** Returns true if the time was too short. */
   #sweep(): boolean {
     for (let i = 0; i < sweepsMin; i++) if (!this.#state.sweep?.()) return false;
-    const { disk } = this.#state.file;
+    const disk = SqliteFile.diskOf(this.#state.file);
     for (const end = disk.workTime() + sweepMs; this.#state.sweep?.(); )
       if (disk.workTime() >= end) return true;
     return false;
