@@ -26,7 +26,7 @@ interface Traffic {
  */
 export async function idle(bench: Bench): Promise<void> {
   const named = bench.args.map(Number).filter((size) => size > 1);
-  const usual = bench.args.includes("short") ? [10] : [10, 100];
+  const usual = bench.args.includes("short") ? [10] : [10, 60];
   for (const size of named.length > 0 ? named : usual) await measure(bench, size);
 }
 
