@@ -2,6 +2,7 @@ import type { NodeId } from "@coterie/host";
 import {
   checkHeavyLoad,
   type HeavyLoad,
+  heavyLoadExceptions,
   type Plan,
   type Suite,
   wideAreaNetwork,
@@ -26,6 +27,7 @@ export const suite: Suite<Process> = {
   },
   node: deployed.node,
   faults: "nothing",
+  exceptions: heavyLoadExceptions,
   calls: 0,
   workload: { draw() {}, perform() {} },
   script(plan) {
@@ -80,12 +82,14 @@ async function live(deployment: Deployment, plan: Plan): Promise<void> {
     bytesPerMs: Number(bytesPerMs),
     roundTripMs: Number(roundTripMs),
     hops: ["leader", "follower", "client"].indexOf(String(caller)) + 1,
+    except: stage.except,
     write: (wait) =>
       deployment.on(id, async ({ cluster }) => (await cluster.store()).put("large", value, wait)),
   });
   if (terms() !== before) stage.violate("election", `the terms were ${before}, and are ${terms()}`);
   if (wrong) throw new Violation("collapse", wrong);
-  await nodesHeal(deployment);
+  // `ready` takes about five round trips, one after the other.
+  await nodesHeal(deployment, 5_000 + 5 * Number(roundTripMs));
 }
 
 function holdLock(deployment: Deployment, id: NodeId): Promise<void> {

@@ -34,7 +34,7 @@ export function workEnds(deployment: Deployment, id: NodeId): Promise<void> {
 }
 
 /** Every process has started, every group has all its voters, and no node has a problem. */
-export async function nodesHeal(deployment: Deployment): Promise<void> {
+export async function nodesHeal(deployment: Deployment, readyMs = 5_000): Promise<void> {
   const { nodes, settings } = deployment;
   const wrongOn = (id: NodeId): string[] => {
     const { groups, members } = deployment.status(id)!;
@@ -56,7 +56,7 @@ export async function nodesHeal(deployment: Deployment): Promise<void> {
   await deployment.until("no healing", async () => {
     await Promise.all(
       [...nodes, ...deployment.clients].map((id) =>
-        deployment.on(id, ({ cluster }) => cluster.ready({ timeoutMs: 5_000 })),
+        deployment.on(id, ({ cluster }) => cluster.ready({ timeoutMs: readyMs })),
       ),
     );
     return nodes.flatMap(wrongOn)[0];

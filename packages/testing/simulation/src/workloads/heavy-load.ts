@@ -13,7 +13,15 @@ export interface HeavyLoad {
   readonly hops: number;
   /** Writes one value. It is called outside all nodes, so use `world.on`. */
   write(wait: Wait): Promise<unknown>;
+  /** Counts one of `heavyLoadExceptions`. Without it, the check makes no exception. */
+  readonly except?: (name: string) => void;
 }
+
+/** The `exceptions` of a suite that passes `except` to `checkHeavyLoad`. */
+export const heavyLoadExceptions: Readonly<Record<string, string>> = {
+  "slow-start-on-long-links":
+    "At round trips of a second, a forwarded write takes seconds, and the windows need several such rounds to open. The load lasts 20 seconds longer, and must use the links in that time.",
+};
 
 /**
  * Writes to a healthy cluster, which must slow down only in proportion to its links. Resolves with what is wrong, or undefined.
@@ -32,6 +40,8 @@ const importers = 64;
 /** The share of the capacity that successful writes must use. */
 const usedShare = 0.7;
 const recoveryMs = 5_000;
+const longTripMs = 1_000;
+const extensionMs = 20_000;
 
 class Callers {
   readonly #world: Pick<World<unknown>, "now" | "at">;
@@ -65,7 +75,9 @@ class Callers {
       while (!isOver) if (!(await this.#write())) await this.#sleep(500);
     });
     await this.#sleep(10_000);
-    const wrong = await this.#checkRate(15_000, Math.max(this.#valueMs, (2 * this.#bestMs) / importers));
+    const everyMs = Math.max(this.#valueMs, (2 * this.#bestMs) / importers);
+    let wrong = await this.#checkRate(15_000, everyMs);
+    if (wrong && this.#exceptSlowStart()) wrong = await this.#checkRate(extensionMs, everyMs);
     isOver = true;
     await Promise.all(callers);
     return wrong;
@@ -73,17 +85,27 @@ class Callers {
 
   async burst(): Promise<string | undefined> {
     const earlier = await this.#offer(0.4, 5_000);
-    const rate = this.#sleep(10_000).then(() => this.#checkRate(10_000, this.#valueMs));
-    earlier.push(
-      ...(await this.#offer(5, 20_000)),
-      ...(await this.#offer(0.4, recoveryMs + 3 * this.#bestMs)),
-    );
+    let rate = this.#sleep(10_000).then(() => this.#checkRate(10_000, this.#valueMs));
+    earlier.push(...(await this.#offer(5, 20_000)));
+    if ((await rate) && this.#exceptSlowStart()) {
+      rate = this.#checkRate(extensionMs, this.#valueMs);
+      earlier.push(...(await this.#offer(5, extensionMs)));
+    }
+    earlier.push(...(await this.#offer(0.4, recoveryMs + 3 * this.#bestMs)));
     const times = await Promise.all(await this.#offer(0.4, 5_000));
     await Promise.all(earlier);
     const normalMs = Math.ceil(2 * this.#bestMs + 500);
     const late = times.filter((ms) => ms > normalMs).length;
     if (late <= times.length / 10) return rate;
     return `after the burst, ${late} of ${times.length} writes failed or took more than ${normalMs} ms; the last error: ${this.#error}`;
+  }
+
+  /** Counts the exception if it applies, and returns whether it does. */
+  #exceptSlowStart(): boolean {
+    const { roundTripMs, hops, except } = this.#load;
+    if (except === undefined || roundTripMs < longTripMs || hops === 1) return false;
+    except("slow-start-on-long-links");
+    return true;
   }
 
   /** Begins writes at a share of the capacity, without waiting for them. A write that fails takes an infinite time. */
