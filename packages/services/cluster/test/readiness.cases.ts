@@ -69,4 +69,12 @@ test("a metric shows a node that cannot reach its leader, although gossip counts
   // The leader hands over to b, which reaches both.
   await scrape();
   t.like(await scrape(), { cluster_ready: 1 });
+  t.deepEqual(
+    nodes.world
+      .node("c")
+      .prometheus()
+      .match(/peer="."/g),
+    ['peer="b"'],
+    "a is silent",
+  );
 });

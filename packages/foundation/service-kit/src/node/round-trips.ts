@@ -2,6 +2,8 @@ import type { Host, NodeId } from "@coterie/host";
 import type { ConsensusStatus, LogStatus } from "@coterie/log-engine";
 import { labelsOf, type MetricsText } from "./prometheus.ts";
 
+const recentMs = 15_000;
+
 /** The round trips in seconds to the other members of these groups, as far as the transport has measured them. */
 export function measureRoundTrips(
   { transport }: Partial<Pick<Host, "transport">>,
@@ -12,8 +14,11 @@ export function measureRoundTrips(
     return [...voters, ...learners];
   });
   const measured = [...new Set(members)].flatMap((peer) => {
-    const ms = transport?.link?.(peer)?.roundTripMs;
-    return ms === undefined ? [] : [[peer, Math.round(1_000 * ms) / 1_000_000] as const];
+    const { roundTripMs: ms, silentMs = 0 } = transport?.link?.(peer) ?? {};
+    // The last measurement of a frozen member would look healthy.
+    return ms === undefined || silentMs > recentMs
+      ? []
+      : [[peer, Math.round(1_000 * ms) / 1_000_000] as const];
   });
   return Object.fromEntries(measured);
 }
