@@ -115,7 +115,7 @@ const bugs: readonly PlantedBug[] = [
     "does-not-wait-for-all",
     "counts as soon as a majority has welcomed it",
     "greetings",
-    "s.now >= identity.patientUntil && ",
+    "s.now >= patientUntil && ",
     "",
   ),
   change(
