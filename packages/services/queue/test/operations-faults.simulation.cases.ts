@@ -110,7 +110,6 @@ test.serial(
         else ok(handled.length <= wanted.length + 1, handled.join());
       },
       repeats: 2,
-      trialsMax: 50,
     });
     t.true(counts.failed > 0 && counts.unknown > 0);
   },

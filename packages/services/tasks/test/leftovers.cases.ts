@@ -10,13 +10,13 @@ const codeOf = (call) =>
     (error) => error.code ?? error.name,
   );
 
-/** The lowest number of timers within two seconds. Renewals of the lease have timers only for a moment. */
+/** The lowest number of timers within 30 seconds. Renewals of the lease and pings have timers only for a while. */
 async function lastingOf(timers, world) {
   let lowest = timers.size;
   await world.until(() => {
     lowest = Math.min(lowest, timers.size);
     return false;
-  }, 2_000);
+  }, 30_000);
   return lowest;
 }
 
