@@ -49,11 +49,16 @@ export class SoakNode<
     const env = { ...process.env, COTERIE_ID: this.id, COTERIE_DATA: this.directory, ...settings };
     const child = spawn(command!, args, { env, stdio: ["ignore", "ignore", "pipe", "ipc"] });
     this.#process = child;
-    createInterface({ input: child.stderr! }).on("line", (line) => this.#say(`  ${this.id}: ${line}`));
+    let lastError = "";
+    createInterface({ input: child.stderr! }).on("line", (line) => {
+      if (/^\w*Error\b/.test(line)) lastError = `: ${line}`;
+      this.#say(`  ${this.id}: ${line}`);
+    });
     child.on("message", (answer: Answer) => this.#waiting.get(answer.number)?.(answer));
     child.on("exit", () => {
       this.isServing = false;
-      for (const [number, answer] of this.#waiting) answer({ number, error: `${this.id} has ended` });
+      for (const [number, answer] of this.#waiting)
+        answer({ number, error: `${this.id} has ended${lastError}` });
     });
     await this.#answer(0);
     await this.call("ready", ...([] as never));
