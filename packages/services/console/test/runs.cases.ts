@@ -234,7 +234,9 @@ test("objects are listed by type with their state, alarm and items, also with an
   const store = await node.store();
   await store.put("app/mine", "1");
   const user = userOf(node);
-  await (await user.open("Objects")).follow("room (app/)");
+  // A page does not wait long for another node.
+  await until(async () => (await user.open("Objects")).text.includes("room (app/)"));
+  await user.follow("room (app/)");
   t.regex(user.rows.join("\n"), /^lobby\/1 b in 2 h 30 .*line 30.*\nzoo b [^\n]*$/);
   await user.follow("lobby/1");
   t.regex(user.text, /Runs on b Alarm in 2 h.*"topic": "<i>line 30".*30 items.*#30 .*#6 /);

@@ -68,7 +68,10 @@ export class NodeInspector implements Inspector {
     if (host.clock.now() >= this.#askedAt + prefixesEveryMs) {
       this.#askedAt = host.clock.now();
       const asking = withoutContext(async () => {
-        for (const [, found = []] of await this.#askPeers(askPrefixes, null)) this.#notePrefixes(found);
+        for (const [, found] of await this.#askPeers(askPrefixes, null))
+          if (found) this.#notePrefixes(found);
+          // A node that was busy is asked again for the next page.
+          else this.#askedAt = Number.NEGATIVE_INFINITY;
       });
       this.#firstAnswers ??= asking;
     }
