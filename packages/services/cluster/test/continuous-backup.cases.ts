@@ -1,5 +1,6 @@
 import test from "ava";
-import { baseFor, isBaseDue, oldestNeeded, roleIn } from "../src/backup/policy.ts";
+import { baseFor, roleIn } from "../src/backup/policy.ts";
+import { isBaseDue, oldestNeeded } from "../src/backup/retention.ts";
 import {
   backupTo,
   problemOf,

@@ -12,9 +12,11 @@ import { ChangedDocuments } from "./changed-documents.ts";
 import { type CutParts, commitIndexes } from "./consistent-cut.ts";
 import type { DistributedCut, RemoteLog } from "./distributed-cut.ts";
 import { type Base, baseName, type GroupEnd, type Run, type SegmentHeader, segmentName } from "./layout.ts";
-import { isBaseDue, isRenewal, oldestNeeded, roleIn } from "./policy.ts";
+import { News } from "./news.ts";
+import { roleIn } from "./policy.ts";
 import { type Segment, sizeOfEntries } from "./segment.ts";
 import type { BackupSettings } from "./settings.ts";
+import { Upkeep } from "./upkeep.ts";
 
 export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
   readonly host: Host;
@@ -46,12 +48,8 @@ interface Moment {
 type Link = Pick<Segment, "number" | "header">;
 
 const stepMs = 10_000;
-const pruneEveryMs = 600_000;
 /** After a longer pause, the next name may be free only because another writer has pruned it. */
 const trustMs = 30_000;
-/** How long entries may wait that only renew sessions. */
-const renewalsMs = 300_000;
-const renewalsMax = 256;
 /** Entries are read in steps of this size, so that the event loop stays free. */
 const readBytes = 4 * 2 ** 20;
 
@@ -62,6 +60,8 @@ export class Uploader implements Disposable {
   readonly #stop: AbortController = new AbortController();
   readonly #archive: Archive;
   readonly #documents: ChangedDocuments;
+  readonly #news: News;
+  readonly #upkeep: Upkeep;
   #last: Link | undefined;
   /** Set if the next segment begins a run. */
   #beginning: Omit<Run, "id"> | undefined;
@@ -72,17 +72,13 @@ export class Uploader implements Disposable {
   /** If the store has shards: the logs of all groups on their leaders, as of the last cut. */
   #remote: ReadonlyMap<string, RemoteLog> | undefined;
   #tokens: string | undefined;
-  /** For each group, the index up to which the entries that the backup lacks are known to be renewals. */
-  readonly #renewedUpTo: Map<string, number> = new Map();
-  #appendedAt = Number.NEGATIVE_INFINITY;
-  /** Uploads a base or prunes. */
+  /** Uploads a base. */
   #task: { readonly done: Promise<void>; readonly stop: AbortController } | undefined;
   #uploaded: Omit<Base, "point" | "time"> | undefined;
   #abandoned: BaseUpload | undefined;
   #taskFailures = 0;
   #taskAt = 0;
-  #pruneAt = 0;
-  /** Why the last upload of a base, or the last pruning, has failed. */
+  /** Why the last upload of a base has failed. */
   taskError: unknown;
 
   constructor(parts: UploaderParts, writer: Writer) {
@@ -90,6 +86,8 @@ export class Uploader implements Disposable {
     this.#writer = writer;
     this.#archive = new Archive(parts.settings, parts.host.clock, this.#stop.signal);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
+    this.#news = new News(parts);
+    this.#upkeep = new Upkeep(parts, this.#stop.signal);
   }
 
   /** The last entry of each group that the backup has. */
@@ -99,6 +97,11 @@ export class Uploader implements Disposable {
 
   get hasBase(): boolean {
     return this.#base !== undefined;
+  }
+
+  /** A whole message. It does not mean that uploads fail. */
+  get upkeepProblem(): string | undefined {
+    return this.#upkeep.problem;
   }
 
   get documentProblem(): string | undefined {
@@ -115,9 +118,9 @@ export class Uploader implements Disposable {
    * must not overlap.
    */
   async round(): Promise<boolean> {
-    const { clock } = this.#parts.host;
+    const isUpkeepDue = this.#upkeep.isDue;
     try {
-      if (!this.#confirmed || (clock.now() >= this.#pruneAt && this.#isFree)) await this.#open();
+      if (!this.#confirmed || isUpkeepDue) await this.#open();
       if (await this.#hasNews()) {
         await this.#confirm();
         await this.#appendPoint();
@@ -126,6 +129,7 @@ export class Uploader implements Disposable {
       this.#confirmed = undefined;
       throw error;
     }
+    if (isUpkeepDue) this.#upkeep.start(this.#archive, this.#last!, this.#base);
     this.#startTask();
     return this.hasBase;
   }
@@ -210,30 +214,14 @@ export class Uploader implements Disposable {
   }
 
   async #hasNews(): Promise<boolean> {
-    const { host, groups, knownRecord } = this.#parts;
-    const record = knownRecord();
+    const record = this.#parts.knownRecord();
     const names = this.#groupsOf(record);
-    if (this.#beginning || this.#uploaded || this.#documents.areDue) return true;
+    if (this.#beginning || this.#uploaded || this.#documents.areDue || this.#upkeep.isPointDue(this.#last!))
+      return true;
     const { isPoint, services, ends } = this.#last!.header;
     if (!isPoint || services.length !== Object.keys(record.services).length) return true;
     if (this.#tokens !== JSON.stringify(record.tokens ?? null)) return true;
-    if (record.sharding) {
-      const indexes = await this.#parts.distributed.lastIndexes(names, this.#deadline());
-      return [...indexes].some(([name, index]) => index !== ends[name]?.index);
-    }
-    for (const name of names) {
-      const [end, { commitIndex }] = [ends[name]?.index ?? 0, groups.get(name)!.status()];
-      if (commitIndex === end) continue;
-      const from = Math.max(end, this.#renewedUpTo.get(name) ?? 0);
-      const isOld = host.clock.now() >= this.#appendedAt + renewalsMs;
-      if (isOld || commitIndex < from || commitIndex - from > renewalsMax) return true;
-      const log = committedLogOf(groups.get(name)!);
-      const entries = await log.read(from + 1, commitIndex, 65_536);
-      if (entries.length < commitIndex - from) return true;
-      if (!entries.every((entry) => isRenewal(log.commandOf(entry)))) return true;
-      this.#renewedUpTo.set(name, commitIndex);
-    }
-    return false;
+    return this.#news.hasAny(names, ends, this.#deadline());
   }
 
   /** The record and the commit indexes of one moment. */
@@ -337,7 +325,8 @@ export class Uploader implements Disposable {
           `The backup at ${this.#archive.url} can restore every point from ${new Date(time).toISOString()} on.`,
         );
       this.#writer.uploadedBytes += base.bytes;
-      [this.#base, this.#pruneAt] = [base, 0];
+      this.#base = base;
+      this.#upkeep.noteBase();
     }
     if (uploaded) this.#uploaded = undefined;
   }
@@ -373,24 +362,19 @@ export class Uploader implements Disposable {
       throw new Error("Another process has appended to the backup.");
     this.#last = { number: segment.number, header: segment.header };
     this.#confirmed = began;
-    this.#appendedAt = began.now;
+    this.#news.noteSegment();
   }
 
-  /** Bases and pruning run next to the segments, so that they do not delay those. */
+  /** A base is uploaded next to the segments, so that it does not delay those. */
   #startTask(): void {
-    const { host, settings } = this.#parts;
-    const { clock } = host;
+    const { clock } = this.#parts.host;
     if (!this.#isFree) return;
     const [last, stop] = [this.#last!, new AbortController()];
-    const isDue = isBaseDue(this.#base, last, settings.retentionMs);
-    if (!isDue && clock.now() < this.#pruneAt) return;
+    if (!this.#upkeep.isBaseDue(this.#base, last)) return;
     const run = async (): Promise<void> => {
       // Pruning deletes the parts later if this fails.
       await this.#abandoned?.discard().catch(() => {});
-      if (isDue) return this.#uploadBase(last, stop.signal);
-      const oldest = oldestNeeded(await this.#archive.bases(), clock.wall() - settings.retentionMs);
-      if (oldest) await this.#archive.removeBefore(oldest, stop.signal);
-      this.#pruneAt = clock.now() + pruneEveryMs;
+      await this.#uploadBase(last, stop.signal);
     };
     const done = run().then(
       () => {
