@@ -142,6 +142,9 @@ export class SharedChannel<Message> implements Disposable {
 
   #sendBatch({ options, waiting }: Queue<Message>, to: NodeId, batch: Batch<Message>): boolean {
     waiting.delete(to);
+    // Data must not overtake a heartbeat, which may release the follower from the promise that the data would ask for.
+    const first = this.#urgent.waiting.get(to);
+    if (first) this.#sendBatch(this.#urgent, to, first.batch);
     this.#counters.batchesSent++;
     this.#counters.messagesSent += batch.messages.length;
     return this.#parts.channel.send(to, batch, options);

@@ -54,6 +54,19 @@ test("each peer receives each group's messages once and in order, however large 
   t.deepEqual([batchesSent, messagesSent], [sent.length, 200]);
 });
 
+test("data does not overtake an urgent message of the same turn", async (t) => {
+  for (const bytes of [50, 300_000]) {
+    const { sent, shared } = channel();
+    const group = shared.open("g");
+    group.send("b", { bytes: 50 });
+    group.send("a", { bytes: 0 }, { urgent: true });
+    group.send("a", { bytes });
+    await Promise.resolve();
+    const sizes = sent.filter(({ to }) => to === "a").map(({ messages }) => messages[0].message.bytes);
+    t.deepEqual(sizes, [0, bytes]);
+  }
+});
+
 test("a message reaches only its group, and a closed group can be opened again", (t) => {
   const { shared, unknown, receive } = channel();
   const heard = [];
