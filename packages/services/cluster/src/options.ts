@@ -37,6 +37,7 @@ export const votingTable: OptionTable<VotingOptions> = {
   replaceAfterMs: { default: 60_000, min: 1_000 },
 };
 
+export const shardsMax = 64;
 const names = /^[A-Za-z0-9._-]{1,64}$/;
 
 /** Checks a list of node ids. Throws `ClusterOptionError`. */
@@ -83,9 +84,12 @@ export function checkShards({
   readonly shards?: unknown;
   readonly replicas?: unknown;
 } = {}): ShardCounts | undefined {
-  if (shards !== undefined && !(Number.isInteger(shards) && Number(shards) >= 1 && Number(shards) <= 64))
+  if (
+    shards !== undefined &&
+    !(Number.isInteger(shards) && Number(shards) >= 1 && Number(shards) <= shardsMax)
+  )
     throw new ClusterOptionError(
-      `store.shards (COTERIE_SHARDS) must be a whole number from 1 to 64, not ${String(shards)}.`,
+      `store.shards (COTERIE_SHARDS) must be a whole number from 1 to ${shardsMax}, not ${String(shards)}.`,
     );
   if (replicas !== undefined && !isOddUpTo(7)(replicas))
     throw new ClusterOptionError(

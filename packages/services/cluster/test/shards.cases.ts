@@ -1,3 +1,4 @@
+import { shardNames, shardsOf } from "@coterie/store/face";
 import test from "ava";
 import { nextShardNodes } from "../src/core/shard-nodes.ts";
 import { recoverOn } from "../src/node/recovery.ts";
@@ -140,9 +141,47 @@ test("shards: a restart moves nothing, and the shards of a lost node get new rep
   nodes.world.crash("b");
   t.is(await count("c"), keys.length);
   // A recovery opens the journal, which the node must no longer write.
-  await nodes.ask("c", (cluster) => cluster.close());
-  const error = await nodes.ask("c", ({ host }) => recoverOn(host.disk, "c", false).catch((error) => error));
-  t.regex(error.message, /has shards, so one node cannot continue it/);
+  const id = ["c", "d", "e"].find((one) => places("c").some((place) => !place.includes(one)));
+  const missing = shardNames("store", 4).filter((_, i) => !places("c")[i].includes(id));
+  await nodes.ask(id, (cluster) => cluster.close());
+  const error = await nodes.ask(id, ({ host }) => recoverOn(host.disk, id, true).catch((error) => error));
+  t.true(
+    error.message.includes(`has 4 shards, and ${id} does not hold ${missing.join(", ")}.`),
+    error.message,
+  );
+});
+
+test("shards: one of three nodes is recovered with all keys, even those whose migration it has missed", async (t) => {
+  const { nodes, places, count, join } = await sharded("survivor", []);
+  await nodes.ask("a", async (cluster) => {
+    const [source, target] = shardsOf(await cluster.store());
+    const range = { from: "", to: "key/" };
+    const { revision: until } = await source.propose({ type: "advance", revision: 1_000_000 });
+    const entries = [{ key: "a", value: "", revision: 1, createRevision: 1, version: 1, lease: 0 }];
+    for (const shard of [source, target])
+      if (!(await cluster.store()).base.all[shard === source ? 0 : 1].owned.has(range))
+        await shard.propose({ type: "take", keys: range, from: 3, until, entries });
+  });
+  const owners = () =>
+    nodes.ask(
+      "a",
+      async (cluster) => (await cluster.store()).base.all.filter(({ owned }) => owned.find("a")).length,
+    );
+  t.true((await owners()) > 1);
+  for (const id of ["b", "c"]) nodes.world.crash(id);
+  await nodes.ask("a", (cluster) => cluster.close());
+  await nodes.ask("a", ({ host }) => recoverOn(host.disk, "a", true));
+  nodes.world.crash("a");
+  await nodes.start("a");
+  t.true(await nodes.up("a"));
+  t.deepEqual([await count("a"), await owners()], [keys.length, 1]);
+  await nodes.ask("a", async (cluster) => (await cluster.store()).put("key/new", "value"));
+  for (const id of ["b", "c"]) nodes.world.wipe(id);
+  for (const id of ["b", "c"]) await join(id);
+  await nodes.world.runFor(90_000);
+  t.deepEqual(places("b"), ["abc", "abc", "abc", "abc"]);
+  nodes.world.crash("a");
+  t.deepEqual([await count("b"), nodes.world.failures], [keys.length + 1, []]);
 });
 
 test("shards: a node with an empty disk is ready only once it has its replicas again", async (t) => {

@@ -39,6 +39,7 @@ export type { KeyspaceSnapshot, KeyValue, Version } from "./core/versions.ts";
 export type { Base, Position } from "./node/base.ts";
 export { hasLeftShard, noteLeftShard } from "./node/left-shards.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";
+export { recoveredShards } from "./node/recovered-shards.ts";
 export { type ShardView, shardNames, shardsOf } from "./node/shard-views.ts";
 
 /** The low-level API of a store with one group, for servers of other protocols. */

@@ -23,3 +23,4 @@ import "./steps.cases.ts";
 import "./stored.cases.ts";
 import "./templates.cases.ts";
 import "./version-2.cases.ts";
+import "./owner-repair.cases.ts";

@@ -301,6 +301,11 @@ async function decide(
     log.write(
       `${host.id} has restored the backup of cluster ${cluster} from ${new Date(takenAt).toISOString()}.`,
     );
+    const [wanted, stored] = [options.store?.shards, origin.restoredCounts?.shards ?? 1];
+    if (wanted !== undefined && wanted < stored)
+      host.warn?.(
+        `The restored store keeps its ${stored} shards, although store.shards (COTERIE_SHARDS) is ${wanted}. A restore can only add shards. For fewer, copy the keys to a new cluster.`,
+      );
   } else if (intent.founders.length > 1)
     log.write(`${intent.founders.join(", ")} begin a new cluster, because all their disks are empty.`);
   await origin.decide(step.charter, step.version);

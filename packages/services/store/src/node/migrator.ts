@@ -1,9 +1,8 @@
 import { BusyError, type Host, Patience, TimeoutError } from "@coterie/host";
 import { LeaderDuty } from "@coterie/service-kit";
 import type { Command, Result } from "../core/commands.ts";
-import { type Bytes, oneKey } from "../core/key-range.ts";
-import type { RangeMigration, State } from "../core/state.ts";
-import { type KeyValue, plain, sizeOf } from "../core/versions.ts";
+import type { Bytes } from "../core/key-range.ts";
+import { pieceOf } from "../core/pieces.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 
 const patienceMs = 1_000;
@@ -54,10 +53,10 @@ class PieceCopier {
     const { state } = source;
     const migration = state?.migration;
     if (!migration) return undefined;
-    const { keys, to, until } = migration;
+    const { keys, to, until, pieceBytes } = migration;
     if (this.#next?.until !== until) this.#next = { until, start: keys.from };
     for (const next = this.#next; next.start !== null; ) {
-      const { entries, end } = pieceOf(state, migration, next.start);
+      const { entries, end } = pieceOf(state.keyspace.in({ from: next.start, to: keys.to }), pieceBytes);
       const piece = { from: next.start, to: end ?? keys.to };
       const { refused } = await this.#write(to, { type: "take", keys: piece, from, until, entries });
       // Another node has already completed the migration.
@@ -85,21 +84,4 @@ class PieceCopier {
       throw error;
     }
   }
-}
-
-interface Piece {
-  readonly entries: readonly KeyValue[];
-  readonly end: Bytes | null;
-}
-
-/** As many keys as fit into one command, and the key at which the next piece begins. */
-function pieceOf({ keyspace }: State, { keys, pieceBytes }: RangeMigration, from: Bytes): Piece {
-  const entries: KeyValue[] = [];
-  let bytes = 0;
-  for (const found of keyspace.in({ from, to: keys.to })) {
-    bytes += sizeOf(found);
-    if (bytes > pieceBytes && entries.length > 0) return { entries, end: oneKey(entries.at(-1)!.key).to };
-    entries.push(plain(found));
-  }
-  return { entries, end: null };
 }

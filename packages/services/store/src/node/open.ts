@@ -12,6 +12,7 @@ import { ChangeFeed } from "./change-feed.ts";
 import { DiskMachine } from "./disk-machine.ts";
 import { Group, type GroupParts } from "./group.ts";
 import { hasLeftShard } from "./left-shards.ts";
+import { recoveredShards, repairOwners } from "./recovered-shards.ts";
 import { shardNames } from "./shard-views.ts";
 import { type OpenedShard, Shards } from "./shards.ts";
 import { StoreNode } from "./store-node.ts";
@@ -173,6 +174,16 @@ export async function openStore(
   });
   const plan = members && { members, replicas: replicas ?? voters.length };
   const shards = await allOrNone(opening);
+  try {
+    if (groups > 1 && (await recoveredShards(group).isSet(host.disk))) {
+      const all = shards.map(({ opened }) => opened!);
+      await repairOwners(host, all, commandBytesMax / 2);
+      await recoveredShards(group).clear(host.disk);
+    }
+  } catch (error) {
+    await closeAll(shards);
+    throw error;
+  }
   const settings = { timeoutMs, commandBytesMax, plan, colocatesLeaders };
   return new StoreNode(host, new Shards(host, shards, feed, settings), feed);
 }
@@ -193,11 +204,15 @@ async function allOrNone(opening: readonly Promise<OpenedShard>[]): Promise<Open
   const shards = opened.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
   const failed = opened.find(({ status }) => status === "rejected") as PromiseRejectedResult | undefined;
   if (!failed) return shards;
+  await closeAll(shards);
+  throw failed.reason;
+}
+
+async function closeAll(shards: readonly OpenedShard[]): Promise<void> {
   for (const { opened: parts } of shards) {
     parts?.followers?.[Symbol.dispose]();
     await parts?.log[Symbol.asyncDispose]();
   }
-  throw failed.reason;
 }
 
 async function openInMemory(
