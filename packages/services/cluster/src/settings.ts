@@ -69,8 +69,8 @@ export interface NodeOptions {
   /** Backs the cluster up continuously, to a bucket or a folder. `false` ignores `COTERIE_BACKUP_URL`. */
   readonly backup?: BackupOptions | false;
   /**
-   * The backup from which to bootstrap a new cluster: a continuous backup, or the path of a file. Only used at a node's first
-   * start. `COTERIE_RESTORE`.
+   * The backup from which to bootstrap a new cluster: a continuous backup, or the path of a file. `"auto"` restores that of the
+   * option `backup`, unless it is empty. Only used at a node's first start. `COTERIE_RESTORE`.
    */
   readonly restore?: string | RestoreOptions;
   /** Tokens and limits for clients. */

@@ -1,6 +1,7 @@
 import { buffer } from "node:stream/consumers";
 import test from "ava";
 import type { BackupSource, Cluster } from "../src/index.ts";
+import { backupTo, key, put, single, TestBucket } from "./backups.ts";
 import { addressOf, began, founders, greeting, Nodes, together } from "./nodes.ts";
 
 let taken: Promise<BackupSource> | undefined;
@@ -72,4 +73,37 @@ test("a node restores later if its seeds list only nodes that are down", async (
   await nodes.world.runFor(30_000);
   t.deepEqual(restorers, []);
   t.true(await nodes.up("a"));
+});
+
+const auto = (bucket) => ({ ...backupTo(bucket), autoRestore: { settings: () => ({ bucket, key }) } });
+const refuse = () => Promise.reject(new Error("no route"));
+
+test("the same settings serve a first start, one lost disk and the loss of all disks", async (t) => {
+  const [nodes, bucket] = [new Nodes("auto", founders), new TestBucket()];
+  const startEmpty = async (...ids: string[]) => {
+    for (const id of ids) nodes.world.crash(id);
+    for (const id of ids) nodes.world.wipe(id);
+    for (const id of ids) await nodes.start(id, { ...together, ...auto(bucket) });
+    t.true(await nodes.up(...ids));
+  };
+  await startEmpty(...founders);
+  t.deepEqual(nodes.votersOf("a"), founders);
+  await put(nodes, "hello");
+  await nodes.world.runFor(15_000);
+
+  bucket.before = refuse;
+  await startEmpty("a");
+  t.is(await nodes.ask("a", greeting), "hello");
+  bucket.before = () => {};
+  await startEmpty(...founders);
+  t.deepEqual([await nodes.ask("c", greeting), nodes.world.failures], ["hello", []]);
+});
+
+test("a single node begins empty only if it can read its empty bucket", async (t) => {
+  const bucket = new TestBucket();
+  const nodes = new Nodes("unreachable", ["a"]);
+  await nodes.start("a", { founders: ["a"], ...auto(Object.assign(bucket.view(), { before: refuse })) });
+  await nodes.world.until(() => nodes.world.node("a") || nodes.world.failures.length > 0, 1_800_000);
+  t.is(nodes.world.failures[0]?.error.code, "CLUSTER_BACKUP");
+  t.is(await (await single("reachable", auto(bucket))).ask("a", greeting), undefined);
 });

@@ -33,7 +33,8 @@ export const introduce: Method<null, Introduction> = nodeCall("introduce");
 export interface Intent {
   /** Becomes empty if the node finds that it cannot begin a cluster. */
   founders: readonly NodeId[];
-  readonly restores: boolean;
+  /** Becomes false if the node finds that it has nothing to restore. */
+  restores: boolean;
   readonly inMemory: boolean;
 }
 

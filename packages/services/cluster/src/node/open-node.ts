@@ -6,6 +6,7 @@ import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, openLog } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
+import { autoSettings, isAuto } from "../backup/auto-restore.ts";
 import {
   backupSettings,
   isContinuous,
@@ -115,9 +116,11 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       settings: { probeIntervalMs: 2_000 },
     });
     closing.push(() => membership[Symbol.asyncDispose]());
-    const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
+    // `auto` stays set. So it must not let a node that is cut off from its seeds begin a second cluster.
+    const onlyJoins = seeds.length > 0 && (backup === undefined || isAuto(backup));
+    const founders = settings.founders ?? (onlyJoins ? [] : [id]);
     const backups = { continuousBackup, restore: undefined, ...restoreOf(backup, options, mode) };
-    const mustSearch = settings.founders === undefined && seeds.length > 0;
+    const mustSearch = settings.founders === undefined && seeds.length > 0 && !onlyJoins;
     const seedAddresses = mustSearch ? () => addressesOfSeeds(seeds) : undefined;
     const hasFixedAddress = !listen.endsWith(":*");
     const watchProblems = (write: typeof report): void => {
@@ -163,8 +166,12 @@ function restoreOf(
   backup: ClusterOptions["restore"],
   options: ClusterOptions,
   { trial }: NodeMode,
-): Pick<NodeStartOptions, "restore" | "continuousRestore" | "onRestored"> {
+): Pick<NodeStartOptions, "restore" | "continuousRestore" | "autoRestore" | "onRestored"> {
   if (trial) return { continuousRestore: { settings: () => trial.restore }, onRestored: trial.onRestored };
+  if (isAuto(backup))
+    return options.inMemory && !options.backup
+      ? {}
+      : { autoRestore: { settings: autoSettings(options.backup) } };
   if (backup !== undefined && isContinuous(backup))
     return { continuousRestore: { settings: () => restoreSettings(backup, options.backup) } };
   warnOfUnusedTime(backup as string | undefined);

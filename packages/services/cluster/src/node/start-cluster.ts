@@ -9,6 +9,7 @@ import {
 } from "@coterie/raft";
 import { placeLeaders } from "@coterie/raft/leader";
 import { type Group, openCalls } from "@coterie/service-kit/node";
+import { isUnused } from "../backup/auto-restore.ts";
 import { firstRevisionAt } from "../backup/policy.ts";
 import { type BackupSource, type Restore, restoreBackup } from "../backup/restore.ts";
 import type { BackupSettings } from "../backup/settings.ts";
@@ -96,6 +97,8 @@ export interface NodeStartOptions extends StartOptions {
   readonly continuousBackup?: BackupSettings | undefined;
   /** Takes the place of `restore`. */
   readonly continuousRestore?: Restore | undefined;
+  /** Like `continuousRestore`, but the cluster begins empty if there is no backup yet, and the node joins any running cluster. */
+  readonly autoRestore?: Exclude<Restore, BackupSource> | undefined;
   /** Called with the time of the restored data. */
   readonly onRestored?: ((time: number) => void) | undefined;
   /** The clock by which the replicated logs measure delays and leases. Default: the host's clock. */
@@ -122,6 +125,7 @@ export async function startCluster(
   const {
     continuousBackup: backup,
     continuousRestore,
+    autoRestore,
     logClock,
     snapshots,
     journal,
@@ -182,7 +186,7 @@ export async function startCluster(
   try {
     const { hasFixedAddress = false, seedAddresses, inMemory = false } = options;
     const restore = continuousRestore ?? options.restore;
-    const intent: Intent = { founders, restores: restore !== undefined, inMemory };
+    const intent: Intent = { founders, restores: (restore ?? autoRestore) !== undefined, inMemory };
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
     options.watchProblems?.((text) => log.write(text, true, "refusal"));
@@ -208,6 +212,7 @@ export async function startCluster(
       );
     // For folders of the first release, whose identity is not fixed yet.
     else if (origin.firstVoters.length === 1) await host.beginCluster?.();
+    intent.restores = restore !== undefined;
     await quotas.start();
     const openRecord = async (): Promise<ClusterNodeParts["record"]> => {
       const stateMachine = clusterRecord(() => node?.onRecord());
@@ -265,13 +270,22 @@ async function decide(
   options: NodeStartOptions,
 ): Promise<void> {
   const { host, origin, intent, signal } = parts;
-  const restore = options.continuousRestore ?? options.restore;
-  if (origin.restored && !restore)
+  const { autoRestore } = options;
+  let restore = options.continuousRestore ?? options.restore;
+  if (origin.restored && !intent.restores)
     throw new ClusterBackupError(
       "The restore of a backup into this folder was interrupted. Start the node with the backup again, or with an empty folder.",
     );
   const step = await meetOthers(parts, (text) => log.write(text));
   const voters = step.type === "found" ? Object.keys(step.charter) : [];
+  if (autoRestore && intent.restores && voters.length === 1) {
+    intent.restores =
+      origin.restored !== undefined || !(await isUnused(autoRestore.settings(), host.clock, signal));
+    if (!intent.restores)
+      log.write(`${host.id} has nothing to restore, because the continuous backup is still empty.`);
+    // The founders look in turn, and begin together if none finds a backup.
+    if (!intent.restores && intent.founders.length > 1) return decide(parts, raft, log, options);
+  }
   // Another cluster may have connected to this node, although this node has no seeds.
   const isTaken = voters.length === 1 && (await host.beginCluster?.()) === false;
   if (isTaken && restore) {
@@ -295,6 +309,7 @@ async function decide(
     if (isFromBackup) await origin.update({ isFromBackup });
     return origin.decide(undefined);
   }
+  if (intent.restores && voters.length === 1) restore ??= autoRestore;
   if (restore) {
     const { cluster, takenAt } = await restoreBackup(restore, { host, raft, origin, options, signal });
     options.onRestored?.(takenAt);

@@ -1,0 +1,37 @@
+import { existsSync } from "node:fs";
+import type { Clock } from "@coterie/host";
+import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
+import { Archive } from "./archive.ts";
+import { FolderBucket } from "./folder-bucket.ts";
+import { type BackupOptions, hasBackup, type RestoreSettings, restoreSettings } from "./settings.ts";
+
+/** Whether the option `restore` asks for the node's own continuous backup, if that has begun. A file with this name stays a file. */
+export const isAuto = (restore: unknown): boolean =>
+  typeof restore === "string" && restore.toLowerCase() === "auto" && !existsSync(restore);
+
+/** Returns a function that gives the settings. Both throw `ClusterOptionError`. */
+export function autoSettings(backup: BackupOptions | false | undefined): () => RestoreSettings {
+  if (!hasBackup(backup))
+    throw new ClusterOptionError(
+      "restore (COTERIE_RESTORE) is auto, but this node has no continuous backup. Set COTERIE_BACKUP_URL, or give restore the URL or the path of a backup.",
+    );
+  return () => restoreSettings({}, backup, { ...process.env, COTERIE_RESTORE: undefined });
+}
+
+/** Whether it is certain that no cluster has stored data at this place. Throws `ClusterBackupError`, and the signal's reason. */
+export async function isUnused(
+  settings: RestoreSettings,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { bucket, at } = settings;
+  // Whoever asks for a time expects a backup.
+  if (at !== undefined) return false;
+  if (bucket instanceof FolderBucket && !existsSync(bucket.url))
+    throw new ClusterBackupError(
+      `The backup's folder ${bucket.url} does not exist. Mount its disk. If this is the first start, create the folder.`,
+    );
+  for await (const name of new Archive(settings, clock, signal).names(""))
+    if (/^[a-z]+\/./.test(name) && !name.startsWith("tmp/")) return false;
+  return true;
+}
