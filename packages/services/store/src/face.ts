@@ -37,6 +37,7 @@ export { placeReplicas } from "./core/placement.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
 export type { KeyspaceSnapshot, KeyValue, Version } from "./core/versions.ts";
 export type { Base, Position } from "./node/base.ts";
+export { type HeldGroup, heldGroupsOf, nextChangeOf } from "./node/held-groups.ts";
 export { hasLeftShard, noteLeftShard } from "./node/left-shards.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";
 export { recoveredShards } from "./node/recovered-shards.ts";

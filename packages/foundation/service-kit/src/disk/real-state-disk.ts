@@ -26,6 +26,10 @@ export const realStateDisk: StateDisk = {
   // Windows syncs folders only on some file systems, so a failure is ignored there.
   syncFolder: (path) => (process.platform === "win32" ? sync(path, "r+").catch(() => {}) : sync(path, "r")),
   availableBytes,
+  usage: async (folder) => ({
+    files: new Map(await sizesBelow(folder)),
+    freeBytes: await freeBytes(resolve(folder)),
+  }),
   // biome-ignore lint/plugin: This is the real implementation of the port.
   workTime: () => performance.now(),
   // biome-ignore lint/plugin: This is the real implementation of the port.
@@ -94,6 +98,17 @@ async function availableBytes(folder: string): Promise<number> {
     files.map((name) => stat(join(folder, name)).catch(ifMissing({ size: 0 }))),
   );
   return stats.reduce((sum, { size }) => sum + size, await freeBytes(resolve(folder)));
+}
+
+/** Files may vanish during the search. A folder such as `lost+found` cannot be read, and is not ours. */
+async function sizesBelow(folder: string, prefix = ""): Promise<[path: string, bytes: number][]> {
+  const entries = await readdir(folder, { withFileTypes: true }).catch(prefix ? () => [] : ifMissing([]));
+  const sizes = entries.map(async (entry): ReturnType<typeof sizesBelow> => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return sizesBelow(path, `${prefix}${entry.name}/`);
+    return [[prefix + entry.name, (await stat(path).catch(ifMissing({ size: 0 }))).size]];
+  });
+  return (await Promise.all(sizes)).flat();
 }
 
 /** A service creates its folder only when it is first used. */

@@ -129,6 +129,19 @@ export class SimulatedStateDisk implements StateDisk {
     );
   }
 
+  readonly usage?: NonNullable<StateDisk["usage"]> = async (folder) => {
+    const files = new Map<string, number>();
+    const search = (prefix: string): void => {
+      for (const name of this.#platter.list(onPlatter(`${folder}/${prefix}`))) {
+        const file = this.stat(`${folder}/${prefix}${name}`);
+        if (file) files.set(prefix + name, file.size);
+        else search(`${prefix}${name}/`);
+      }
+    };
+    search("");
+    return { files, freeBytes: this.#platter.freeBytes };
+  };
+
   workTime(): number {
     this.#workTime += workMs;
     return this.#workTime;

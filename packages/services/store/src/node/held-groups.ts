@@ -1,0 +1,29 @@
+// For the code that keeps a store within its share of a disk or a heap.
+import type { Wait } from "@coterie/host";
+import type { Result } from "../core/commands.ts";
+import type { Store } from "../store.ts";
+import { Group } from "./group.ts";
+import { Shards } from "./shards.ts";
+import { StoreNode } from "./store-node.ts";
+
+/** This node's copy of a shard, or of a store without shards. */
+export interface HeldGroup {
+  readonly state: {
+    readonly keyspace: Readonly<Record<"bytes" | "historyBytes" | "revision" | "compacted", number>>;
+  };
+  propose(command: { readonly type: "compact"; readonly revision: number }, wait?: Wait): Promise<Result>;
+}
+
+/** The copies by the number of their shard. Undefined for a shard that this node does not hold. */
+export function heldGroupsOf(store: Store): readonly (HeldGroup | undefined)[] {
+  const base = store instanceof StoreNode ? store.base : undefined;
+  if (base instanceof Shards) return base.all.map((shard) => shard.held && shard.local);
+  return base instanceof Group ? [base] : [];
+}
+
+/** Resolves when this node has applied more commands. Throws once the store has stopped. */
+export function nextChangeOf(store: Store): Promise<void> {
+  const { feed } = store as StoreNode;
+  feed.check();
+  return feed.next();
+}
