@@ -11,3 +11,9 @@ export interface Bucket {
   /** Does nothing if the object does not exist. */
   remove(name: string, signal: AbortSignal): Promise<void>;
 }
+
+/** Waiting does not help, as with wrong credentials or a bucket that does not exist. */
+export class RefusedError extends Error {}
+
+/** The request has not reached the bucket. If no request ever has, the address is probably wrong. */
+export class UnreachableError extends Error {}

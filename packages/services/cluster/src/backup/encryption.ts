@@ -6,9 +6,9 @@ import { newerBackup } from "./backup-file.ts";
 /*
  * An object has a byte with the format's version, 8 bytes that identify the key, a random salt, the data encrypted with
  * AES-256-GCM, and the tag. Each object has its own key, derived from the salt, so the nonce is constant. The tag also covers the
- * object's name.
+ * object's name. In version 2, the data is compressed, and the tag covers the version too.
  */
-const format = 1;
+const [plainFormat, compressedFormat] = [1, 2];
 const [saltAt, dataAt, tagBytes] = [9, 41, 16];
 const nonce = Buffer.alloc(12);
 
@@ -17,8 +17,12 @@ export class WrongKeyError extends ClusterBackupError {}
 const derive = (key: string, salt: Uint8Array, use: string, bytes: number): Buffer =>
   Buffer.from(hkdfSync("sha256", key, salt, `coterie backup ${use}`, bytes));
 
-const startOf = (key: string): Buffer =>
-  Buffer.concat([Buffer.of(format), derive(key, Buffer.alloc(0), "key id", saltAt - 1)]);
+const idOf = (key: string): Buffer => derive(key, Buffer.alloc(0), "key id", saltAt - 1);
+
+export const isCompressed = (object: Uint8Array): boolean => object[0] === compressedFormat;
+
+const coveredBy = (object: Uint8Array, name: string): Buffer =>
+  Buffer.from(isCompressed(object) ? `${compressedFormat} ${name}` : name);
 
 /** The texts that a program may get when it reads this key from a file or a variable. */
 function* formsOf(key: string): Iterable<string> {
@@ -35,48 +39,50 @@ function* formsOf(key: string): Iterable<string> {
  */
 export class Encryption {
   readonly #key: string;
-  readonly #start: Buffer;
-  /** The forms of the key, by the first bytes of their objects. */
+  readonly #id: Buffer;
+  /** The forms of the key, by their ids. */
   #forms: ReadonlyMap<string, string> | undefined;
 
   constructor(key: string) {
     this.#key = key;
-    this.#start = startOf(key);
+    this.#id = idOf(key);
   }
 
-  #keyOf(start: Uint8Array): string | undefined {
-    if (this.#start.equals(start)) return this.#key;
-    this.#forms ??= new Map(Array.from(formsOf(this.#key), (form) => [startOf(form).join(), form]));
-    return this.#forms.get(start.join());
+  #keyOf(id: Uint8Array): string | undefined {
+    if (this.#id.equals(id)) return this.#key;
+    this.#forms ??= new Map(Array.from(formsOf(this.#key), (form) => [idOf(form).join(), form]));
+    return this.#forms.get(id.join());
   }
 
-  seal(name: string, chunks: readonly Uint8Array[]): Buffer {
+  seal(name: string, chunks: readonly Uint8Array[], areCompressed = false): Buffer {
+    const format = Buffer.of(areCompressed ? compressedFormat : plainFormat);
     const salt = randomBytes(dataAt - saltAt);
     const cipher = createCipheriv("aes-256-gcm", derive(this.#key, salt, "object", 32), nonce);
-    cipher.setAAD(Buffer.from(name));
+    cipher.setAAD(coveredBy(format, name));
     const data = chunks.map((chunk) => cipher.update(chunk));
-    return Buffer.concat([this.#start, salt, ...data, cipher.final(), cipher.getAuthTag()]);
+    return Buffer.concat([format, this.#id, salt, ...data, cipher.final(), cipher.getAuthTag()]);
   }
 
   /** Throws `ClusterBackupError`. `place` names the object in errors. */
   open(name: string, bytes: Uint8Array, place: string): Buffer {
     const isComplete = bytes.length >= dataAt + tagBytes;
-    const key = this.#keyOf(bytes.subarray(0, saltAt));
+    const isKnown = bytes[0] === plainFormat || isCompressed(bytes);
+    const key = isKnown ? this.#keyOf(bytes.subarray(1, saltAt)) : undefined;
     const data = isComplete ? this.#decrypt(key ?? this.#key, name, bytes) : undefined;
     const isOwn = key !== undefined;
     if (data && isOwn) return data;
     if (data || isOwn || !isComplete || bytes[0] === 0)
       throw new ClusterBackupError(`${place} is damaged, or was written under another name.`);
-    if (bytes[0] !== format) throw newerBackup(undefined, `${place} is damaged or has a newer format`);
+    if (!isKnown) throw newerBackup(undefined, `${place} is damaged or has a newer format`);
     throw new WrongKeyError(
-      `${place} was encrypted with another key. Set backup.key (COTERIE_BACKUP_KEY) to the key of that backup.`,
+      `${place} was encrypted with another key. Set backup.key (COTERIE_BACKUP_KEY) to the key of that backup, or restore.key (COTERIE_RESTORE_KEY) for a restore alone.`,
     );
   }
 
   #decrypt(backupKey: string, name: string, bytes: Uint8Array): Buffer | undefined {
     const key = derive(backupKey, bytes.subarray(saltAt, dataAt), "object", 32);
     const decipher = createDecipheriv("aes-256-gcm", key, nonce);
-    decipher.setAAD(Buffer.from(name)).setAuthTag(bytes.subarray(-tagBytes));
+    decipher.setAAD(coveredBy(bytes, name)).setAuthTag(bytes.subarray(-tagBytes));
     const data = decipher.update(bytes.subarray(dataAt, -tagBytes));
     try {
       decipher.final();

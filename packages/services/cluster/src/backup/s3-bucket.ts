@@ -1,4 +1,7 @@
-import type { Bucket } from "./bucket.ts";
+import { createHash, getFips } from "node:crypto";
+import { sleep, systemClock } from "@coterie/host";
+import { type Bucket, RefusedError, UnreachableError } from "./bucket.ts";
+import type { Credentials } from "./credentials.ts";
 
 export interface S3Settings {
   readonly bucket: string;
@@ -7,13 +10,68 @@ export interface S3Settings {
   /** Undefined for Amazon S3. */
   readonly endpoint: string | undefined;
   readonly region: string;
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken: string | undefined;
+  readonly credentials: Credentials;
 }
 
+const entities: Readonly<Record<string, string>> = {
+  amp: "&",
+  lt: "<",
+  gt: ">",
+  quot: '"',
+  apos: "'",
+  "#34": '"',
+  "#39": "'",
+};
+
 const textsOf = (xml: string, tag: string): string[] =>
-  Array.from(xml.matchAll(new RegExp(`<${tag}>([^<]*)</${tag}>`, "g")), ([, text]) => text!);
+  Array.from(xml.matchAll(new RegExp(`<${tag}>([^<]*)</${tag}>`, "g")), ([, text]) =>
+    text!.replace(/&(#?\w+);/g, (all, name: string) => entities[name] ?? all),
+  );
+
+/** Errors with a status below 500 that pass by themselves. */
+const passingStatuses: readonly number[] = [408, 409, 425, 429, 499];
+const passingCodes = /^(?:RequestTimeout|SlowDown|BadDigest|IncompleteBody|RequestLimitExceeded)|Throttl/;
+
+const advice: readonly (readonly [code: RegExp, text: string])[] = [
+  [/^NoSuchBucket$/, "Create the bucket, or correct the URL."],
+  [/^(?:InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken)$/, "Check the credentials."],
+  [/^ExpiredToken$/, "Renew the credentials, or pass a function as the option credentials."],
+  [/^AccessDenied$/, "The credentials must allow reading, writing, listing and deleting."],
+  [/Redirect$|^AuthorizationHeaderMalformed$/, "Check the region (AWS_REGION)."],
+  [/^RequestTimeTooSkewed$/, "Correct this machine's clock."],
+  [
+    /^Not ?Implemented$/,
+    "The backup needs a server with conditional writes (If-None-Match) and ListObjectsV2.",
+  ],
+];
+
+function errorOf(origin: string, { status, statusText }: Response, xml: string): Error {
+  const [[code], [message]] = [textsOf(xml, "Code"), textsOf(xml, "Message")];
+  const name = code ?? statusText;
+  const [, hint] = advice.find(([pattern]) => pattern.test(name)) ?? [];
+  const text = [`${origin} answers ${status} ${name}.`, message?.replace(/\b$/, "."), hint]
+    .filter(Boolean)
+    .join(" ");
+  if (status === 501) return new RefusedError(text);
+  if (status >= 500 || passingStatuses.includes(status) || passingCodes.test(name)) return new Error(text);
+  // An answer without a code comes from a proxy, or from another kind of server.
+  return code === undefined ? new UnreachableError(text) : new RefusedError(text);
+}
+
+const hashStepBytes = 2 ** 20;
+
+/** More providers check MD5 than any other checksum. In FIPS mode, Node has no MD5. */
+async function checksumOf(body: Uint8Array): Promise<Record<string, string>> {
+  const [header, algorithm] = getFips() ? ["x-amz-checksum-sha256", "sha256"] : ["content-md5", "md5"];
+  const hash = createHash(algorithm);
+  for (let at = 0; at < body.length; at += hashStepBytes) {
+    if (at > 0) await sleep(systemClock(), 0);
+    hash.update(body.subarray(at, at + hashStepBytes));
+  }
+  return { [header]: hash.digest("base64") };
+}
+
+const signingKeysMax = 8;
 
 /** A bucket of an S3-compatible server. Each object is one request with a known length, which all providers accept. */
 export class S3Bucket implements Bucket {
@@ -41,7 +99,10 @@ export class S3Bucket implements Bucket {
     expected?: string,
   ): Promise<Buffer | undefined> {
     const { AwsV4Signer } = await import("aws4fetch");
-    const { region, accessKeyId, secretAccessKey, sessionToken } = this.#settings;
+    const { region, credentials } = this.#settings;
+    const used = await credentials.get();
+    const { accessKeyId, secretAccessKey, sessionToken } = used;
+    if (this.#signingKeys.size > signingKeysMax) this.#signingKeys.clear();
     const { url, headers } = await new AwsV4Signer({
       ...{ url: `${this.#root}${path}`, method: request.method, headers: request.headers ?? {} },
       ...{ service: "s3", region, accessKeyId, secretAccessKey, cache: this.#signingKeys },
@@ -50,15 +111,28 @@ export class S3Bucket implements Bucket {
     const init = { ...request, headers, redirect: "manual" } as RequestInit;
     const response = await fetch(url, init).catch((error: Error) => {
       const { message, code } = (error.cause ?? error) as NodeJS.ErrnoException;
-      throw new Error(`${url.origin} does not answer: ${message || code}.`);
+      throw new UnreachableError(`${url.origin} does not answer: ${message || code}.`);
     });
     const body = Buffer.from(await response.arrayBuffer());
-    if (response.ok) return body;
     const xml = body.toString("utf8", 0, 4_096);
-    const [code = response.statusText] = textsOf(xml, "Code");
-    if (expected !== undefined && [code, String(response.status)].includes(expected)) return undefined;
-    const [message = ""] = textsOf(xml, "Message");
-    throw new Error(`${url.origin} answers ${response.status} ${code}. ${message}`.trimEnd());
+    if (response.ok) {
+      // A proxy's page must count neither as a damaged object nor as a stored one.
+      const isPage =
+        /^\s*<(?:!doctype|html|\?xml|Error)/i.test(xml) ||
+        /html|json/.test(response.headers.get("content-type") ?? "");
+      if (isPage && body.length > 0 && path.startsWith("/")) throw this.#oddAnswer();
+      return body;
+    }
+    if (expected !== undefined && [...textsOf(xml, "Code"), String(response.status)].includes(expected))
+      return undefined;
+    if ([400, 401, 403].includes(response.status)) credentials.forget(used);
+    throw errorOf(url.origin, response, xml);
+  }
+
+  #oddAnswer(): Error {
+    return new UnreachableError(
+      `${this.#root} does not answer like an S3 server. Check the endpoint (AWS_ENDPOINT_URL) and any proxy.`,
+    );
   }
 
   #pathOf(name: string): string {
@@ -66,7 +140,11 @@ export class S3Bucket implements Bucket {
   }
 
   async create(name: string, body: Uint8Array, signal: AbortSignal): Promise<boolean> {
-    const headers = { "if-none-match": "*", "content-type": "application/octet-stream" };
+    const headers = {
+      "if-none-match": "*",
+      "content-type": "application/octet-stream",
+      ...(await checksumOf(body)),
+    };
     return (
       (await this.#send(this.#pathOf(name), { method: "PUT", headers, body, signal }, "412")) !== undefined
     );
@@ -82,12 +160,14 @@ export class S3Bucket implements Bucket {
     for (;;) {
       const path = `?list-type=2&prefix=${encodeURIComponent(prefix + folder)}${next}`;
       const xml = String(await this.#send(path, { method: "GET", signal }));
-      if (!xml.includes("<ListBucketResult"))
-        throw new Error(`${this.#root} does not answer like an S3 server.`);
-      const names = textsOf(xml, "Key").map((key) => key.slice(prefix.length));
-      const [token] = textsOf(xml, "NextContinuationToken");
+      if (!/<\/ListBucketResult>|<ListBucketResult[^>]*\/>/.test(xml)) throw this.#oddAnswer();
+      const keys = textsOf(xml, "Key");
+      if (!keys.every((key) => key.startsWith(prefix + folder))) throw this.#oddAnswer();
+      if (keys.length > 0) return keys.map((key) => key.slice(prefix.length));
       // A page may be empty although more names follow.
-      if (names.length > 0 || !token) return names;
+      const [token] = textsOf(xml, "NextContinuationToken");
+      if (!token && /<IsTruncated>true|<Contents>|<CommonPrefixes>/.test(xml)) throw this.#oddAnswer();
+      if (!token) return [];
       next = `&continuation-token=${encodeURIComponent(token)}`;
     }
   }

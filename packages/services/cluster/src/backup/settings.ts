@@ -20,6 +20,7 @@ import { ClusterOptionError } from "../errors.ts";
 import { withHome } from "../settings/paths.ts";
 import type { ArchiveSettings } from "./archive.ts";
 import type { Bucket } from "./bucket.ts";
+import { Credentials, type CredentialsProvider } from "./credentials.ts";
 import { FolderBucket } from "./folder-bucket.ts";
 import { checkRelativeFolder, warnOfLocalFolder } from "./folder-checks.ts";
 import { S3Bucket } from "./s3-bucket.ts";
@@ -40,12 +41,14 @@ export interface BackupLocation {
   readonly secretAccessKey?: string | undefined;
   /** `AWS_SESSION_TOKEN`. */
   readonly sessionToken?: string | undefined;
+  /** Returns credentials that may expire, like a provider of the AWS SDK. Takes the place of the three options above. */
+  readonly credentials?: CredentialsProvider | undefined;
 }
 
 interface BackupLimits {
   /** How far back every point stays restorable. At least an hour. `COTERIE_BACKUP_RETENTION_MS`, such as `30d`. Default: 7 days. */
   readonly retentionMs?: number;
-  /** The time between two uploads of changes. Default: 500. */
+  /** The time between two uploads of changes. `COTERIE_BACKUP_INTERVAL_MS`, such as `10s`. Default: 500. */
   readonly intervalMs?: number;
   /** How much of each service's log a node keeps while the bucket fails. Beyond that, the backup gets a gap. Default: 256 MiB. */
   readonly backlogBytesMax?: number;
@@ -54,10 +57,12 @@ interface BackupLimits {
 /** Options of the continuous backup. Use the same on all nodes. */
 export interface BackupOptions extends BackupLocation, BackupLimits {}
 
-/** Restores a continuous backup. The key and the credentials default to those of the option `backup`. */
+/** Restores a continuous backup. The key (`COTERIE_RESTORE_KEY`) and the credentials default to those of the option `backup`. */
 export interface RestoreOptions extends BackupLocation {
   /** Restores the last point up to this past time. A text needs a time zone. `COTERIE_RESTORE_AT`. Default: the latest point. */
   readonly at?: Date | number | string | undefined;
+  /** The branch to restore, as `listBackup` numbers it. `COTERIE_RESTORE_BRANCH`. Default: the current branch. */
+  readonly branch?: number | undefined;
   /** Pauses all restored queues, so that no job runs before you resume them. `COTERIE_RESTORE_PAUSED`. Default: false. */
   readonly paused?: boolean | undefined;
 }
@@ -66,6 +71,7 @@ export interface BackupSettings extends ArchiveSettings, Required<BackupLimits> 
 
 export interface RestoreSettings extends ArchiveSettings {
   readonly at?: number | undefined;
+  readonly branch?: number | undefined;
   readonly paused?: boolean | undefined;
   /** For a trial restore that does not know the schemas of the documents. */
   readonly skipsDocuments?: boolean | undefined;
@@ -80,7 +86,7 @@ const limitsTable: OptionTable<BackupLimits> = {
 };
 const locationNames: Readonly<Record<keyof BackupLocation, true>> = {
   ...{ url: true, key: true, endpoint: true, region: true },
-  ...{ accessKeyId: true, secretAccessKey: true, sessionToken: true },
+  ...{ accessKeyId: true, secretAccessKey: true, sessionToken: true, credentials: true },
 };
 const keyLengthMin = 32;
 /** The time to restore may come from a machine whose clock is ahead. */
@@ -110,7 +116,7 @@ export function backupSettings(
     throw new ClusterOptionError("backup must be an object such as { url, key }, or false.");
   const given = options ?? {};
   warnOfUnknown("backup", given, { ...locationNames, ...limitsTable });
-  const { retentionMs = retentionIn(env), intervalMs, backlogBytesMax } = given;
+  const { retentionMs = retentionIn(env), intervalMs = intervalIn(env), backlogBytesMax } = given;
   const limits = { retentionMs, intervalMs, backlogBytesMax } as BackupLimits;
   const { bucket, key } = archiveSettings(given, env);
   const chosen = chooseOptions("backup", limits, limitsTable, ClusterOptionError);
@@ -123,11 +129,24 @@ export function backupSettings(
   return { bucket, key, ...chosen };
 }
 
+const numberIn = (text: string): number => Number(text.replaceAll(/(?<=\d)[_,](?=\d{3}(?!\d))/g, ""));
+
+function intervalIn(env: Environment): number | undefined {
+  const text = variable(env, "COTERIE_BACKUP_INTERVAL_MS");
+  if (text === undefined) return undefined;
+  const ms = parseDuration(text) ?? numberIn(text);
+  if (!(ms >= limitsTable.intervalMs.min! && ms <= limitsTable.intervalMs.max!))
+    throw new ClusterOptionError(
+      `backup.intervalMs (COTERIE_BACKUP_INTERVAL_MS) must be from 10 ms to an hour, in milliseconds or with a unit as in 10s, not ${text}.`,
+    );
+  return ms;
+}
+
 function retentionIn(env: Environment): number | undefined {
   const setting = "backup.retentionMs (COTERIE_BACKUP_RETENTION_MS)";
   const text = variable(env, "COTERIE_BACKUP_RETENTION_MS");
   if (text === undefined) return undefined;
-  const number = Number(text.replaceAll(/(?<=\d)[_,](?=\d{3}(?!\d))/g, ""));
+  const number = numberIn(text);
   const ms = parseDuration(text) ?? number;
   if (!(ms >= limitsTable.retentionMs.min!))
     throw new ClusterOptionError(
@@ -166,7 +185,7 @@ export function restoreSettings(
   env: Environment = process.env,
 ): RestoreSettings {
   const given = typeof restore === "string" ? { url: restore } : restore;
-  warnOfUnknown("restore", given, { ...locationNames, at: true, paused: true });
+  warnOfUnknown("restore", given, { ...locationNames, at: true, branch: true, paused: true });
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
   const url = given.url ?? variable(env, "COTERIE_RESTORE");
   const paused = String(given.paused ?? variable(env, "COTERIE_RESTORE_PAUSED") ?? false);
@@ -174,18 +193,43 @@ export function restoreSettings(
     throw new ClusterOptionError(
       `restore.paused (COTERIE_RESTORE_PAUSED) must be true or false, not ${paused}.`,
     );
+  const key = variable(env, "COTERIE_RESTORE_KEY");
+  if (given.key === undefined && key !== undefined && key.length < keyLengthMin)
+    throw new ClusterOptionError(
+      `restore.key (COTERIE_RESTORE_KEY) must have at least ${keyLengthMin} characters.`,
+    );
+  const inherited = {
+    ...backup,
+    ...(key && { key }),
+    ...(given.accessKeyId !== undefined && { credentials: undefined, sessionToken: undefined }),
+  };
   return {
-    ...archiveSettings({ ...backup, ...Object.fromEntries(defined), ...(url && { url }) }, env),
+    ...archiveSettings({ ...inherited, ...Object.fromEntries(defined), ...(url && { url }) }, env),
     at: timeOf(given.at ?? variable(env, "COTERIE_RESTORE_AT")),
+    branch: branchOf(given.branch ?? variable(env, "COTERIE_RESTORE_BRANCH")),
     paused: parseSwitch(paused),
   };
 }
 
 /** Warns of the variables that only the restore of a continuous backup uses. `path` is the file to restore, if there is one. */
 export function warnOfUnusedTime(path: string | undefined, env: Environment = process.env): void {
-  const name = ["COTERIE_RESTORE_AT", "COTERIE_RESTORE_PAUSED"].find((one) => variable(env, one));
+  const name = [
+    "COTERIE_RESTORE_AT",
+    "COTERIE_RESTORE_PAUSED",
+    "COTERIE_RESTORE_KEY",
+    "COTERIE_RESTORE_BRANCH",
+  ].find((one) => variable(env, one));
   const reason = path === undefined ? "COTERIE_RESTORE is not set" : `${path} is not a continuous backup`;
   if (name !== undefined) warnOfSetting(`${name} is ignored, because ${reason}.`);
+}
+
+/** Throws `ClusterOptionError`. */
+export function branchOf(branch: number | string | undefined): number | undefined {
+  if (branch === undefined) return undefined;
+  if (/^0*[1-9]\d{0,5}$/.test(String(branch))) return Number(branch);
+  throw new ClusterOptionError(
+    `The branch to restore (COTERIE_RESTORE_BRANCH) must be a number that "coterie list-backup" shows, not ${branch}.`,
+  );
 }
 
 /** Milliseconds since 1970. Throws `ClusterOptionError`. */
@@ -241,15 +285,8 @@ function bucketAt(url: string, given: BackupLocation, env: Environment): Bucket 
   const {
     endpoint = variable(env, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"),
     region = variable(env, "AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1",
-    accessKeyId = variable(env, "AWS_ACCESS_KEY_ID"),
-    secretAccessKey = variable(env, "AWS_SECRET_ACCESS_KEY"),
-    // The session belongs to the key in the environment.
-    sessionToken = given.accessKeyId === undefined ? variable(env, "AWS_SESSION_TOKEN") : undefined,
   } = given;
-  if (!accessKeyId || !secretAccessKey)
-    throw new ClusterOptionError(
-      `${url} needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or accessKeyId and secretAccessKey. Roles and profiles are not supported.`,
-    );
+  const credentials = new Credentials(providerOf(url, given, env));
   if (endpoint !== undefined && !(/^https?:\/\/[^@?#]+$/.test(endpoint) && URL.canParse(endpoint)))
     throw new ClusterOptionError(
       "The backup's endpoint (AWS_ENDPOINT_URL) must be like https://HOST or http://HOST:PORT.",
@@ -259,11 +296,24 @@ function bucketAt(url: string, given: BackupLocation, env: Environment): Bucket 
       `The backup's region (AWS_REGION) must be a name such as eu-west-1, not ${region}.`,
     );
   const prefix = `${path}/`.slice(1);
-  return new S3Bucket({
-    ...{ bucket, prefix, endpoint, region },
-    // Credentials from a file end with a line break.
-    accessKeyId: String(accessKeyId).trim(),
-    secretAccessKey: String(secretAccessKey).trim(),
-    sessionToken: sessionToken?.trim() || undefined,
-  });
+  return new S3Bucket({ bucket, prefix, endpoint, region, credentials });
+}
+
+function providerOf(url: string, given: BackupLocation, env: Environment): CredentialsProvider {
+  if (typeof given.credentials === "function") return given.credentials;
+  if (given.credentials !== undefined)
+    throw new ClusterOptionError(
+      "The backup's option credentials must be a function. For fixed credentials, set accessKeyId and secretAccessKey.",
+    );
+  const {
+    accessKeyId = variable(env, "AWS_ACCESS_KEY_ID"),
+    secretAccessKey = variable(env, "AWS_SECRET_ACCESS_KEY"),
+    // The session belongs to the key in the environment.
+    sessionToken = given.accessKeyId === undefined ? variable(env, "AWS_SESSION_TOKEN") : undefined,
+  } = given;
+  if (!accessKeyId || !secretAccessKey)
+    throw new ClusterOptionError(
+      `${url} needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or accessKeyId and secretAccessKey. For a role or a profile, pass a provider of the AWS SDK as the option credentials.`,
+    );
+  return () => ({ accessKeyId, secretAccessKey, sessionToken });
 }
