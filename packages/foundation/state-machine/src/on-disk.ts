@@ -35,6 +35,19 @@ export interface FileTransfer {
 }
 
 /**
+ * Lets a member outlast a full disk. After an error with the code `DISK_FULL`, the member suspends the state, opens it again, and
+ * applies the lost commands from its log. Never report a failed sync with that code.
+ */
+export interface FullDiskSteps {
+  /** The space that the state takes on the disk. */
+  bytes(): number;
+  /** Closes the state, and opens it as `open` would after a crash. May be called again if it fails. */
+  reopen(): Promise<ReplicaRecords>;
+  /** Closes the state and deletes it, to make room for another member's newer state. `restore` and `close` must still work. */
+  discard(): Promise<void>;
+}
+
+/**
  * A state machine that stores its own state on disk, for example in a database. After a restart, it continues after the last
  * entry that it has durably applied. As in a `StateMachine`, `apply` must be synchronous and deterministic, and an error in
  * `apply` stops the node.
@@ -113,6 +126,8 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   restore(chunks: AsyncIterable<Uint8Array>, records: ReplicaRecords): Promise<void>;
   /** Without this, members send each other snapshots. */
   readonly fileTransfer?: FileTransfer;
+  /** Without this, a write that finds the disk full stops the node. */
+  readonly fullDisk?: FullDiskSteps;
   /** The last call. Discards changes that were applied but not stored. */
   close(): Promise<void>;
 }
