@@ -7,6 +7,7 @@ import { type Group, nodeCall, type OpenGroups } from "@coterie/service-kit/node
 import { values } from "@coterie/state-machine";
 import { bytesCodec, type Codec, type Method, type Rpc } from "@coterie/transport";
 import { discard } from "./consistent-cut.ts";
+import { endOfRenewals } from "./renewals.ts";
 
 /** Writes wait at most this long, and two round trips, if the other leaders, or the node that has asked, do not answer. */
 export const holdMs = 250;
@@ -59,6 +60,8 @@ export const entries: Method<
   { readonly name: string; readonly from: number; readonly to: number },
   readonly Entry[]
 > = { ...nodeCall("entries"), response: entriesCodec };
+export const renewals: Method<{ readonly name: string; readonly after: number }, number | null> =
+  nodeCall("renewals");
 
 /** One group of a cut. */
 class HeldGroup {
@@ -152,6 +155,13 @@ export class CutServer implements Disposable {
       return null;
     });
     rpc.serve(piece, ({ id, name, number }) => this.#cut(id).groups.get(name)!.piece(number));
+    rpc.serve(renewals, ({ name, after }) => {
+      const group = groups.get(name);
+      if (group === undefined) return null;
+      const { commitIndex, term } = group.status();
+      // A new leader's commit index is only complete once it has committed an entry of its own term.
+      return committedLogOf(group).term(commitIndex) === term ? endOfRenewals(group, after) : null;
+    });
     rpc.serve(entries, ({ name, from, to }) => {
       const group = groups.get(name);
       if (group === undefined) throw new Error(`${host.id} no longer holds ${name}.`);

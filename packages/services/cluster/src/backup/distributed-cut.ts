@@ -22,6 +22,7 @@ import {
   type LogMark,
   piece,
   release,
+  renewals,
 } from "./cut-server.ts";
 
 const answerMs = 3_000;
@@ -103,9 +104,20 @@ export class DistributedCut {
       this.#parts.rpc.call(node, keep, { id, isNeeded }, { timeoutMs: answerMs }).catch(() => {});
   }
 
-  /** The last index of each group. They need not be of one moment, and no write waits. */
-  async lastIndexes(names: readonly string[], deadline: Deadline): Promise<Map<string, number>> {
-    return new Map([...(await this.#ask({ names }, deadline))].map(([name, { index }]) => [name, index]));
+  /** The leader and the last entry of each group. They need not be of one moment, and no write waits. */
+  marks(names: readonly string[], deadline: Deadline): Promise<Marks> {
+    return this.#ask({ names }, deadline);
+  }
+
+  /** Calls `endOfRenewals` on a leader. Also null if the leader does not answer, or if its release lacks this call. */
+  endOfRenewals(
+    leader: NodeId,
+    request: { readonly name: string; readonly after: number },
+    deadline: Deadline,
+  ): Promise<number | null> {
+    return this.#parts.rpc
+      .call(leader, renewals, request, { ...deadline.rest(), silenceMs: answerMs })
+      .catch(() => null);
   }
 
   /** The logs of one moment. Makes one try. */
