@@ -66,7 +66,7 @@ export { presumeVersion } from "./node/agreement.ts";
 export type { Pause, StateCopy } from "./node/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
-export { inTurns } from "./node/pauses.ts";
+export { inPieces, inTurns } from "./node/pauses.ts";
 export { Session } from "./node/session.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";

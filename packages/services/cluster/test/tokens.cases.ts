@@ -4,7 +4,7 @@ import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { checkBackup } from "../src/index.ts";
 import { provenVersion } from "../src/node/latest-version.ts";
-import { versionOfService } from "../src/node/services.ts";
+import { versionOfService } from "../src/node/service-machines.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
 

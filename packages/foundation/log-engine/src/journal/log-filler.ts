@@ -23,19 +23,22 @@ export class LogFiller implements GroupMember {
     this.#last = last;
   }
 
-  /** Throws the disk's errors. */
+  /** With `durable`, the log continues a state on disk that is durable up to there. Throws the disk's errors. */
   static async open(
     host: Host,
     protocol: Protocol,
     options: { readonly group: string; readonly segmentBytes: number; readonly commandBytesMax: number },
     open: typeof openJournal,
+    durable?: Position & { readonly version: number },
   ): Promise<LogFiller> {
     const { group, ...sizes } = options;
     const { latest } = await GroupSnapshots.open(host, protocol, group, false);
     const first = bootstrap(host.id, { group, voters: [host.id] });
     const { journal } = await GroupJournal.open(host, protocol, first, sizes, open);
-    const start = positionOf(latest?.meta ?? logStart);
-    if (latest) await journal.persist([{ record: { $case: "installed", value: start } }]);
+    const start = positionOf(durable ?? latest?.meta ?? logStart);
+    if (durable)
+      await journal.mark({ ...durable, configuration: first.configuration, configurationIndex: 0 });
+    if (durable ?? latest) await journal.persist([{ record: { $case: "installed", value: start } }]);
     return new LogFiller(host.id, journal, start);
   }
 

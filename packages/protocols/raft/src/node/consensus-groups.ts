@@ -43,10 +43,17 @@ export interface GroupCopies extends Pick<AnyGroups, "pause" | "beginFrom"> {}
 type AnyGroups = Groups<never, never, GroupMember>;
 
 /** Passed in place of a group's options, it opens a `LogFiller` in place of a member. */
-const filling = {};
+class Filling {
+  durable: Parameters<typeof LogFiller.open>[4];
+}
 
 /** Opens the log of a new group, to fill it from a backup. Dispose of the result before you open the group. */
-export function fillLog(groups: ConsensusGroups, group: string): Promise<LogFiller> {
+export function fillLog(
+  groups: ConsensusGroups,
+  group: string,
+  durable?: Parameters<typeof LogFiller.open>[4],
+): Promise<LogFiller> {
+  const filling = Object.assign(new Filling(), { durable });
   return groups.open(group, filling as never) as unknown as Promise<LogFiller>;
 }
 
@@ -148,13 +155,14 @@ export async function openConsensusGroups<Body extends MessageBody>(
     messages: protocol.messages,
     weigh: weighMessage,
     start: async (groupHost, group, groupOptions, open) => {
-      if (groupOptions === filling) {
+      if (groupOptions instanceof Filling) {
         const segmentBytes = settings.journalSegmentBytes;
         return LogFiller.open(
           groupHost,
           { ...protocol, termStep: protocol.termStep ?? 1, trustsMembers: true },
           { group, segmentBytes, commandBytesMax },
           open,
+          groupOptions.durable,
         );
       }
       warnOfUnknown("groups.open", groupOptions, consensusOptionNames);

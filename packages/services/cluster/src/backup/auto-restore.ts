@@ -23,6 +23,7 @@ export async function isUnused(
   settings: RestoreSettings,
   clock: Clock,
   signal: AbortSignal,
+  tell?: (text: string) => void,
 ): Promise<boolean> {
   const { bucket, at } = settings;
   // Whoever asks for a time expects a backup.
@@ -31,7 +32,7 @@ export async function isUnused(
     throw new ClusterBackupError(
       `The backup's folder ${bucket.url} does not exist. Mount its disk. If this is the first start, create the folder.`,
     );
-  for await (const name of new Archive(settings, clock, signal).names(""))
+  for await (const name of new Archive(settings, clock, signal, { isPatient: true, tell }).names(""))
     if (/^[a-z]+\/./.test(name) && !name.startsWith("tmp/")) return false;
   return true;
 }

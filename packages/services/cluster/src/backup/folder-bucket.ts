@@ -15,11 +15,22 @@ import {
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { systemClock } from "@coterie/host";
-import type { Bucket } from "./bucket.ts";
+import { type Bucket, RefusedError } from "./bucket.ts";
+import { nearestExisting } from "./folder-checks.ts";
 
 const temporaryFolder = "tmp";
 /** A temporary file of this age was left by a process that has crashed. */
 const abandonedMs = 3_600_000;
+
+const lastingCodes: readonly string[] = [
+  "EACCES",
+  "EPERM",
+  "EROFS",
+  "ENOTDIR",
+  "EISDIR",
+  "ENOTSUP",
+  "ENOSYS",
+];
 
 const unless =
   (...codes: readonly string[]) =>
@@ -38,6 +49,8 @@ export class FolderBucket implements Bucket {
   /** The signals of the calls that have not returned. */
   readonly #running: Set<{ readonly signal: AbortSignal }> = new Set();
   #isTidy = false;
+  /** The file system on which the folder last had content. */
+  #device: number | undefined;
 
   constructor(path: string) {
     this.url = path;
@@ -49,7 +62,26 @@ export class FolderBucket implements Bucket {
       throw new Error("An earlier call to the file system has not returned.");
     const call = { signal };
     this.#running.add(call);
-    return act().finally(() => this.#running.delete(call));
+    try {
+      const value = await act();
+      if (this.#device === undefined) await this.#demandMounted();
+      return value;
+    } catch (cause) {
+      const { code = "", message, syscall } = cause as NodeJS.ErrnoException;
+      if (!lastingCodes.includes(code)) throw cause;
+      const advice = syscall === "link" ? " The folder's file system must have hard links." : "";
+      throw new RefusedError(`${message}.${advice}`, { cause });
+    } finally {
+      this.#running.delete(call);
+    }
+  }
+
+  /** Without its disk, the folder looks missing or empty, and new files would fill another disk. */
+  async #demandMounted(): Promise<undefined> {
+    const names = await readdir(this.url).catch(unless("ENOENT"));
+    const { dev } = await stat(await nearestExisting(this.url));
+    if (names?.length) this.#device = dev;
+    else if (dev !== (this.#device ?? dev)) throw new Error("Its disk is no longer mounted. Mount it again.");
   }
 
   create(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
@@ -83,6 +115,7 @@ export class FolderBucket implements Bucket {
   async #open(path: string, flags: string, folder: string): Promise<FileHandle> {
     const handle = await open(path, flags, 0o600).catch(unless("ENOENT"));
     if (handle) return handle;
+    await this.#demandMounted();
     const first = await mkdir(folder, { recursive: true, mode: 0o700 });
     for (let made = folder; canSyncFolders && first && made.length >= first.length; made = dirname(made)) {
       const parent = await open(dirname(made));
@@ -102,11 +135,18 @@ export class FolderBucket implements Bucket {
   }
 
   read(name: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    return this.#run(signal, () => readFile(join(this.url, name)).catch(unless("ENOENT")));
+    return this.#run(
+      signal,
+      async () => (await readFile(join(this.url, name)).catch(unless("ENOENT"))) ?? this.#demandMounted(),
+    );
   }
 
   list(folder: string, after: string, signal: AbortSignal): Promise<readonly string[]> {
-    return this.#run(signal, () => this.#list(folder, after));
+    return this.#run(signal, async () => {
+      const names = await this.#list(folder, after);
+      if (names.length === 0) await this.#demandMounted();
+      return names;
+    });
   }
 
   /** Lists the files of the first folder that has any. */

@@ -52,6 +52,6 @@ async function unsafePlaceOf(folder: string, dataFolder: string): Promise<string
   return output === undefined ? temporaryFileSystems.get((await statfs(backup)).type) : `inside ${output}`;
 }
 
-function nearestExisting(path: string): Promise<string> {
+export function nearestExisting(path: string): Promise<string> {
   return realpath(path).catch(() => (dirname(path) === path ? path : nearestExisting(dirname(path))));
 }

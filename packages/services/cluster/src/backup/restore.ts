@@ -4,7 +4,8 @@ import type { RaftGroupsHandle } from "@coterie/raft";
 import { groupsOf } from "../core/shard-nodes.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Origin } from "../node/origin.ts";
-import { type ServicesOptions, unknownService, versionOfService } from "../node/services.ts";
+import { versionOfService } from "../node/service-machines.ts";
+import { type ServicesOptions, unknownService } from "../node/services.ts";
 import { Archive } from "./archive.ts";
 import { type BackupHeader, newerBackup, readBackup } from "./backup-file.ts";
 import { findPoint } from "./points.ts";
@@ -29,11 +30,13 @@ export async function restoreBackup(
     readonly origin: Origin;
     readonly options: ServicesOptions;
     readonly signal: AbortSignal;
+    readonly tell: (text: string, isProblem?: boolean) => void;
   },
 ): Promise<BackupHeader> {
   const { host, raft, origin, options, signal } = parts;
   const settings = typeof restore === "function" ? undefined : restore.settings();
-  const archive = settings && new Archive(settings, host.clock, signal);
+  const archive =
+    settings && new Archive(settings, host.clock, signal, { isPatient: true, tell: parts.tell });
   const point = archive && (await findPoint(archive, settings.at));
   const read = async function* (): AsyncIterable<Uint8Array> {
     for await (const chunk of typeof restore === "function" ? restore() : archive!.parts(point!.base)) {

@@ -305,21 +305,3 @@ export function addGroup(groups: Map<string, Group>, name: string, member: Group
   // The leader restores the vote of a member with an empty disk, so the member's own advice to the operator is not needed.
   member.on("lost-disk", () => {});
 }
-
-/** The version of a replicated service's state machine in this release. Opens nothing. */
-export async function versionOfService(host: Host, name: string, hasShards = false): Promise<number> {
-  const create = { coordination: createCoordination, store: createStore, queues: createQueues }[name];
-  let version = 0;
-  // A service shows its state machine only to the function that opens its log.
-  const log = async (
-    _: Host,
-    options: { readonly stateMachine: { readonly version?: number } },
-  ): Promise<never> => {
-    version = options.stateMachine.version ?? 0;
-    throw new Error("Only the version is needed.");
-  };
-  await create?.(host, { log, voters: [host.id], ...(hasShards && name === "store" && { groups: 2 }) }).catch(
-    () => {},
-  );
-  return version;
-}

@@ -271,6 +271,10 @@ async function decide(
 ): Promise<void> {
   const { host, origin, intent, signal } = parts;
   const { autoRestore } = options;
+  const tell = (text: string, isProblem = false): void => {
+    log.write(text, isProblem);
+    if (isProblem && options.log === undefined) host.warn?.(text);
+  };
   let restore = options.continuousRestore ?? options.restore;
   if (origin.restored && !intent.restores)
     throw new ClusterBackupError(
@@ -280,7 +284,7 @@ async function decide(
   const voters = step.type === "found" ? Object.keys(step.charter) : [];
   if (autoRestore && intent.restores && voters.length === 1) {
     intent.restores =
-      origin.restored !== undefined || !(await isUnused(autoRestore.settings(), host.clock, signal));
+      origin.restored !== undefined || !(await isUnused(autoRestore.settings(), host.clock, signal, tell));
     if (!intent.restores)
       log.write(`${host.id} has nothing to restore, because the continuous backup is still empty.`);
     // The founders look in turn, and begin together if none finds a backup.
@@ -311,7 +315,7 @@ async function decide(
   }
   if (intent.restores && voters.length === 1) restore ??= autoRestore;
   if (restore) {
-    const { cluster, takenAt } = await restoreBackup(restore, { host, raft, origin, options, signal });
+    const { cluster, takenAt } = await restoreBackup(restore, { host, raft, origin, options, signal, tell });
     options.onRestored?.(takenAt);
     log.write(
       `${host.id} has restored the backup of cluster ${cluster} from ${new Date(takenAt).toISOString()}.`,

@@ -5,6 +5,7 @@ import type { LogFields, LogLevel } from "@coterie/host";
 import type { SentError } from "@coterie/service-kit/remote";
 import type { ClusterOptions } from "../cluster-options.ts";
 import type { Endpoint } from "../local/local-socket.ts";
+import type { CredentialsRequest } from "./credentials.ts";
 
 export interface ThreadData {
   readonly nodeOptions: ClusterOptions;
@@ -18,6 +19,7 @@ export type ToThread =
   | { readonly type: "close"; readonly timeoutMs: number | undefined };
 
 export type FromThread =
+  | CredentialsRequest
   | { readonly type: "started"; readonly endpoint: Endpoint | undefined }
   | { readonly type: "log"; readonly line: string }
   | { readonly type: "logger"; readonly level: LogLevel; readonly fields: LogFields; readonly text: string }

@@ -4,6 +4,7 @@ import { sentError } from "@coterie/service-kit/remote";
 import type { Endpoint } from "../local/local-socket.ts";
 import { after } from "../local/timers.ts";
 import { openNode } from "../node/open-node.ts";
+import { withProviders } from "./credentials.ts";
 import type { FromThread, ThreadData, ToThread } from "./messages.ts";
 import { portCarrier } from "./port-carrier.ts";
 
@@ -29,7 +30,7 @@ export async function runNode(
       send({ type: "logger", level, fields, text });
   const logger = hasLogger ? { info: at("info"), warn: at("warn"), error: at("error") } : undefined;
   const opening = openNode(
-    { ...nodeOptions, log, logger, signal: stop.signal },
+    { ...withProviders(nodeOptions, parent), log, logger, signal: stop.signal },
     { keepAlive: true, isInThread: true, client, onListening },
   );
   parent.on("message", (message: ToThread) => {

@@ -20,6 +20,7 @@ import { type ClusterOptions, logOf } from "../cluster-options.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { OwnNode } from "../local/own-node.ts";
 import type { NodeMode } from "../node/open-node.ts";
+import { answerCredentials, withoutProviders } from "./credentials.ts";
 import type { FromThread, ThreadData, ToThread } from "./messages.ts";
 import { portCarrier } from "./port-carrier.ts";
 
@@ -50,8 +51,9 @@ export function threadOptions({
     if (typeof value === "object" && value !== null && path.length < 8)
       for (const [name, inner] of Object.entries(value)) check(inner, [...path, name]);
   };
-  check(options, []);
-  return options;
+  const plain = withoutProviders(options);
+  check(plain, []);
+  return plain;
 }
 
 /** Looks the entry up at run time, so that a bundler leaves it alone in programs without a thread. */
@@ -109,6 +111,7 @@ export async function startThread(
   };
   worker.on("message", (message: FromThread) => {
     if (message.type === "started") started.resolve(message);
+    else if (message.type === "credentials") void answerCredentials(options, message);
     else if (message.type === "log") guarded("The option log", () => logOf(options)(message.line));
     else if (message.type === "logger") log.write(message.level, message.text, message.fields);
     else if (message.type === "warning") process.emitWarning(message.message, message.name);
