@@ -8,6 +8,7 @@ import { backupSettings, restoreSettings } from "../src/backup/settings.ts";
 import { listBackup, openCluster, verifyBackup } from "../src/index.ts";
 import { key } from "./backups.ts";
 import { checkBucket } from "./bucket-contract.ts";
+import "./s3-bucket.cases.ts";
 import "./syncs.cases.ts";
 import "./typed-settings.cases.ts";
 

@@ -15,11 +15,12 @@ export class Nodes {
   hanging = new Set<string>();
   world: World<Cluster>;
 
-  constructor(seed, ids, network = {}) {
+  constructor(seed, ids, network = {}, machines = {}) {
     this.world = new World({
       seed,
       nodes: ids,
       network,
+      machines,
       start: async (host) => {
         host.warn = (text) => this.warnings.push(text);
         host.health = new NodeHealth({ clock: host.clock, warn: host.warn });
