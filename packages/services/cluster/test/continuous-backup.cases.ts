@@ -1,5 +1,4 @@
 import test from "ava";
-import { baseFor, roleIn } from "../src/backup/policy.ts";
 import { isBaseDue, oldestNeeded } from "../src/backup/retention.ts";
 import {
   backupTo,
@@ -319,8 +318,9 @@ test("a swapped, truncated, missing or changed object is noticed, and so is a wr
       else copy.objects.delete(name);
       const expected = /damaged|missing|another backup|no complete backup/;
       t.regex(String(await problemsOf(copy).catch(String)), expected, `${name} is ${what}`);
+      if (name === log.at(-2)) t.is(await greetingIn(copy), "first", what);
       await t.throwsAsync(
-        restored(copy),
+        restored(copy, { at: wallOf(nodes) }),
         { code: "CLUSTER_BACKUP", message: expected },
         `${name} is ${what}`,
       );
@@ -338,42 +338,16 @@ test("an empty cluster neither writes to nor prunes the backup of another", asyn
   t.is(bucket.changes.length, changes);
 });
 
-test("a restored cluster begins a generation, after which the old cluster and a second restore cannot write", async (t) => {
-  const { bucket, nodes } = await backedUp("generations");
-  const old = wallOf(nodes);
-  const settings = { ...restoreFrom(bucket), ...backupTo(bucket.view()) };
-  const late = await single("late heir", restoreFrom(bucket));
-  const heir = await single("heir", settings);
-  await put(heir, "inherited");
-  await heir.world.runFor(2_000);
-  const changes = bucket.changes.length;
-  late.world.crash("a");
-  await late.start("a", { founders: ["a"], ...settings });
-  await late.up("a");
-  for (const one of [nodes, late]) {
-    await put(one, "too late");
-    await one.world.runFor(2_000);
-    t.regex(problemOf(one), /has the backup of another cluster/);
-  }
-  t.is(bucket.changes.length, changes);
-  t.is(await greetingIn(bucket), "inherited");
-  t.deepEqual(
-    (await rangesOf(bucket)).map(({ generation }) => generation),
-    [1, 2],
-  );
-  t.true((await rangesOf(bucket))[0].to <= old);
-});
-
 test("a cluster that has paused does not write into the place of a pruned segment", async (t) => {
   const { bucket, nodes } = await backedUp("sleeper");
   const next = `log/000000000/00${bucket.names("log/").length + 1}`;
-  const heir = await single("heir", {
-    ...restoreFrom(bucket),
-    ...backupTo(bucket.view(), { retentionMs: 1 }),
-  });
-  await heir.world.runFor(2_000);
-  await put(heir, "inherited");
-  await heir.world.runFor(3_000);
+  // With the same seed, this is a copy of the whole machine.
+  const clone = await backedUp("sleeper");
+  clone.nodes.world.crash("a");
+  await clone.nodes.start("a", { founders: ["a"], ...backupTo(bucket.view(), { retentionMs: 1 }) });
+  await clone.nodes.world.runFor(2_000);
+  await put(clone.nodes, "cloned");
+  await clone.nodes.world.runFor(3_000);
   t.true(bucket.changes.includes(`remove ${next}`));
   const changes = bucket.changes.length;
   await nodes.world.runFor(40_000);
@@ -463,10 +437,6 @@ test("retention keeps the base before its start, and a base is due in proportion
     [10, 10, 20, 30, 30],
   );
   t.is(oldestNeeded([bases[0], { first: 15, time: 50 }, bases[1]], 40), bases[0], "the clock went back");
-  t.deepEqual(
-    [9, 10, 29].map((at) => baseFor(bases, at)?.time),
-    [undefined, 10, 20],
-  );
   const isDue = (number, bytes, time) =>
     isBaseDue({ bytes: 2 ** 30, point: 1, time: 0 }, { number, header: { bytes, time } }, 7 * 86_400_000);
   t.deepEqual(
@@ -479,10 +449,6 @@ test("retention keeps the base before its start, and a base is due in proportion
     ],
     [false, true, true, true, false],
   );
-  const last = { number: 7, header: { writer: "w", marks: ["m"], run: { id: "r" } } };
-  t.is(roleIn(last, { writers: ["w"] }, ["m", "n"]), "owner");
-  t.is(roleIn(last, { writers: ["w"] }, ["copy"]), "stranger");
-  t.is(roleIn(last, { writers: ["clone"] }, ["m"]), "stranger");
 });
 
 test("snapshots right after a service has opened leave no gap in the backup", async (t) => {

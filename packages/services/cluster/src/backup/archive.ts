@@ -1,22 +1,89 @@
+import type { Clock } from "@coterie/host";
+import type { Bucket } from "./bucket.ts";
 import {
+  type Author,
   type Base,
   type BaseName,
   baseName,
+  branchFolder,
+  branchIn,
+  claimName,
   folders,
   numberIn,
   parseBaseName,
   partName,
   segmentName,
 } from "./layout.ts";
-import { Objects } from "./objects.ts";
+import { type ArchiveSettings, Objects, type ObjectsOptions } from "./objects.ts";
 import { decodeSegment, encodeSegment, type Segment } from "./segment.ts";
 
 export { type ArchiveSettings, BucketError, objectBytes } from "./objects.ts";
 
-/** The segments and bases of a continuous backup. Every method throws `ClusterBackupError`, or the signal's reason. */
+/** A folder of a bucket, as a bucket. */
+const within = (bucket: Bucket, path: string): Bucket => ({
+  url: `${bucket.url}/${path.slice(0, -1)}`,
+  create: (name, bytes, signal) => bucket.create(path + name, bytes, signal),
+  read: (name, signal) => bucket.read(path + name, signal),
+  remove: (name, signal) => bucket.remove(path + name, signal),
+  list: async (folder, after, signal) =>
+    (await bucket.list(path + folder, after && path + after, signal)).map((name) => name.slice(path.length)),
+});
+
+/**
+ * The segments and bases of one branch. The archive of the first branch also leads to the others. Every method throws
+ * `ClusterBackupError`, or the signal's reason.
+ */
 export class Archive extends Objects {
-  demandConditionalWrites(): Promise<void> {
-    return this.demandSupport();
+  readonly branch: (id: number) => Archive;
+
+  constructor(settings: ArchiveSettings, clock: Clock, signal: AbortSignal, options?: ObjectsOptions) {
+    super(settings, clock, signal, options);
+    const opened = new Map<number, Archive>([[1, this]]);
+    this.branch = (id) => {
+      if (!opened.has(id))
+        opened.set(
+          id,
+          new Archive(
+            { ...settings, bucket: within(settings.bucket, branchFolder(id)) },
+            clock,
+            signal,
+            options,
+          ),
+        );
+      return opened.get(id)!;
+    };
+  }
+
+  /** The first branch, and all others that have objects. */
+  async branchIds(): Promise<number[]> {
+    const after = async (id: number): Promise<number | undefined> => {
+      for await (const name of this.names(folders.branches, id > 1 ? `${branchFolder(id)}~` : ""))
+        if (branchIn(name) > id) return branchIn(name);
+      return undefined;
+    };
+    const ids: number[] = [];
+    for (let id: number | undefined = 1; id !== undefined; id = await after(id)) ids.push(id);
+    return ids;
+  }
+
+  /** The highest number that a branch has ever had. */
+  async newestClaim(): Promise<number> {
+    let newest = 1;
+    for await (const name of this.names(folders.claims)) newest = Math.max(newest, branchIn(name));
+    return newest;
+  }
+
+  /** Resolves with false if another writer has reserved this branch. */
+  claim(id: number, author: Author): Promise<boolean> {
+    return this.create(claimName(id), [Buffer.from(JSON.stringify(author))]);
+  }
+
+  isClaimed(id: number): Promise<boolean> {
+    return this.has(claimName(id));
+  }
+
+  async claimOf(id: number): Promise<Author> {
+    return JSON.parse(String(await this.read(claimName(id)))) as Author;
   }
 
   /** Resolves with false if another writer has appended a segment with this number. */
@@ -74,9 +141,9 @@ export class Archive extends Objects {
     await this.create(baseName(base), [Buffer.from(JSON.stringify(base))]);
   }
 
-  /** The bytes of a base. */
-  parts(base: Base): AsyncIterable<Uint8Array> {
-    return this.readAll(Array.from({ length: base.parts }, (_, part) => partName(base, part)));
+  /** The bytes of a base, from the part `from` on. */
+  parts(base: Base, from = 0): AsyncIterable<Uint8Array> {
+    return this.readAll(Array.from({ length: base.parts }, (_, part) => partName(base, part)).slice(from));
   }
 
   /** Deletes the objects before a base. The bases go first, so that an interruption leaves no base without its data. */

@@ -9,6 +9,7 @@ import { recordGroup } from "../node/groups.ts";
 import { moveLeader } from "../node/leaders.ts";
 import { Archive, BucketError } from "./archive.ts";
 import type { SegmentHeader } from "./layout.ts";
+import { type Age, BranchClock } from "./times.ts";
 import { Uploader, type UploaderParts, type Writer } from "./uploader.ts";
 
 /** What the leader tells the other nodes. */
@@ -17,6 +18,8 @@ interface Progress {
   readonly ends: SegmentHeader["ends"];
   readonly problem?: string | undefined;
   readonly hasBucketFailed: boolean;
+  /** With this, the next uploader notices that its wall clock differs. */
+  readonly branchAge?: Age | undefined;
 }
 
 const progress: Method<null, Progress> = nodeCall("backup-progress");
@@ -24,6 +27,8 @@ const progress: Method<null, Progress> = nodeCall("backup-progress");
 const askEveryMs = 5_000;
 /** Longer than an election together with the pause between two questions to the leader. */
 const staleMs = 15_000;
+/** A slower answer says too little about the leader's clock. */
+const promptMs = 500;
 const takeOverEveryMs = 60_000;
 const refusedMs = 10_000;
 const tellEveryMs = 30_000;
@@ -55,11 +60,19 @@ export class ContinuousBackup implements Disposable {
     const { id, epoch, clock, random } = parts.host;
     const draws = random.fork(`backup/${id}/${epoch}/${clock.wall()}`);
     const newId = (): string => `${draws.uint32().toString(36)}${draws.uint32().toString(36)}`;
-    this.#writer = { id: newId(), newId, uploadedBytes: 0, gaps: 0 };
+    this.#writer = {
+      id: newId(),
+      newId,
+      clock: new BranchClock(),
+      reportedBranches: new Set(),
+      uploadedBytes: 0,
+      gaps: 0,
+    };
     this.#safeAt = clock.now();
     parts.rpc.serve(progress, () => ({
       ...{ ageMs: this.#ageMs, ends: this.#ends, problem: this.#problem },
       hasBucketFailed: this.#error instanceof BucketError,
+      branchAge: this.#writer.clock.read(clock.now()),
     }));
   }
 
@@ -76,7 +89,11 @@ export class ContinuousBackup implements Disposable {
     if (this.#leadersProblem !== undefined) return this.#leadersProblem;
     const error = this.#error ?? this.#uploader?.taskError;
     if (error instanceof ClusterBackupError) return `The backup is failing. ${error.message}`;
-    if (!this.#isStale) return this.#uploader?.documentProblem?.replace(/^/, "The backup is incomplete. ");
+    if (!this.#isStale)
+      return (
+        this.#uploader?.documentProblem?.replace(/^/, "The backup is incomplete. ") ??
+        this.#uploader?.upkeepProblem
+      );
     const reason = error === undefined ? "An upload has not ended yet." : errorText(error);
     return `The backup at ${this.#parts.settings.bucket.url} lacks the latest writes. ${reason}`;
   }
@@ -191,6 +208,8 @@ export class ContinuousBackup implements Disposable {
     if (this.#uploader) return;
     this.#leadersProblem = answer?.problem;
     if (answer) [this.#ends, this.#safeAt] = [answer.ends, Math.max(this.#safeAt, began - answer.ageMs)];
+    if (answer?.branchAge && host.clock.now() < began + promptMs)
+      this.#writer.clock.set(answer.branchAge, host.clock.now());
     if (leader === null) throw new Error("The cluster has no leader.");
     if (this.#isStale && (answer?.hasBucketFailed ?? true)) await this.#takeOver();
     if (!answer) throw new Error(`The leader ${leader} does not answer, or has no option backup.`);
@@ -211,7 +230,7 @@ export class ContinuousBackup implements Disposable {
     );
   }
 
-  /** Whether this node uploads, and the backup cannot restore anything recent yet. */
+  /** Whether this node uploads, and its run of segments has no base yet. */
   get lacksBase(): boolean {
     return this.#uploader?.hasBase === false;
   }
@@ -224,12 +243,17 @@ export class ContinuousBackup implements Disposable {
     let isComplete = false;
     const finish = async (): Promise<void> => {
       await this.#step;
+      uploader.lookNow();
       // The first base needs a round before it and a round after it.
-      for (let rounds = 0; rounds < 2 && !isComplete && !this.#stop.signal.aborted; rounds++) {
+      for (
+        let rounds = 0;
+        rounds < 2 && !(isComplete && uploader.hasBase) && !this.#stop.signal.aborted;
+        rounds++
+      ) {
         if (rounds > 0) await uploader.idle();
         const safeAt = this.#safeAt;
         await (this.#step ?? this.#run());
-        isComplete = this.#isRestorable || this.#safeAt > safeAt;
+        isComplete ||= this.#isRestorable || this.#safeAt > safeAt;
         if (this.#error) return;
       }
     };

@@ -8,8 +8,12 @@ import type { TokenTable } from "../core/token-table.ts";
  *   parts/000000001234-ID/000000  The parts of a base, which is a backup in the format of `cluster.backup()`.
  *   bases/000000001234-TIME       Describes a complete base. A restore from it reads the segments from 1,234 on.
  *
- * The segments form one chain, also across restores. A segment's name depends only on its number, so of two writers only one can
- * append the next segment.
+ * These objects are the first branch. A cluster that was restored, moved or recovered begins another one:
+ *
+ *   claims/000002                 Reserves the number of branch 2.
+ *   branches/000002/...           The objects above, for branch 2. Its segments' numbers continue those of its parent.
+ *
+ * A segment's name depends only on its branch and its number, so of two writers only one can append the next segment.
  */
 
 /** The position of a group's last entry. */
@@ -20,7 +24,34 @@ export interface GroupEnd {
   readonly time?: number | undefined;
 }
 
-/** Segments without a gap between them. A run is restorable from its first base on. */
+/** A segment of a branch, with the id of its run. */
+export interface Place {
+  readonly branch: number;
+  readonly number: number;
+  readonly run: string;
+}
+
+/** How a branch began. */
+export interface BranchStart {
+  /** The point from which the cluster got its data. */
+  readonly parent: Place;
+  /** The end of the branch that was the default then. */
+  readonly replaces: Omit<Place, "run">;
+  /** The number and the time of the first segment. */
+  readonly first: number;
+  readonly time: number;
+  /** Set once the branch stays the default, whatever earlier branches do. */
+  readonly isSettled?: boolean;
+}
+
+/** The segment `number` has the time `to`. By the clock of the previous segment, it was `from` or later. */
+export interface ClockJump {
+  readonly number: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Segments without a gap between them. A run is restorable from its first base on, or through its parent. */
 export interface Run {
   /** Random, so that objects of another backup with the same key are noticed. */
   readonly id: string;
@@ -30,18 +61,28 @@ export interface Run {
   readonly generation: number;
   /** Whether the cluster had discarded entries between the previous run and this one. */
   readonly followsGap: boolean;
+  /** Set if the first segment has the entries that follow a segment of another branch. */
+  readonly parent?: Place | undefined;
 }
 
 /** The state of the chain after a segment. */
 export interface SegmentHeader {
   readonly run: Run;
+  /** Missing in the first branch. */
+  readonly branch?: BranchStart | undefined;
   readonly cluster: string;
   /** Identifies the cluster: the public marks of its founders. */
   readonly marks: readonly string[];
+  /** The number to which the cluster's ids have last jumped, or 0. A recovery changes it. Missing in the first format. */
+  readonly idsFrom?: number | undefined;
   /** The process that wrote the segment. The cluster's record lists its writers. */
   readonly writer: string;
   /** The wall-clock time of the restore point that this segment completes or leads to. */
   readonly time: number;
+  /** The monotonic time that the branch's writers have seen pass. Missing in the first format. */
+  readonly ageMs?: number | undefined;
+  /** The branch's latest jumps. Between them, the times ascend. */
+  readonly jumps?: readonly ClockJump[] | undefined;
   /** Whether `ends` are the commit indexes of one moment. The entries of one point may fill several segments. */
   readonly isPoint: boolean;
   readonly ends: Readonly<Record<string, GroupEnd>>;
@@ -58,6 +99,15 @@ export interface SegmentHeader {
   readonly tokens?: TokenTable | undefined;
 }
 
+/** A segment without its data. */
+export interface Link {
+  readonly number: number;
+  readonly header: SegmentHeader;
+}
+
+/** Who has written an object. */
+export type Author = Pick<SegmentHeader, "writer" | "marks" | "idsFrom" | "branch">;
+
 /** What the name of a base says. */
 export interface BaseName {
   /** The first segment that may have entries which the base lacks. */
@@ -73,11 +123,27 @@ export interface Base extends BaseName {
   readonly bytes: number;
   /** The segment with that first point. */
   readonly point: number;
+  /** Missing in the first format. */
+  readonly author?: Author;
 }
 
-export const folders = { log: "log/", parts: "parts/", bases: "bases/" } as const;
+export const folders = {
+  log: "log/",
+  parts: "parts/",
+  bases: "bases/",
+  branches: "branches/",
+  claims: "claims/",
+} as const;
 
 const digits = (number: number, count: number): string => String(number).padStart(count, "0");
+
+export const branchFolder = (id: number): string => (id === 1 ? "" : `${folders.branches}${digits(id, 6)}/`);
+
+export const claimName = (id: number): string => `${folders.claims}${digits(id, 6)}`;
+
+/** The branch of a claim, or of an object below `branches/`. 0 for any other name. */
+export const branchIn = (name: string): number =>
+  Number(/^(?:claims|branches)\/(\d{6})(?:$|\/)/.exec(name)?.[1] ?? 0);
 
 export const segmentName = (number: number): string =>
   `${folders.log}${digits(Math.floor(number / 1_000), 9)}/${digits(number % 1_000, 3)}`;

@@ -144,6 +144,11 @@ export class Objects {
     return this.#open(name, bytes);
   }
 
+  /** For small objects. A read costs less than a listing. */
+  async has(name: string): Promise<boolean> {
+    return (await this.#request((signal) => this.#bucket.read(name, signal))) !== undefined;
+  }
+
   #remember(name: string, bytes: Uint8Array): void {
     const all = this.#remembered.set(name, bytes);
     let total = [...all.values()].reduce((sum, { length }) => sum + length, 0);

@@ -1,10 +1,10 @@
 // Finds the restore points of a continuous backup.
-import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
-import { type Archive, BucketError } from "./archive.ts";
-import { type Base, type SegmentHeader, segmentName } from "./layout.ts";
-import { type BackupRights, baseFor } from "./policy.ts";
-import type { Segment } from "./segment.ts";
+import type { Archive } from "./archive.ts";
+import { type Branch, openBranches } from "./branches.ts";
+import { type Base, type ClockJump, type Link, type SegmentHeader, segmentName } from "./layout.ts";
+import { defaultBranch } from "./policy.ts";
+import { corrections } from "./times.ts";
 
 /** A time span in which a backup can restore every point. Times are milliseconds since 1970. */
 export interface BackupRange {
@@ -12,107 +12,216 @@ export interface BackupRange {
   readonly to: number;
   /** 1 for the first cluster, and one more after each restore. */
   readonly generation: number;
+  /** Missing if the backup has only its first branch. */
+  readonly branch?: {
+    /** The value for the option `restore.branch`. */
+    readonly id: number;
+    readonly cluster: string;
+    /** The branch from whose data this one began. */
+    readonly parent?: number;
+    /** Whether a restore without that option takes this branch. */
+    readonly isDefault: boolean;
+  };
 }
 
-/** A point whose segments are complete and intact. */
-export interface RestorePoint {
-  readonly base: Base;
-  readonly number: number;
-  readonly header: SegmentHeader;
-  readonly tokens: TokenTable | undefined;
-  /** For each `documentKey`, the last segment with the document. */
-  readonly documents: ReadonlyMap<string, number>;
-  readonly restoredAfter: BackupRights["restoredAfter"];
+export interface Point extends Link {
+  readonly branch: Branch;
 }
+
+/** A base, and for each branch on the way the segments from `first` to a point. */
+export interface Route {
+  readonly base: Base;
+  readonly legs: readonly (Point & { readonly first: number })[];
+}
+
+/** Segments whose times ascend. */
+interface Stretch {
+  readonly branch: Branch;
+  readonly first: number;
+  readonly last: number;
+  readonly jump: ClockJump | undefined;
+}
+
+/** Segments of the first format do not list the clock's jumps. So a search looks this far beyond a later time. */
+const lookAhead = 64;
 
 export const timeText = (ms: number): string => new Date(ms).toISOString();
 
 /** A writer's later copy of a document includes its earlier ones. Another writer's copy may not. */
 export const documentKey = ({ writer }: SegmentHeader, name: string): string => `${writer} ${name}`;
 
-export const isDamage = (error: unknown): error is ClusterBackupError =>
-  error instanceof ClusterBackupError && !(error instanceof BucketError);
-
 export const noBase = ({ url }: Archive): Error =>
   new ClusterBackupError(
     `${url} has no complete backup. Either the URL is wrong, or the cluster has not finished its first upload.`,
   );
 
-/** Throws unless a segment continues the run of the segment before it, or begins a run. */
-export function demandLink(archive: Archive, runId: string, { number, header }: Segment): void {
-  if (header.run.id !== runId && header.run.first !== number)
-    throw new ClusterBackupError(`${archive.url}/${segmentName(number)} belongs to another backup.`);
+export const foreignSegment = ({ url }: Archive, number: number): Error =>
+  new ClusterBackupError(`${url}/${segmentName(number)} belongs to another backup.`);
+
+/** The routes to a point on which no damage is known, shortest first. */
+export async function* routesTo(branches: readonly Branch[], point: Point): AsyncIterable<Route> {
+  const { branch, number } = point;
+  const { run } = point.header;
+  const isOpen = (first: number): boolean => first > branch.holeUpTo(number);
+  for (const name of branch.bases.toReversed()) {
+    if (name.first < run.first || name.first > number || !isOpen(name.first)) continue;
+    const base = await branch.base(name);
+    if (!base || base.point > number) continue;
+    if (base.run.id === run.id) yield { base, legs: [{ ...point, first: base.first }] };
+    else if ((await branch.linkUpTo(base.point))?.header.run.id === base.run.id)
+      await branch.noteSegment(number, foreignSegment(branch.archive, number));
+  }
+  const parent = branches.find(({ id }) => id === run.parent?.branch);
+  const fork = isOpen(run.first) && (await parent?.linkUpTo(run.parent!.number));
+  if (!fork || fork.number !== run.parent!.number || fork.header.run.id !== run.parent!.run) return;
+  for await (const { base, legs } of routesTo(branches, { ...fork, branch: parent! }))
+    if (isOpen(run.first)) yield { base, legs: [...legs, { ...point, first: run.first }] };
 }
 
-/** Finds the last point up to the time `at`, and checks its segments. Throws `ClusterBackupError`. */
-export async function findPoint(
-  archive: Archive,
-  at: number = Number.POSITIVE_INFINITY,
-): Promise<RestorePoint> {
-  const bases = await archive.bases();
-  if (bases.length === 0) throw noBase(archive);
-  const name = baseFor(bases, at);
-  if (name === undefined)
+/** The last point before a segment, in its branch or in the data from which that began. */
+export async function pointBefore(
+  branches: readonly Branch[],
+  branch: Branch,
+  number: number,
+): Promise<Point | undefined> {
+  const link = await branch.pointUpTo(number - 1);
+  if (link) return { ...link, branch };
+  const place = branch.head?.header.branch?.parent;
+  const parent = branches.find(({ id }) => id === place?.branch && id < branch.id);
+  return parent && pointBefore(branches, parent, place!.number + 1);
+}
+
+/** The stretches of a branch up to the segment `last`, after those of the branches that it has replaced. */
+function stretchesOf(branches: readonly Branch[], branch: Branch, last: number): Stretch[] {
+  const { branch: start, jumps = [] } = branch.head?.header ?? {};
+  const earlier = branches.find(({ id }) => id === start?.replaces.branch && id < branch.id);
+  const firsts = [...new Set([start?.first ?? 1, ...jumps.map(({ number }) => number)])].filter(
+    (first) => first <= last,
+  );
+  return [
+    ...(earlier ? stretchesOf(branches, earlier, start!.replaces.number) : []),
+    ...firsts.map((first, i) => ({
+      ...{ branch, first, last: (firsts[i + 1] ?? last + 1) - 1 },
+      jump: jumps.find(({ number }) => number === first),
+    })),
+  ];
+}
+
+/** The last point of a stretch up to the time `at`. */
+async function search({ branch, first, last }: Stretch, at: number): Promise<Link | undefined> {
+  // The segments before the oldest base are usually pruned.
+  const oldest = branch.bases[0];
+  const isKept = oldest && (oldest.time <= at || !branch.head?.header.branch);
+  if (!isKept) await branch.list();
+  const lowest = isKept ? Math.max(first, oldest.first) : first;
+  let low = lowest - 1;
+  for (let high = last; low < high; ) {
+    const middle = Math.ceil((low + high) / 2);
+    const link = await branch.linkUpTo(middle);
+    if (!link || link.number <= low || link.header.time <= at) low = middle;
+    else high = link.number - 1;
+  }
+  let best = low < lowest ? undefined : await branch.pointUpTo(low);
+  if (!best || best.number < lowest) return undefined;
+  for (
+    let next = low + 1;
+    best.header.ageMs === undefined && next <= Math.min(last, best.number + lookAhead);
+    next++
+  ) {
+    const link = await branch.pointUpTo(next);
+    if (link && link.header.time <= at && link.header.time >= best.header.time) best = link;
+  }
+  return best;
+}
+
+/**
+ * The point that comes closest to the time `at` without passing it. It is exact unless a gap or damage follows it. `wall` is the
+ * current time. Throws `ClusterBackupError` if the backup begins later.
+ */
+export async function pointAt(
+  branches: readonly Branch[],
+  chosen: Branch,
+  at: number,
+  wall: number,
+): Promise<{ point: Point; isExact: boolean; warnings: string[] }> {
+  const stretches = stretchesOf(branches, chosen, chosen.last);
+  const jumps = stretches.map(({ jump }) => jump);
+  const added = corrections(jumps, { at, wall, end: chosen.head!.header.time });
+  let best: { point: Point; time: number; index: number } | undefined;
+  for (const [index, stretch] of stretches.entries()) {
+    const link = await search(stretch, at - added[index]!);
+    const time = (link?.header.time ?? 0) + added[index]!;
+    if (link && (!best || time >= best.time))
+      best = { point: { ...link, branch: stretch.branch }, time, index };
+  }
+  if (
+    !best ||
+    (best.index === 0 && best.point.branch.bases.every(({ time }) => time > at) && !jumps.some(Boolean))
+  ) {
+    const oldest = stretches.find(({ branch }) => branch.bases.length > 0)?.branch;
+    if (!oldest) throw noBase(chosen.archive);
     throw new ClusterBackupError(
-      `${archive.url} begins at ${timeText(bases[0]!.time)}. Choose a later time.`,
-    );
-  const base = await archive.base(name);
-  const last = Math.max(base.point, (await archive.lastNumber(base.first)) ?? 0);
-  const documents = new Map<string, number>();
-  let point: Pick<RestorePoint, "number" | "header" | "tokens"> | undefined;
-  let tokens: TokenTable | undefined;
-  try {
-    for await (const segment of archive.segments(base.first, last)) {
-      const { number, header } = segment;
-      demandLink(archive, base.run.id, segment);
-      if (header.run.id !== base.run.id && (!point || header.run.followsGap || header.time <= at))
-        throw new ClusterBackupError(`${archive.url} has a gap at that time.`);
-      if (point && header.time > at) break;
-      tokens = header.tokens ?? tokens;
-      for (const document of segment.documents) documents.set(documentKey(header, document.name), number);
-      if (header.isPoint && number >= base.point) point = { number, header, tokens };
-      if (point?.header.time === at) break;
-    }
-  } catch (error) {
-    if (!point || !isDamage(error)) throw error;
-    throw new ClusterBackupError(
-      `${error.message} To restore the last point before that, set restore.at (COTERIE_RESTORE_AT) to ${timeText(point.header.time)}.`,
+      `${oldest.archive.url} begins at ${timeText(oldest.bases[0]!.time)}. Choose a later time.`,
     );
   }
-  // Damage after the point does not prevent the restore.
-  const head = await archive.segment(last).catch((error: unknown) => {
-    if (!isDamage(error)) throw error;
-  });
+  const { point, time, index } = best;
+  const rest =
+    point.number < stretches[index]!.last ? { ...point, first: point.number + 1 } : stretches[index + 1];
+  const next = await rest?.branch.linkUpTo(rest.first);
+  const isBeforeBranch = rest?.branch !== point.branch && at < (rest?.branch.head?.header.branch?.time ?? 0);
+  const isGap =
+    next?.number !== rest?.first || (next?.header.run.followsGap && next.header.run.first === next.number);
+  const near = jumps.findLast(
+    (jump, i) =>
+      jump &&
+      ((i <= index && added[index] !== 0) ||
+        (Math.min(jump.from, jump.to) <= at && at < Math.max(jump.from, jump.to))),
+  );
+  const doubt = near
+    ? `The cluster's clock has jumped from ${timeText(near.from)} to ${timeText(near.to)}.`
+    : next &&
+      next.header.time > wall + 60_000 &&
+      `The backup's next point has the future time ${timeText(next.header.time)}.`;
   return {
-    ...point!,
-    base,
-    documents,
-    restoredAfter: head ? { run: head.header.run.id, number: last } : undefined,
+    point,
+    isExact: !isGap || isBeforeBranch || point.header.time === at,
+    warnings: doubt
+      ? [
+          `${doubt} For ${timeText(at)}, the restore has chosen the point of ${timeText(time)}. Check that it has the data that you expect.`,
+        ]
+      : [],
   };
 }
 
-/** The time spans that can be restored, oldest first. Notices missing segments, but reads only few objects. */
-export async function findRanges(archive: Archive): Promise<BackupRange[]> {
+/** The time spans that can be restored, by branch and oldest first. Notices missing segments, but reads only few objects. */
+export async function findRanges(root: Archive): Promise<BackupRange[]> {
+  const branches = await openBranches(root);
+  const usual = defaultBranch(branches);
   const ranges: BackupRange[] = [];
-  let covered = 0;
-  for (const name of await archive.bases()) {
-    if (name.first <= covered) continue;
-    const { first, point, time, run } = await archive.base(name);
-    let end = first - 1;
-    for await (const number of archive.numbers(first)) {
-      if (number > end + 1) break;
-      end = number;
+  for (const branch of branches) await branch.list();
+  for (const branch of branches.toReversed())
+    for (let link = await branch.pointUpTo(branch.last); link; ) {
+      const { run, time: to, cluster, branch: start } = link.header;
+      let from: number | undefined;
+      for await (const { base, legs } of routesTo(branches, { ...link, branch }))
+        from = Math.min(from ?? to, legs.length > 1 ? start!.time : base.time);
+      const about = {
+        id: branch.id,
+        cluster,
+        ...(start && { parent: start.parent.branch }),
+        isDefault: branch === usual,
+      };
+      if (from !== undefined)
+        ranges.unshift({
+          from,
+          to,
+          generation: run.generation,
+          ...(branches.at(-1)!.id > 1 && { branch: about }),
+        });
+      link = await branch.pointUpTo(Math.max(branch.holeUpTo(link.number), run.first) - 1);
     }
-    if (end < point) continue;
-    const headerOf = async (number: number): Promise<SegmentHeader> => (await archive.segment(number)).header;
-    // Most backups have one run, so the search begins at the end.
-    for (let low = point, middle = end; low < end; middle = Math.ceil((low + end) / 2))
-      if ((await headerOf(middle)).run.id === run.id) low = middle;
-      else end = middle - 1;
-    covered = end;
-    let header = await headerOf(end);
-    while (!header.isPoint) header = await headerOf(--end);
-    ranges.push({ from: time, to: header.time, generation: run.generation });
-  }
+  const [damage] = usual?.damage.values() ?? [];
+  if (ranges.length === 0 && damage) throw damage;
   return ranges;
 }
+export { findPoint, type RestorePoint } from "./find-point.ts";

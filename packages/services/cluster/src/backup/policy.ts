@@ -1,31 +1,85 @@
 // The decisions about a continuous backup, without I/O.
-import type { BaseName, SegmentHeader } from "./layout.ts";
+import type { Author, BranchStart, Link, Place } from "./layout.ts";
 
-/** The base from which to restore the time `at`. `bases` are in the order of their names. */
-export function baseFor(bases: readonly BaseName[], at: number): BaseName | undefined {
-  return bases.findLast(({ time }) => time <= at);
-}
+/** How often an idle cluster looks for a new branch. */
+export const lookEveryMs = 5_000;
 
 /** What a cluster's record says about its continuous backup. */
 export interface BackupRights {
   /** The latest processes of this cluster that may have written segments. */
   readonly writers?: readonly string[];
-  /** The last segment of the backup from which this cluster was restored. */
-  readonly restoredAfter?: { readonly run: string; readonly number: number };
+  /** Where this cluster was restored from. Releases without branches have noted the backup's last segment. */
+  readonly restoredAfter?: Pick<BranchStart, "parent" | "replaces"> | Omit<Place, "branch">;
+  /** A process that has uploaded entries which this copy of the cluster lacks. */
+  readonly behind?: string;
+}
+
+export const placeOf = (branch: number, { number, header }: Link): Place => ({
+  branch,
+  number,
+  run: header.run.id,
+});
+
+/** A copy of a cluster has other marks. A copy of whole disks has the same marks, but only one of the two records lists the writer. */
+export function isOwn(author: Author, rights: BackupRights | undefined, marks: readonly string[]): boolean {
+  const isSameCluster = marks.length === 0 || marks.some((mark) => author.marks.includes(mark));
+  return isSameCluster && rights?.writers?.includes(author.writer) === true;
 }
 
 /**
- * Whether a cluster may continue a chain: as its `owner`, or as the `heir` that was restored from it. A copy of a cluster has other
- * marks. A copy of whole disks has the same marks, but the record of only one of the two lists the last writer.
+ * What a cluster is to a branch's last writer. Only the `owner` appends to the branch. A cluster that was `moved` or `recovered`
+ * begins its own, because the original may still run.
  */
 export function roleIn(
-  { number, header }: { readonly number: number; readonly header: SegmentHeader },
-  { writers = [], restoredAfter }: BackupRights,
+  author: Author & { readonly time?: number },
+  { backup, jump }: { readonly backup?: BackupRights; readonly jump?: { readonly to: number } },
   marks: readonly string[],
-): "owner" | "heir" | "stranger" {
-  const isSameCluster = marks.length === 0 || marks.some((mark) => header.marks.includes(mark));
-  if (isSameCluster && writers.includes(header.writer)) return "owner";
-  return restoredAfter?.run === header.run.id && restoredAfter.number === number ? "heir" : "stranger";
+): "owner" | "moved" | "recovered" | "stranger" {
+  if (!backup?.writers?.includes(author.writer)) return "stranger";
+  const idsFrom = jump?.to ?? 0;
+  if ((author.idsFrom ?? idsFrom) !== idsFrom) return "recovered";
+  if (isOwn(author, backup, marks)) return "owner";
+  if (author.idsFrom === undefined && idsFrom > firstRevisionAt(author.time ?? 0)) return "recovered";
+  return backup.behind === author.writer ? "stranger" : "moved";
+}
+
+interface BranchEnd {
+  readonly id: number;
+  readonly last: number;
+  readonly head: Link | undefined;
+}
+
+/**
+ * The branch that a restore takes unless it is told otherwise. A branch replaces another one only if that has not written since.
+ * A node of the cluster `name` does not leave a branch with this name for one with another name. `branches` are oldest first.
+ */
+export function defaultBranch<End extends BranchEnd>(
+  branches: readonly End[],
+  name?: string,
+): End | undefined {
+  const startOf = ({ head }: End): BranchStart | undefined => head?.header.branch;
+  const replaced = (one: End): BranchStart["replaces"] => startOf(one)?.replaces ?? { branch: 0, number: 0 };
+  const latestFirst = (a: End, b: End): number =>
+    replaced(b).branch - replaced(a).branch || replaced(b).number - replaced(a).number;
+  const follow = (current: End): End => {
+    const cluster = current.head?.header.cluster;
+    const heirs = branches
+      .filter(
+        (one) =>
+          one.id > current.id && replaced(one).branch === current.id && replaced(one).number >= current.last,
+      )
+      .sort(latestFirst);
+    const namesake = heirs.find(({ head }) => head?.header.cluster === cluster);
+    const heir = namesake ?? (name !== undefined && name === cluster ? undefined : heirs[0]);
+    return heir ? follow(heir) : current;
+  };
+  const settled = branches.findLast((one) => startOf(one)?.isSettled);
+  // The operator may have deleted earlier branches.
+  const [root] = branches
+    .filter((one) => !branches.some(({ id }) => id === replaced(one).branch))
+    .sort(latestFirst);
+  const first = settled && root && replaced(root).branch > settled.id ? root : (settled ?? root);
+  return first && follow(first);
 }
 
 /**

@@ -1,25 +1,27 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
+import type { Membership } from "@coterie/gossip";
 import { allowingForLinks, Deadline, type Host, type Wait } from "@coterie/host";
-import type { CommittedLog, Entry } from "@coterie/log-engine";
-import { committedLogOf } from "@coterie/raft/leader";
 import { publicMarkOf } from "@coterie/service-kit/remote";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { countsOf, groupsOf } from "../core/shard-nodes.ts";
-import { ClusterBackupError } from "../errors.ts";
-import { Archive, BucketError, objectBytes } from "./archive.ts";
+import { Archive } from "./archive.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
-import { type CutParts, commitIndexes } from "./consistent-cut.ts";
-import type { DistributedCut, RemoteLog } from "./distributed-cut.ts";
-import { type Base, baseName, type GroupEnd, type Run, type SegmentHeader, segmentName } from "./layout.ts";
+import type { CutParts } from "./consistent-cut.ts";
+import { CutLogs, type Slice } from "./cut-logs.ts";
+import type { DistributedCut } from "./distributed-cut.ts";
+import { type Base, type BranchStart, baseName, type Link, type Run, type SegmentHeader } from "./layout.ts";
 import { News } from "./news.ts";
-import { roleIn } from "./policy.ts";
-import { type Segment, sizeOfEntries } from "./segment.ts";
+import { type Fork, Ownership } from "./ownership.ts";
+import { timeText } from "./points.ts";
+import type { Segment } from "./segment.ts";
 import type { BackupSettings } from "./settings.ts";
+import type { BranchClock, Moment } from "./times.ts";
 import { Upkeep } from "./upkeep.ts";
 
 export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
   readonly host: Host;
+  readonly membership: Membership;
   readonly distributed: DistributedCut;
   readonly cluster: string;
   readonly settings: BackupSettings;
@@ -36,32 +38,36 @@ export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
 export interface Writer {
   readonly id: string;
   readonly newId: () => string;
+  readonly clock: BranchClock;
+  /** The expired branches that the log has named. */
+  readonly reportedBranches: Set<number>;
   uploadedBytes: number;
   gaps: number;
 }
 
-interface Moment {
-  readonly now: number;
-  readonly wall: number;
-}
-
-type Link = Pick<Segment, "number" | "header">;
+/** What all segments of a point have in common. */
+type PointHeader = Omit<SegmentHeader, "run" | "base" | keyof Slice>;
 
 const stepMs = 10_000;
 /** After a longer pause, the next name may be free only because another writer has pruned it. */
 const trustMs = 30_000;
-/** Entries are read in steps of this size, so that the event loop stays free. */
-const readBytes = 4 * 2 ** 20;
 
 /** Appends the cluster's changes to its backup, uploads bases, and prunes. Only the leader of the cluster's record has one. */
 export class Uploader implements Disposable {
   readonly #parts: UploaderParts;
   readonly #writer: Writer;
   readonly #stop: AbortController = new AbortController();
-  readonly #archive: Archive;
+  readonly #root: Archive;
+  readonly #ownership: Ownership;
   readonly #documents: ChangedDocuments;
   readonly #news: News;
   readonly #upkeep: Upkeep;
+  #branch = 1;
+  #start: BranchStart | undefined;
+  /** Set if the next segment begins a branch. */
+  #fork: Fork | undefined;
+  /** Whether the run can be restored through its parent. */
+  #isCovered = false;
   #last: Link | undefined;
   /** Set if the next segment begins a run. */
   #beginning: Omit<Run, "id"> | undefined;
@@ -69,8 +75,6 @@ export class Uploader implements Disposable {
   /** When the bucket last confirmed `#last`, by both clocks, because either may stand still. Undefined: it must be read again. */
   #confirmed: Moment | undefined;
   #hasProbed = false;
-  /** If the store has shards: the logs of all groups on their leaders, as of the last cut. */
-  #remote: ReadonlyMap<string, RemoteLog> | undefined;
   #tokens: string | undefined;
   /** Uploads a base. */
   #task: { readonly done: Promise<void>; readonly stop: AbortController } | undefined;
@@ -84,7 +88,10 @@ export class Uploader implements Disposable {
   constructor(parts: UploaderParts, writer: Writer) {
     this.#parts = parts;
     this.#writer = writer;
-    this.#archive = new Archive(parts.settings, parts.host.clock, this.#stop.signal);
+    this.#root = new Archive(parts.settings, parts.host.clock, this.#stop.signal, {
+      tell: (text) => parts.tell(text, true),
+    });
+    this.#ownership = new Ownership(parts, writer, this.#root);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
     this.#news = new News(parts);
     this.#upkeep = new Upkeep(parts, this.#stop.signal);
@@ -92,7 +99,11 @@ export class Uploader implements Disposable {
 
   /** The last entry of each group that the backup has. */
   get ends(): SegmentHeader["ends"] {
-    return this.#last?.header.ends ?? {};
+    return (this.#last ?? this.#fork?.link)?.header.ends ?? {};
+  }
+
+  get #archive(): Archive {
+    return this.#root.branch(this.#branch);
   }
 
   get hasBase(): boolean {
@@ -101,11 +112,16 @@ export class Uploader implements Disposable {
 
   /** A whole message. It does not mean that uploads fail. */
   get upkeepProblem(): string | undefined {
-    return this.#upkeep.problem;
+    return this.#upkeep.problem ?? this.#ownership.problem;
   }
 
   get documentProblem(): string | undefined {
     return this.#documents.problem;
+  }
+
+  /** Makes the next round look for new branches. */
+  lookNow(): void {
+    this.#ownership.lookNow();
   }
 
   /** Resolves once the running upload of a base has ended. */
@@ -120,8 +136,8 @@ export class Uploader implements Disposable {
   async round(): Promise<boolean> {
     const isUpkeepDue = this.#upkeep.isDue;
     try {
-      if (!this.#confirmed || isUpkeepDue) await this.#open();
-      if (await this.#hasNews()) {
+      if (!this.#confirmed || isUpkeepDue || this.#ownership.isCheckDue) await this.#open();
+      if ((await this.#hasNews()) || (await this.#ownership.isAnswerDue())) {
         await this.#confirm();
         await this.#appendPoint();
       }
@@ -131,7 +147,7 @@ export class Uploader implements Disposable {
     }
     if (isUpkeepDue) this.#upkeep.start(this.#archive, this.#last!, this.#base);
     this.#startTask();
-    return this.hasBase;
+    return this.hasBase || this.#isCovered;
   }
 
   get #isFree(): boolean {
@@ -148,45 +164,38 @@ export class Uploader implements Disposable {
     return new Deadline(host.clock, { signal: this.#stop.signal, timeoutMs });
   }
 
-  #refusal(): Error {
-    return new ClusterBackupError(
-      `${this.#archive.url} has the backup of another cluster, or of a copy of this one. Restore that backup, or give this cluster another URL.`,
-    );
-  }
-
   #note(): Moment {
     const { clock } = this.#parts.host;
     return { now: clock.now(), wall: clock.wall() };
   }
 
-  /** Finds the end of the chain, and makes sure that this cluster may continue it. */
+  /** Finds the end of this cluster's branch, or where that will begin. Throws if the backup belongs to another cluster. */
   async #open(): Promise<void> {
     const { record } = this.#parts;
-    const [archive, known, began] = [this.#archive, this.#last, this.#note()];
-    const newest = (await archive.bases()).at(-1);
-    const number = await archive.lastNumber(known?.number ?? newest?.first);
-    if (number === undefined && newest) throw archive.missing(segmentName(newest.first));
-    const last =
-      number === undefined ? undefined : number === known?.number ? known : await archive.segment(number);
-    const { backup: rights = {} } = await record.read(null, this.#deadline().rest());
-    const role = last ? roleIn(last, rights, this.#marks) : "first";
-    if (role === "stranger") throw this.#refusal();
-    if (!this.#hasProbed) await archive.demandConditionalWrites();
+    const began = this.#note();
+    await this.#ownership.survey(this.#branch, this.#last);
+    const state = structuredClone(await record.read(null, this.#deadline().rest()));
+    const { own, fork, isCovered } = await this.#ownership.standing(state, this.#marks);
+    if (!this.#hasProbed) await this.#root.demandSupport();
     this.#hasProbed = true;
-    const writers = role === "owner" ? [last!.header.writer, this.#writer.id] : [this.#writer.id];
-    if (!rights.writers?.includes(this.#writer.id))
+    const known = fork || (own && own.id !== this.#branch) ? undefined : this.#last;
+    const last = own?.head;
+    // The record forgets old writers, but must keep the one that proves this cluster's right.
+    const proof = last ?? (fork?.cause === "restored" ? undefined : fork?.link);
+    const writers = [...(proof ? [proof.header.writer] : []), this.#writer.id];
+    if (!state.backup?.writers?.includes(this.#writer.id))
       await record.propose({ type: "backup", writers }, this.#deadline().rest());
-    const base = await (newest && archive.base(newest))?.catch((error: unknown) => {
-      // A new base replaces a damaged one.
-      if (error instanceof BucketError || !(error instanceof ClusterBackupError)) throw error;
-    });
-    const generation = (last?.header.run.generation ?? 0) + Number(role !== "owner");
-    const next = Math.max(number ?? 0, known?.number ?? 0, base?.point ?? 0) + 1;
-    const hasLostSegments = next > (number ?? 0) + 1;
-    const isRunOpen = role === "owner" && !hasLostSegments;
-    this.#beginning = isRunOpen ? undefined : { first: next, generation, followsGap: hasLostSegments };
-    this.#base = isRunOpen && base && base.run.id === last!.header.run.id ? base : undefined;
-    this.#last = last && { number: last.number, header: last.header };
+    // A new base replaces a damaged one.
+    const base = own?.bases[0] && (await own.base(own.bases.at(-1)!));
+    const end = Math.max(own?.last ?? 0, known?.number ?? 0, base?.point ?? 0);
+    const generation = (fork ?? (last ?? known)?.header.run ?? base?.run)?.generation ?? 1;
+    const isRunOpen = last?.number === end;
+    const first = (fork?.parent.number ?? end) + 1;
+    this.#beginning = isRunOpen ? undefined : { first, generation, followsGap: end > 0 };
+    this.#base = isRunOpen && base?.run.id === last.header.run.id ? base : undefined;
+    this.#start = ((last ?? known)?.header ?? base?.author)?.branch;
+    [this.#branch, this.#fork, this.#isCovered] = [own?.id ?? this.#branch, fork, isCovered];
+    this.#last = isRunOpen ? last : (known ?? last);
     if (last !== known) this.#tokens = undefined;
     this.#confirmed = began;
   }
@@ -196,12 +205,6 @@ export class Uploader implements Disposable {
     if (Math.max(now - then.now, wall - then.wall) < trustMs) return;
     const known = this.#last?.number;
     if ((await this.#archive.lastNumber(known)) !== known) await this.#open();
-  }
-
-  #logOf(
-    group: string,
-  ): Pick<CommittedLog, "baseIndex" | "term" | "read"> & Partial<Pick<CommittedLog, "time">> {
-    return this.#remote?.get(group) ?? committedLogOf(this.#parts.groups.get(group)!);
   }
 
   /** The groups of all services. Throws if this node needs one of them, and it is not open yet. */
@@ -224,136 +227,133 @@ export class Uploader implements Disposable {
     return this.#news.hasAny(names, ends, this.#deadline());
   }
 
-  /** The record and the commit indexes of one moment. */
-  async #cut(): Promise<{ record: ClusterRecord; indexes: Map<string, number>; time: number }> {
+  /** The record and the logs of one moment. */
+  async #cut(): Promise<{ record: ClusterRecord; logs: CutLogs; moment: Moment }> {
     const deadline = this.#deadline();
     for (let names = this.#groupsOf(this.#parts.knownRecord()); ; ) {
-      const indexes = await this.#indexesOf(names, deadline);
-      const time = Math.ceil(this.#parts.host.clock.wall());
+      const logs = await CutLogs.take(this.#parts, names, this.ends, deadline);
+      const [moment, count] = [this.#note(), names.length];
       const record = structuredClone(await this.#parts.record.read(null, deadline.rest()));
       // A service that began in the meantime may have writes from before the cut.
       names = this.#groupsOf(record);
-      if (names.length === indexes.size) return { record, indexes, time };
+      if (names.length !== count) continue;
+      await logs.catchUp(this.#deadline());
+      return { record, logs, moment };
     }
   }
 
-  async #indexesOf(names: readonly string[], deadline: Deadline): Promise<Map<string, number>> {
-    if (!this.#parts.knownRecord().sharding) return commitIndexes(this.#parts, names, deadline);
-    const known = Object.fromEntries(Object.entries(this.ends).map(([name, { index }]) => [name, index]));
-    this.#remote = await this.#parts.distributed.logs(names, known, deadline);
-    return new Map([...this.#remote].map(([name, { index }]) => [name, index]));
-  }
-
-  /** Whether this node's logs continue the backup. Throws if the backup has entries that this cluster has never had. */
-  #continues(indexes: ReadonlyMap<string, number>): boolean {
-    const { ends } = this;
-    for (const [name, { index, term, time }] of Object.entries(ends)) {
-      if (index > (indexes.get(name) ?? -1)) throw this.#refusal();
-      const log = this.#logOf(name);
-      const isOtherTime = time !== undefined && (log.time?.(index) ?? time) !== time;
-      if ((log.term(index) ?? term) !== term || isOtherTime) throw this.#refusal();
-    }
-    return [...indexes.keys()].every((name) => (ends[name]?.index ?? 0) >= this.#logOf(name).baseIndex);
+  /** Whether the next segment may continue `ends`. Throws if this cluster is an outdated copy. */
+  async #continues(logs: CutLogs): Promise<boolean> {
+    const [fork, { record, knownRecord }] = [this.#fork, this.#parts];
+    if (fork ? !fork.link : this.#beginning) return false;
+    // Shards are compared only by their terms, and a recovered cluster may use a lost term again.
+    if (!logs.contradict(this.ends)) return !(fork?.cause === "recovered" && knownRecord().sharding);
+    if (fork && fork.cause !== "moved") return false;
+    // Once the logs have moved on, they no longer show the difference.
+    if (fork)
+      await record.propose(
+        { type: "backup", writers: [], behind: fork.link!.header.writer },
+        this.#deadline().rest(),
+      );
+    throw this.#ownership.refusal();
   }
 
   /** Appends the entries up to a new restore point, in as many segments as they need. */
   async #appendPoint(): Promise<void> {
-    const { groups, cluster, tell } = this.#parts;
+    const [fork, writer] = [this.#fork, this.#writer];
     // Only a cut that begins after the upload is sure to come after the base.
     const uploaded = this.#uploaded;
-    const { record, indexes, time } = await this.#cut();
-    for (const [name, index] of indexes)
-      if (!this.#remote && groups.get(name)!.status().commitIndex < index)
-        await groups.get(name)!.barrier(this.#deadline().rest());
-    if (!this.#beginning && !this.#continues(indexes))
-      this.#beginning = { ...this.#last!.header.run, first: this.#last!.number + 1, followsGap: true };
-    const beginning = this.#beginning;
-    const run = beginning ? { ...beginning, id: this.#writer.newId() } : this.#last!.header.run;
-    const completed = uploaded?.run.id === run.id ? uploaded : undefined;
+    const { record, logs, moment } = await this.#cut();
+    const continues = await this.#continues(logs);
+    const first = this.#beginning?.first ?? this.#last!.number + 1;
+    const previous = fork?.time === undefined ? this.#last?.header : { time: fork.time };
+    const stamp = writer.clock.stamp(writer.id, first, moment, previous);
+    if (fork) {
+      this.#branch = await this.#ownership.claim(record, this.#marks);
+      this.#start = { parent: fork.parent, replaces: fork.replaces, first, time: stamp.time };
+    } else if (this.#start && this.#base && this.#ownership.settles(stamp.ageMs))
+      this.#start = { ...this.#start, isSettled: true };
     const tokens = JSON.stringify(record.tokens ?? null);
+    const author = {
+      marks: this.#marks,
+      writer: writer.id,
+      idsFrom: record.jump?.to ?? 0,
+      branch: this.#start,
+    };
     const common = {
-      ...{ run, cluster, marks: this.#marks, writer: this.#writer.id, time },
+      ...{ ...author, ...stamp, cluster: this.#parts.cluster, versions: logs.versions },
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
-      versions: Object.fromEntries(
-        [...indexes.keys()].map((name) => [
-          name,
-          this.#remote?.get(name)?.version ?? groups.get(name)!.status().requiredVersion ?? 0,
-        ]),
-      ),
-      base: beginning || !this.#base ? undefined : baseName(this.#base),
-      tokens: completed || tokens !== this.#tokens ? record.tokens : undefined,
+      tokens: uploaded || tokens !== this.#tokens ? record.tokens : undefined,
     };
-    if (beginning) {
-      this.#task?.stop.abort();
-      this.#documents.skip();
-      const ends = [...indexes].map(([name, index]) => [
-        name,
-        { index, term: this.#logOf(name).term(index)!, time: this.#logOf(name).time?.(index) },
-      ]);
-      const header = { ...common, isPoint: true, ends: Object.fromEntries(ends), bytes: 0 };
-      await this.#append({ number: run.first, header, entries: {}, documents: [] });
-      [this.#beginning, this.#base, this.#taskAt] = [undefined, undefined, 0];
-      if (run.followsGap) {
-        this.#writer.gaps++;
-        tell(
-          `The backup at ${this.#archive.url} has a gap before ${new Date(time).toISOString()}, because it had fallen too far behind or has lost objects. A new base is being uploaded.`,
-          true,
-        );
-      }
-    } else
-      for (let isPoint = false; !isPoint; ) {
-        const { entries, ends, bytes } = await this.#read(indexes);
-        isPoint = [...indexes].every(([name, index]) => ends[name]!.index === index);
-        const documents = isPoint ? await this.#documents.take(this.#stop.signal) : [];
-        const added = documents.reduce((sum, document) => sum + document.bytes.length, bytes);
-        const header = { ...common, isPoint, ends, bytes: completed ? 0 : this.#last!.header.bytes + added };
-        await this.#append({ number: this.#last!.number + 1, header, entries, documents }).catch(
-          (error: unknown) => {
-            this.#documents.putBack(documents);
-            throw error;
-          },
-        );
-        this.#writer.uploadedBytes += added;
-      }
+    do {
+      const slice = continues ? await logs.read(this.ends, this.#deadline()) : undefined;
+      if (slice) await this.#appendSlice(common, slice, uploaded?.run);
+      else await this.#beginRun(common, logs.empty);
+    } while (!this.#last!.header.isPoint);
     this.#tokens = tokens;
-    if (completed) {
-      const base = { ...completed, point: this.#last!.number, time };
-      await this.#archive.addBase(base);
-      if (!this.#base)
-        tell(
-          `The backup at ${this.#archive.url} can restore every point from ${new Date(time).toISOString()} on.`,
-        );
-      this.#writer.uploadedBytes += base.bytes;
-      this.#base = base;
-      this.#upkeep.noteBase();
-    }
+    if (fork)
+      this.#parts.tell(
+        `This cluster was ${fork.cause}, so it continues the backup at ${this.#root.url} as branch ${this.#branch}. Branch ${fork.parent.branch} stays as it is.`,
+      );
+    if (uploaded?.run.id === this.#last!.header.run.id)
+      await this.#addBase({ ...uploaded, author, point: this.#last!.number, time: stamp.time });
     if (uploaded) this.#uploaded = undefined;
   }
 
-  /** Reads the entries for one segment. */
-  async #read(
-    indexes: ReadonlyMap<string, number>,
-  ): Promise<Pick<Segment, "entries"> & Pick<SegmentHeader, "ends" | "bytes">> {
-    const deadline = this.#deadline();
-    const entries: Record<string, Entry[]> = {};
-    const ends: Record<string, GroupEnd> = {};
-    let bytes = 0;
-    for (const [name, to] of indexes) {
-      const [log, slices] = [this.#logOf(name), [] as (readonly Entry[])[]];
-      let { index, term, time } = this.ends[name] ?? { index: 0, term: 0, time: 0 };
-      while (index < to && bytes < objectBytes) {
-        const slice = await log.read(index + 1, to, Math.min(readBytes, objectBytes - bytes));
-        if (index < log.baseIndex && slice.length === 0) throw new Error(`The log of ${name} has moved on.`);
-        if (slice.length === 0) await deadline.pause(`This node's disk is behind in the log of ${name}.`);
-        else ({ index, term, time } = slice.at(-1)!);
-        slices.push(slice);
-        bytes += sizeOfEntries(slice);
-      }
-      entries[name] = slices.flat();
-      ends[name] = { index, term, time };
+  /** `copied` is the run of a base that this point completes. */
+  async #appendSlice(
+    common: PointHeader,
+    { entries, bytes, ...end }: Slice,
+    copied: Run | undefined,
+  ): Promise<void> {
+    const [last, parent] = [this.#last, this.#fork?.parent];
+    const run = last?.header.run ?? { ...this.#beginning!, parent, id: this.#writer.newId() };
+    const documents = end.isPoint ? await this.#documents.take(this.#stop.signal) : [];
+    const added = documents.reduce((sum, document) => sum + document.bytes.length, bytes);
+    const header = {
+      ...{ ...common, ...end, run, base: this.#base && baseName(this.#base) },
+      bytes: copied?.id === run.id ? 0 : (last?.header.bytes ?? 0) + added,
+    };
+    try {
+      await this.#append({ number: last ? last.number + 1 : run.first, header, entries, documents });
+    } catch (error) {
+      this.#documents.putBack(documents);
+      throw error;
     }
-    return { entries, ends, bytes };
+    this.#writer.uploadedBytes += added;
+  }
+
+  /** Appends a point that continues no other, and therefore needs a new base. */
+  async #beginRun(common: PointHeader, { entries, ...end }: Slice): Promise<void> {
+    const last = this.#last!;
+    const beginning = this.#beginning ?? {
+      generation: last.header.run.generation,
+      first: last.number + 1,
+      followsGap: true,
+    };
+    const run = { ...beginning, id: this.#writer.newId() };
+    this.#task?.stop.abort();
+    await this.#append({ number: run.first, header: { ...common, ...end, run }, entries, documents: [] });
+    this.#documents.skip();
+    [this.#base, this.#isCovered, this.#taskAt] = [undefined, false, 0];
+    if (!run.followsGap) return;
+    this.#writer.gaps++;
+    this.#parts.tell(
+      `The backup at ${this.#root.url} has a gap before ${timeText(common.time)}, because it had fallen too far behind or has lost objects. A new base is being uploaded.`,
+      true,
+    );
+  }
+
+  async #addBase(base: Base): Promise<void> {
+    await this.#archive.addBase(base);
+    if (!this.#base)
+      this.#parts.tell(
+        `The backup at ${this.#root.url} can restore every point from ${timeText(base.time)} on.`,
+      );
+    this.#writer.uploadedBytes += base.bytes;
+    this.#base = base;
+    this.#upkeep.noteBase();
   }
 
   async #append(segment: Segment): Promise<void> {
@@ -362,7 +362,9 @@ export class Uploader implements Disposable {
       throw new Error("Another process has appended to the backup.");
     this.#last = { number: segment.number, header: segment.header };
     this.#confirmed = began;
+    [this.#beginning, this.#fork] = [undefined, undefined];
     this.#news.noteSegment();
+    this.#ownership.noteSegment();
   }
 
   /** A base is uploaded next to the segments, so that it does not delay those. */

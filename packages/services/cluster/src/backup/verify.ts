@@ -8,9 +8,11 @@ import { openNode } from "../node/open-node.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { Archive, BucketError } from "./archive.ts";
 import { checkBackup } from "./backup-file.ts";
+import { isDamage, openBranches } from "./branches.ts";
 import { WrongKeyError } from "./encryption.ts";
 import { baseName, parseBaseName } from "./layout.ts";
-import { type BackupRange, demandLink, findRanges, isDamage, noBase, timeText } from "./points.ts";
+import { type BackupRange, findRanges, foreignSegment, noBase, timeText } from "./points.ts";
+import { defaultBranch } from "./policy.ts";
 import {
   archiveSettings,
   type BackupLocation,
@@ -100,15 +102,29 @@ function limited<Value>(
   );
 }
 
-export async function findProblems(archive: Archive): Promise<string[]> {
+/** Checks a branch, or the default one. Until a branch has a base, its parent is checked too. */
+export async function findProblems(root: Archive, id?: number): Promise<string[]> {
+  const branches = await openBranches(root);
+  const problems: string[] = [];
+  for (let next = id ?? defaultBranch(branches)?.id; ; ) {
+    const branch = branches.find((one) => one.id === next);
+    if (!branch) throw noBase(root);
+    const start = branch.head?.header.branch;
+    if (branch.bases.length === 0 && !start) throw noBase(root);
+    problems.push(...(await problemsIn(branch.archive, branch.bases[0]?.first ?? start!.first)));
+    if (branch.bases.length > 0) return problems;
+    next = start!.parent.branch;
+  }
+}
+
+async function problemsIn(archive: Archive, first: number): Promise<string[]> {
   const bases = await archive.bases();
-  if (bases.length === 0) throw noBase(archive);
   const found: { readonly number: number; readonly text: string }[] = [];
   const note = (number: number, error: unknown): void => {
     if (!isDamage(error)) throw error;
     found.push({ number, text: error.message });
   };
-  let last = (await archive.lastNumber(bases.at(-1)!.first)) ?? 0;
+  let last = (await archive.lastNumber(bases.at(-1)?.first)) ?? 0;
   let wrongKeys = 0;
   for (const name of bases)
     try {
@@ -121,11 +137,11 @@ export async function findProblems(archive: Archive): Promise<string[]> {
     }
   const named = new Set<string>();
   let runId: string | undefined;
-  for (let next = bases[0]!.first; next <= last && found.length < problemsMax; next++)
+  for (let next = first; next <= last && found.length < problemsMax; next++)
     try {
       for await (const segment of archive.segments(next, last)) {
         const { run, base, time } = segment.header;
-        demandLink(archive, runId ?? run.id, segment);
+        if (run.id !== (runId ?? run.id) && run.first !== next) throw foreignSegment(archive, next);
         if (run.followsGap && run.first === next)
           found.push({ number: next, text: `The backup has a gap that ends at ${timeText(time)}.` });
         if (base !== undefined) named.add(base);

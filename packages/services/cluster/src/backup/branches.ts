@@ -1,0 +1,126 @@
+// Finds the branches of a continuous backup, and reads them around missing and damaged objects.
+import { ClusterBackupError } from "../errors.ts";
+import { type Archive, BucketError } from "./archive.ts";
+import { type Base, type BaseName, baseName, type Link, segmentName } from "./layout.ts";
+
+/** If this many segments in a row cannot be read, the key is probably wrong. */
+const unreadableMax = 100;
+
+export const isDamage = (error: unknown): error is ClusterBackupError =>
+  error instanceof ClusterBackupError && !(error instanceof BucketError);
+
+/** One branch, as it was when it was opened. Its methods note damage, and throw only the bucket's errors. */
+export class Branch {
+  readonly id: number;
+  readonly archive: Archive;
+  readonly bases: readonly BaseName[];
+  /** The number of the last segment, even if that is damaged or known to be missing. */
+  readonly last: number;
+  /** The last intact segment. */
+  head: Link | undefined;
+  /** Why objects could not be read, by their names. */
+  readonly damage: Map<string, Error> = new Map();
+  readonly #holes: { readonly first: number; readonly last: number }[] = [];
+  readonly #links: Map<number, Link> = new Map();
+  readonly #bases: Map<BaseName, Base> = new Map();
+  #isListed = false;
+
+  private constructor(id: number, archive: Archive, bases: readonly BaseName[], last: number) {
+    this.id = id;
+    this.archive = archive;
+    this.bases = bases;
+    this.last = last;
+  }
+
+  /** Resolves with undefined if the branch is empty. `known` is a segment of it that need not be read again. */
+  static async open(root: Archive, id: number, known?: Link): Promise<Branch | undefined> {
+    const archive = root.branch(id);
+    const bases = await archive.bases();
+    const first = bases.at(-1)?.first ?? 0;
+    const last = (await archive.lastNumber(known?.number ?? first)) ?? 0;
+    const branch = new Branch(id, archive, bases, Math.max(first, last));
+    if (known?.number === last) branch.#links.set(last, known);
+    branch.head = await branch.linkUpTo(branch.last);
+    return branch.last > 0 ? branch : undefined;
+  }
+
+  /** Finds all missing segments. */
+  async list(): Promise<void> {
+    if (this.#isListed) return;
+    let next = 1;
+    for await (const number of this.archive.numbers(0)) {
+      if (number > next) this.#holes.push({ first: next, last: number - 1 });
+      next = number + 1;
+    }
+    if (next <= this.last) this.#holes.push({ first: next, last: this.last });
+    this.#isListed = true;
+  }
+
+  /** The highest number up to `number` that is known to be missing or damaged, or 0. */
+  holeUpTo(number: number): number {
+    return this.#holes.reduce(
+      (highest, { first, last }) => (first <= number ? Math.max(highest, Math.min(last, number)) : highest),
+      0,
+    );
+  }
+
+  /** Throws the error unless it means damage. */
+  async noteSegment(number: number, error: unknown): Promise<void> {
+    if (!isDamage(error)) throw error;
+    this.damage.set(segmentName(number), error);
+    this.#holes.push({ first: number, last: number });
+    await this.list();
+  }
+
+  /** Throws the error unless it means damage. */
+  noteBase(name: BaseName, error: unknown): void {
+    if (!isDamage(error)) throw error;
+    this.damage.set(baseName(name), error);
+  }
+
+  /** Resolves with undefined if the base is damaged. */
+  async base(name: BaseName): Promise<Base | undefined> {
+    if (this.damage.has(baseName(name))) return undefined;
+    try {
+      if (!this.#bases.has(name)) this.#bases.set(name, await this.archive.base(name));
+    } catch (error) {
+      this.noteBase(name, error);
+    }
+    return this.#bases.get(name);
+  }
+
+  /** The last intact segment up to a number. */
+  async linkUpTo(highest: number): Promise<Link | undefined> {
+    const lowest = this.head?.header.branch?.first ?? 1;
+    for (let number = highest, failures = 0; number >= lowest && failures < unreadableMax; ) {
+      const hole = this.#holes.find(({ first, last }) => first <= number && number <= last);
+      if (hole) number = hole.first - 1;
+      else if (this.#links.has(number)) return this.#links.get(number);
+      else
+        try {
+          this.#links.set(number, { number, header: (await this.archive.segment(number)).header });
+        } catch (error) {
+          await this.noteSegment(number, error);
+          failures++;
+        }
+    }
+    return undefined;
+  }
+
+  /** The last intact segment up to a number that completes a point. */
+  async pointUpTo(highest: number): Promise<Link | undefined> {
+    let link = await this.linkUpTo(highest);
+    while (link && !link.header.isPoint) link = await this.linkUpTo(link.number - 1);
+    return link;
+  }
+}
+
+/** The branches that have objects, oldest first. `known` has segments that need not be read again, by their branches. */
+export async function openBranches(
+  root: Archive,
+  known?: ReadonlyMap<number, Link | undefined>,
+): Promise<Branch[]> {
+  const branches: (Branch | undefined)[] = [];
+  for (const id of await root.branchIds()) branches.push(await Branch.open(root, id, known?.get(id)));
+  return branches.filter((branch) => branch !== undefined);
+}

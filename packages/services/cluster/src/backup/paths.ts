@@ -1,0 +1,134 @@
+// Chooses what a restore reads.
+import { type Clock, sleep } from "@coterie/host";
+import { ClusterBackupError } from "../errors.ts";
+import type { Archive } from "./archive.ts";
+import { type Branch, openBranches } from "./branches.ts";
+import type { Base, Link } from "./layout.ts";
+import { foreignSegment, noBase, pointAt, pointBefore, type Route, routesTo, timeText } from "./points.ts";
+import { type BackupRights, defaultBranch, lookEveryMs, placeOf } from "./policy.ts";
+import type { Segment } from "./segment.ts";
+
+export interface PathRequest {
+  readonly at?: number | undefined;
+  readonly branch?: number | undefined;
+  /** The name of the cluster that restores. */
+  readonly cluster?: string | undefined;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** A base, and the segments that lead from it to the point `number`. */
+export interface RestorePath extends Link {
+  readonly base: Base;
+  readonly restoredAfter: BackupRights["restoredAfter"];
+  /** What the operator must learn if this path is restored. */
+  readonly warnings: readonly string[];
+  /** Whether the backup has later points, to which no intact path leads. */
+  readonly isShort: boolean;
+  /** One chunk for each part, from the part `from` on. */
+  parts(from?: number): AsyncIterable<Uint8Array>;
+  /** Leaves out the segments before the number `from`. */
+  segments(from?: number): AsyncIterable<Segment>;
+}
+
+/** The time in which a running cluster answers a new branch. */
+const answerMs = lookEveryMs + 2_000;
+
+/**
+ * The ways to restore a backup, best first. If reading a path finds damage, the next one avoids that object. Throws
+ * `ClusterBackupError` when no path is left.
+ */
+export async function* findPaths(root: Archive, request: PathRequest): AsyncIterable<RestorePath> {
+  const { at, cluster, clock } = request;
+  const branches = await answeredBranches(root, request);
+  const usual = defaultBranch(branches, cluster);
+  if (!usual) throw noBase(root);
+  const chosen = branches.find(({ id }) => id === (request.branch ?? usual.id));
+  if (!chosen)
+    throw new ClusterBackupError(
+      `${root.url} has no branch ${request.branch}. Set restore.branch (COTERIE_RESTORE_BRANCH) to one of ${branches.map(({ id }) => id).join(", ")}.`,
+    );
+  const damage = (): Error[] =>
+    [...new Set([chosen, ...branches])].flatMap((one) => [...one.damage.values()]);
+  if (!chosen.head) throw damage()[0];
+  const found = at === undefined ? undefined : await pointAt(branches, chosen, at, clock.wall());
+  const wanted = found?.point ?? (await pointBefore(branches, chosen, chosen.last + 1));
+  const notes = [
+    ...(found?.warnings ?? []),
+    ...(request.branch === undefined ? rivalsOf(chosen, branches) : []),
+  ];
+  const isExact = found?.isExact ?? chosen.holeUpTo(chosen.last) < (wanted?.number ?? 0);
+  for (let point = wanted; point; ) {
+    const { branch, number, header } = point;
+    const isShort = point !== wanted || !isExact;
+    for await (const route of routesTo(branches, point)) {
+      const [time, cause] = [timeText(header.time), damage()[0]?.message];
+      if (isShort && found)
+        throw new ClusterBackupError(
+          `${cause ?? `${root.url} has a gap at that time.`} To restore the last point before that, set restore.at (COTERIE_RESTORE_AT) to ${time}.`,
+        );
+      const loss = `The restore has only reached ${time}, and lacks the later writes. The backup went on until ${timeText(chosen.head.header.time)} or longer. ${cause ?? "It has no full copy for that time."}`;
+      const detour = cause === undefined ? [] : [`${cause} The restore has reached ${time} without it.`];
+      yield {
+        ...{ number, header, isShort, base: route.base },
+        restoredAfter: {
+          parent: placeOf(branch.id, point),
+          replaces: { branch: usual.id, number: usual.last },
+        },
+        warnings: [...(isShort ? [loss] : detour), ...notes],
+        parts: (from = 0) => readParts(route, from),
+        segments: (from = 0) => readSegments(route, from),
+      };
+    }
+    point = await pointBefore(branches, branch, Math.max(branch.holeUpTo(number), header.run.first));
+  }
+  throw damage()[0] ?? noBase(root);
+}
+
+/** Opens the branches. If the default one is very new, the cluster that it replaces first gets time to show that it still runs. */
+async function answeredBranches(
+  root: Archive,
+  { branch, cluster, clock, signal }: PathRequest,
+): Promise<Branch[]> {
+  const branches = await openBranches(root);
+  const began = defaultBranch(branches, cluster)?.head?.header.branch?.time;
+  const waitMs = began === undefined ? 0 : Math.min(answerMs, began + answerMs - clock.wall());
+  if (branch !== undefined || waitMs <= 0) return branches;
+  await sleep(clock, waitMs, signal);
+  return openBranches(root, new Map(branches.map(({ id, head }) => [id, head])));
+}
+
+/** Warns of the branches that the operator may have meant instead. */
+function rivalsOf(chosen: Branch, branches: readonly Branch[]): string[] {
+  return branches.flatMap(({ id, head }) =>
+    head && (id > chosen.id || head.header.time > chosen.head!.header.time)
+      ? `The restore has used branch ${chosen.id} of the backup. Branch ${id} has other data, of cluster ${head.header.cluster} until ${timeText(head.header.time)}. If you need that data, restore again with restore.branch (COTERIE_RESTORE_BRANCH) set to ${id}.`
+      : [],
+  );
+}
+
+async function* readParts({ base, legs }: Route, from: number): AsyncIterable<Uint8Array> {
+  const { branch } = legs[0]!;
+  try {
+    yield* branch.archive.parts(base, from);
+  } catch (error) {
+    branch.noteBase(base, error);
+    throw error;
+  }
+}
+
+async function* readSegments({ legs }: Route, from: number): AsyncIterable<Segment> {
+  for (const { branch, first, number: last, header } of legs) {
+    let next = Math.max(first, from);
+    try {
+      for await (const segment of branch.archive.segments(next, last)) {
+        if (segment.header.run.id !== header.run.id) throw foreignSegment(branch.archive, next);
+        yield segment;
+        next++;
+      }
+    } catch (error) {
+      await branch.noteSegment(next, error);
+      throw error;
+    }
+  }
+}
