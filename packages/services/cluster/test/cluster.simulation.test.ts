@@ -6,6 +6,7 @@ import "./backup-uploads.cases.ts";
 import "./closing.cases.ts";
 import "./cluster-node.cases.ts";
 import "./commits.cases.ts";
+import "./backup-upkeep.cases.ts";
 import "./continuous-backup.cases.ts";
 import "./damage.cases.ts";
 import "./damaged-logs.cases.ts";

@@ -1,5 +1,4 @@
 import test from "ava";
-import { isBaseDue, oldestNeeded } from "../src/backup/retention.ts";
 import {
   backupTo,
   problemOf,
@@ -226,7 +225,7 @@ test("changes are uploaded while a base hangs", async (t) => {
 });
 
 test("a crash after any request leaves every point within the retention restorable", async (t) => {
-  const retentionMs = 2_000;
+  const retentionMs = 1_600;
   const run = async (hook?: "before" | "after", crashAt = -1) => {
     const bucket = new TestBucket();
     const steps: string[] = [];
@@ -428,27 +427,6 @@ test("a restore that crashes at any write is completed by the next start", async
     t.like(seen, ["second", { ready: 1, isPaused: true }], `sync ${crashes}`);
   }
   t.true(crashes > 10);
-});
-
-test("retention keeps the base before its start, and a base is due in proportion to the changes", (t) => {
-  const bases = [10, 20, 30].map((time) => ({ first: time, time }));
-  t.deepEqual(
-    [5, 10, 29, 30, 99].map((since) => oldestNeeded(bases, since).time),
-    [10, 10, 20, 30, 30],
-  );
-  t.is(oldestNeeded([bases[0], { first: 15, time: 50 }, bases[1]], 40), bases[0], "the clock went back");
-  const isDue = (number, bytes, time) =>
-    isBaseDue({ bytes: 2 ** 30, point: 1, time: 0 }, { number, header: { bytes, time } }, 7 * 86_400_000);
-  t.deepEqual(
-    [
-      isDue(2, 2 ** 29, 1),
-      isDue(2, 2 ** 30, 1),
-      isDue(30_000, 1, 1),
-      isDue(2, 1, 86_400_000),
-      isDue(2, 0, 1e12),
-    ],
-    [false, true, true, true, false],
-  );
 });
 
 test("snapshots right after a service has opened leave no gap in the backup", async (t) => {

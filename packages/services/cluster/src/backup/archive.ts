@@ -9,13 +9,13 @@ import {
   branchIn,
   claimName,
   folders,
-  numberIn,
   parseBaseName,
   partName,
   segmentName,
 } from "./layout.ts";
 import { type ArchiveSettings, Objects, type ObjectsOptions } from "./objects.ts";
 import { decodeSegment, encodeSegment, type Segment } from "./segment.ts";
+import { findLast, listSpans, readSegments } from "./stored-segments.ts";
 
 export { type ArchiveSettings, BucketError, objectBytes } from "./objects.ts";
 
@@ -92,29 +92,25 @@ export class Archive extends Objects {
   }
 
   async segment(number: number): Promise<Segment> {
-    return decodeSegment(number, await this.read(segmentName(number)));
+    const [segment] = await Array.fromAsync(this.segments(number, number));
+    return segment!;
   }
 
   /** Reads the segments from `first` to `last`, a few at a time. */
   async *segments(first: number, last: number): AsyncIterable<Segment> {
-    const names = Array.from({ length: last - first + 1 }, (_, i) => segmentName(first + i));
     let number = first;
-    for await (const bytes of this.readAll(names)) yield decodeSegment(number++, bytes);
+    for await (const bytes of readSegments(this, first, last)) yield decodeSegment(number++, bytes);
   }
 
   /** The numbers of the segments from `first` on. */
   async *numbers(first: number): AsyncIterable<number> {
-    for await (const name of this.names(folders.log, first > 0 ? segmentName(first - 1) : "")) {
-      const number = numberIn(name);
-      if (number !== undefined) yield number;
-    }
+    for await (const span of listSpans(this, first))
+      for (let number = span.first; number <= span.last; number++) yield number;
   }
 
   /** The number of the last segment; undefined if there is none. The search begins at `hint`. */
   async lastNumber(hint = 0): Promise<number | undefined> {
-    let last: number | undefined;
-    for await (const number of this.numbers(hint)) last = number;
-    return last ?? (hint > 0 ? this.lastNumber() : undefined);
+    return (await findLast(this, hint)) ?? (hint > 0 ? this.lastNumber() : undefined);
   }
 
   /** The complete bases, oldest first. */
@@ -144,17 +140,5 @@ export class Archive extends Objects {
   /** The bytes of a base, from the part `from` on. */
   parts(base: Base, from = 0): AsyncIterable<Uint8Array> {
     return this.readAll(Array.from({ length: base.parts }, (_, part) => partName(base, part)).slice(from));
-  }
-
-  /** Deletes the objects before a base. The bases go first, so that an interruption leaves no base without its data. */
-  async removeBefore({ first }: BaseName, signal: AbortSignal): Promise<void> {
-    for (const base of await this.bases()) if (base.first < first) await this.remove(baseName(base));
-    for (const folder of [folders.parts, folders.log])
-      for await (const name of this.names(folder)) {
-        signal.throwIfAborted();
-        const number = numberIn(name);
-        if (number !== undefined && number >= first) break;
-        if (number !== undefined) await this.remove(name);
-      }
   }
 }

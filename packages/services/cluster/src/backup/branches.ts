@@ -1,13 +1,12 @@
 // Finds the branches of a continuous backup, and reads them around missing and damaged objects.
-import { ClusterBackupError } from "../errors.ts";
-import { type Archive, BucketError } from "./archive.ts";
+import type { Archive } from "./archive.ts";
 import { type Base, type BaseName, baseName, type Link, segmentName } from "./layout.ts";
+import { isDamage } from "./objects.ts";
+
+export { isDamage };
 
 /** If this many segments in a row cannot be read, the key is probably wrong. */
 const unreadableMax = 100;
-
-export const isDamage = (error: unknown): error is ClusterBackupError =>
-  error instanceof ClusterBackupError && !(error instanceof BucketError);
 
 /** One branch, as it was when it was opened. Its methods note damage, and throw only the bucket's errors. */
 export class Branch {

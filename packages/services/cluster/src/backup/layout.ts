@@ -5,6 +5,7 @@ import type { TokenTable } from "../core/token-table.ts";
  * A continuous backup consists of these objects, each written once:
  *
  *   log/000000001/234             Segment 1,234: the entries and documents that follow segment 1,233.
+ *   merged/FIRST-LAST             Replaces these segments after some minutes. See stored-segments.ts.
  *   parts/000000001234-ID/000000  The parts of a base, which is a backup in the format of `cluster.backup()`.
  *   bases/000000001234-TIME       Describes a complete base. A restore from it reads the segments from 1,234 on.
  *
@@ -79,6 +80,8 @@ export interface SegmentHeader {
   readonly writer: string;
   /** The wall-clock time of the restore point that this segment completes or leads to. */
   readonly time: number;
+  /** The time by the `SteadyClock`, for the retention. Missing in the first format. */
+  readonly steadyTime?: number | undefined;
   /** The monotonic time that the branch's writers have seen pass. Missing in the first format. */
   readonly ageMs?: number | undefined;
   /** The branch's latest jumps. Between them, the times ascend. */
@@ -116,7 +119,7 @@ export interface BaseName {
   readonly time: number;
 }
 
-export interface Base extends BaseName {
+export interface Base extends BaseName, Pick<SegmentHeader, "steadyTime"> {
   readonly run: Run;
   readonly id: string;
   readonly parts: number;

@@ -40,6 +40,9 @@ const probe = "probe";
 /** The bucket has failed, so the object may be intact. */
 export class BucketError extends ClusterBackupError {}
 
+export const isDamage = (error: unknown): error is ClusterBackupError =>
+  error instanceof ClusterBackupError && !(error instanceof BucketError);
+
 /** The compressed and encrypted objects in a bucket. Every method throws `ClusterBackupError`, or the signal's reason. */
 export class Objects {
   readonly url: string;

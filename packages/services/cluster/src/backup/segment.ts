@@ -47,6 +47,10 @@ export function encodeSegment({ header, entries, documents }: Segment): Uint8Arr
 }
 
 /** The bytes must be authenticated. */
+export const decodeHeader = (bytes: Buffer): SegmentHeader =>
+  (JSON.parse(bytes.toString("utf8", 4, 4 + bytes.readUInt32LE())) as Contents).header;
+
+/** The bytes must be authenticated. */
 export function decodeSegment(number: number, bytes: Buffer): Segment {
   let at = 4;
   const take = (length: number): Buffer => {

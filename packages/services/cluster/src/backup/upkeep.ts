@@ -1,56 +1,136 @@
 import { errorText } from "@coterie/host";
 import type { Archive } from "./archive.ts";
-import type { Base } from "./layout.ts";
-import { isBaseDue, oldestNeeded } from "./retention.ts";
-import type { Segment } from "./segment.ts";
+import { Inventory, type Loss } from "./inventory.ts";
+import type { Base, Link } from "./layout.ts";
+import { Merger } from "./merger.ts";
+import { prune } from "./pruning.ts";
+import { doubtMs, isBaseDue, oldestNeeded, SteadyClock, steadyTimeOf } from "./retention.ts";
 import type { UploaderParts } from "./uploader.ts";
 
-type Link = Pick<Segment, "number" | "header">;
+type UpkeepParts = Pick<UploaderParts, "host" | "settings" | "tell" | "membership">;
 
-const everyMs = 600_000;
+const everyMsMax = 600_000;
+const hourMs = 3_600_000;
+/** A segment keeps its name for longer than a former uploader trusts that a free name is the end of the chain. */
+const singleMs = 60_000;
 
-/** Looks after the objects that are in the bucket already. It runs next to the uploads, so that it does not delay those. */
+/** Checks, merges and prunes the objects of a branch. It runs next to the uploads, so that it does not delay those. */
 export class Upkeep {
-  readonly #parts: UploaderParts;
+  readonly #parts: UpkeepParts;
   readonly #signal: AbortSignal;
+  readonly #everyMs: number;
+  #branch: { readonly url: string; readonly inventory: Inventory; readonly merger: Merger } | undefined;
+  #steady: SteadyClock | undefined;
   #dueAt = 0;
   #isRunning = false;
-  problem: string | undefined;
+  /** The loss with the highest number. Only a base after it protects the latest writes. */
+  #loss: Loss | undefined;
+  #isMending = false;
+  #toldLosses: ReadonlySet<string> = new Set();
+  #warnAt = 0;
 
-  constructor(parts: UploaderParts, signal: AbortSignal) {
+  constructor(parts: UpkeepParts, signal: AbortSignal) {
     this.#parts = parts;
     this.#signal = signal;
+    this.#everyMs = Math.min(everyMsMax, Math.max(1_000, parts.settings.retentionMs / 6));
+  }
+
+  /** Set while the latest writes may not be restorable. */
+  get problem(): string | undefined {
+    if (!this.#isMending) return undefined;
+    return `The backup has lost objects, so a new full copy is being uploaded. ${this.#loss!.text}`;
   }
 
   get isDue(): boolean {
     return !this.#isRunning && this.#parts.host.clock.now() >= this.#dueAt;
   }
 
-  isBaseDue(base: Base | undefined, last: Link): boolean {
-    return isBaseDue(base, last, this.#parts.settings.retentionMs);
+  /** The steady time for the segment after `last`. */
+  steadyTime(last: Link | undefined): number {
+    const { host, settings } = this.#parts;
+    const [now, time] = [host.clock.now(), host.clock.wall()];
+    this.#steady ??= new SteadyClock(last?.header ?? { time }, now, time, settings.retentionMs);
+    return this.#steady.at(now, time);
   }
 
-  /** Whether an idle cluster needs a new restore point. */
+  isBaseDue(base: Base | undefined, { header }: Link): boolean {
+    this.#isMending = this.#loss !== undefined && this.#loss.number >= (base?.first ?? header.run.first);
+    return !base || this.#isMending || isBaseDue(base, header, this.#parts.settings.retentionMs, 0);
+  }
+
+  /** Whether an idle cluster needs an empty segment. That shows how far the backup reaches, and stores the steady time. */
   isPointDue(last: Link): boolean {
-    return this.#parts.host.clock.wall() >= last.header.time + 86_400_000;
+    const idleMs = Math.min(hourMs, Math.max(everyMsMax, doubtMs(this.#parts.settings.retentionMs)));
+    return this.steadyTime(last) - steadyTimeOf(last.header) >= idleMs;
   }
 
   noteBase(): void {
-    this.#dueAt = 0;
+    // Otherwise, a bucket that loses every base would get one after the other.
+    if (!this.#isMending) this.#dueAt = 0;
   }
 
-  /** The caller must have made sure just now that the chain is its own. */
-  start(archive: Archive, _last: Link, _base: Base | undefined): void {
-    const { host, settings } = this.#parts;
-    [this.#isRunning, this.#dueAt] = [true, host.clock.now() + everyMs];
-    const prune = async (): Promise<undefined> => {
-      const oldest = oldestNeeded(await archive.bases(), host.clock.wall() - settings.retentionMs);
-      if (oldest) await archive.removeBefore(oldest, this.#signal);
-    };
-    void prune()
-      .catch((error: unknown) => `The backup works, but cannot delete old objects. ${errorText(error)}`)
-      .then((problem) => {
-        [this.#isRunning, this.problem] = [false, problem];
+  /** The caller must have made sure just now that the branch is its own. Another branch continues the segment `needed`. Never rejects. */
+  start(archive: Archive, last: Link, base: Base | undefined, needed: number): Promise<void> {
+    [this.#isRunning, this.#dueAt] = [true, this.#parts.host.clock.now() + this.#everyMs];
+    return this.#run(archive, last, base, needed)
+      .catch((error: unknown) => this.#warn("The node cannot check the backup for missing objects.", error))
+      .finally(() => {
+        this.#isRunning = false;
       });
+  }
+
+  async #run(archive: Archive, last: Link, base: Base | undefined, needed: number): Promise<void> {
+    const { host, settings } = this.#parts;
+    const { url } = archive;
+    if (this.#branch?.url !== url) {
+      this.#branch = { url, inventory: new Inventory(), merger: new Merger() };
+      [this.#loss, this.#isMending] = [undefined, false];
+    }
+    const { inventory, merger } = this.#branch;
+    const now = { time: host.clock.wall(), steadyTime: this.steadyTime(last) };
+    const { bases, complete, losses } = await inventory.take(archive, last);
+    this.#note(losses);
+    this.#toldLosses = new Set(losses.map(({ text }) => text));
+    if (!bases[0] || !base) return;
+    const usable = complete.filter(({ point }) => point <= needed);
+    const { first } = oldestNeeded(usable, now, settings.retentionMs) ?? bases[0];
+    const endAt = host.clock.now() + this.#everyMs;
+    await merger
+      .merge(archive, {
+        ...{ first, last: last.number, until: now.steadyTime - singleMs },
+        hasTime: () => host.clock.now() < endAt,
+        onDamage: (number, { message }) => {
+          this.#note([{ number, text: message }]);
+          // Until a base has mended the damage, the next uploader must find it too.
+          return number < base.first;
+        },
+      })
+      .catch((error: unknown) =>
+        this.#warn("The backup cannot merge small objects, so a restore takes longer.", error),
+      );
+    inventory.forgetBefore(first);
+    await prune(archive, bases, first).catch((error: unknown) =>
+      this.#warn(
+        "The backup cannot delete old objects, so it keeps growing. Restores are not affected. Check that the credentials allow deletes.",
+        error,
+      ),
+    );
+  }
+
+  #note(losses: readonly Loss[]): void {
+    for (const loss of losses) if (loss.number > (this.#loss?.number ?? 0)) this.#loss = loss;
+    const untold = losses.findLast(({ text }) => !this.#toldLosses.has(text));
+    if (untold)
+      this.#parts.tell(
+        `${untold.text} Some times may no longer be restorable, which verify-backup shows. Check that no rule or program deletes the backup's objects.`,
+        true,
+      );
+  }
+
+  #warn(text: string, error: unknown): void {
+    const now = this.#parts.host.clock.now();
+    if (this.#signal.aborted || now < this.#warnAt) return;
+    this.#warnAt = now + hourMs;
+    this.#parts.tell(`${text} ${errorText(error)}`, true);
   }
 }

@@ -49,7 +49,7 @@ export interface Writer {
 type PointHeader = Omit<SegmentHeader, "run" | "base" | keyof Slice>;
 
 const stepMs = 10_000;
-/** After a longer pause, the next name may be free only because another writer has pruned it. */
+/** After a longer pause, the next name may be free only because another writer has merged or pruned it. */
 const trustMs = 30_000;
 
 /** Appends the cluster's changes to its backup, uploads bases, and prunes. Only the leader of the cluster's record has one. */
@@ -135,8 +135,11 @@ export class Uploader implements Disposable {
    */
   async round(): Promise<boolean> {
     const isUpkeepDue = this.#upkeep.isDue;
+    // Unlike the next segment, the one that is found still names a base that has been lost.
+    let found: Link | undefined;
     try {
       if (!this.#confirmed || isUpkeepDue || this.#ownership.isCheckDue) await this.#open();
+      found = this.#last;
       if ((await this.#hasNews()) || (await this.#ownership.isAnswerDue())) {
         await this.#confirm();
         await this.#appendPoint();
@@ -145,7 +148,13 @@ export class Uploader implements Disposable {
       this.#confirmed = undefined;
       throw error;
     }
-    if (isUpkeepDue) this.#upkeep.start(this.#archive, this.#last!, this.#base);
+    if (isUpkeepDue)
+      void this.#upkeep.start(
+        this.#archive,
+        found ?? this.#last!,
+        this.#base,
+        this.#ownership.neededIn(this.#branch),
+      );
     this.#startTask();
     return this.hasBase || this.#isCovered;
   }
@@ -268,6 +277,7 @@ export class Uploader implements Disposable {
     const first = this.#beginning?.first ?? this.#last!.number + 1;
     const previous = fork?.time === undefined ? this.#last?.header : { time: fork.time };
     const stamp = writer.clock.stamp(writer.id, first, moment, previous);
+    const steadyTime = this.#upkeep.steadyTime(this.#last);
     if (fork) {
       this.#branch = await this.#ownership.claim(record, this.#marks);
       this.#start = { parent: fork.parent, replaces: fork.replaces, first, time: stamp.time };
@@ -281,7 +291,7 @@ export class Uploader implements Disposable {
       branch: this.#start,
     };
     const common = {
-      ...{ ...author, ...stamp, cluster: this.#parts.cluster, versions: logs.versions },
+      ...{ ...author, ...stamp, steadyTime, cluster: this.#parts.cluster, versions: logs.versions },
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
       tokens: uploaded || tokens !== this.#tokens ? record.tokens : undefined,
@@ -297,7 +307,7 @@ export class Uploader implements Disposable {
         `This cluster was ${fork.cause}, so it continues the backup at ${this.#root.url} as branch ${this.#branch}. Branch ${fork.parent.branch} stays as it is.`,
       );
     if (uploaded?.run.id === this.#last!.header.run.id)
-      await this.#addBase({ ...uploaded, author, point: this.#last!.number, time: stamp.time });
+      await this.#addBase({ ...uploaded, author, point: this.#last!.number, time: stamp.time, steadyTime });
     if (uploaded) this.#uploaded = undefined;
   }
 
