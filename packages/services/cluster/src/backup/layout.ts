@@ -45,6 +45,12 @@ export interface BranchStart {
   readonly isSettled?: boolean;
 }
 
+/** The end of a branch that became the default while this cluster was down. If that branch goes on, it is the default again. */
+export interface Rival extends Omit<Place, "run"> {
+  /** At this age, the cluster has returned for good, and names the rival no more. */
+  readonly untilAgeMs: number;
+}
+
 /** The segment `number` has the time `to`. By the clock of the previous segment, it was `from` or later. */
 export interface ClockJump {
   readonly number: number;
@@ -71,6 +77,7 @@ export interface SegmentHeader {
   readonly run: Run;
   /** Missing in the first branch. */
   readonly branch?: BranchStart | undefined;
+  readonly rival?: Rival | undefined;
   readonly cluster: string;
   /** Identifies the cluster: the public marks of its founders. */
   readonly marks: readonly string[];

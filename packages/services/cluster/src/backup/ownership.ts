@@ -2,9 +2,9 @@ import { ClusterBackupError } from "../errors.ts";
 import type { ClusterRecord } from "../core/record.ts";
 import type { Archive } from "./archive.ts";
 import { type Branch, isDamage, openBranches } from "./branches.ts";
-import { type BranchStart, branchFolder, type Link } from "./layout.ts";
+import { type BranchStart, branchFolder, type Link, type Rival } from "./layout.ts";
 import { routesTo, timeText } from "./points.ts";
-import { defaultBranch, isOwn, lookEveryMs, placeOf, roleIn } from "./policy.ts";
+import { defaultBranch, isOwn, lookEveryMs, placeOf, roleIn, withoutRival } from "./policy.ts";
 import type { UploaderParts, Writer } from "./uploader.ts";
 
 /** How a cluster begins a branch. */
@@ -27,6 +27,8 @@ export interface Standing {
 
 /** After this time as the default, a branch stays so even if the replaced cluster returns. */
 const settleMs = 86_400_000;
+/** A replaced cluster that runs for less than this was probably started by mistake. */
+const returnMs = 600_000;
 
 /** Finds a cluster's branch of the backup, and watches the other branches. */
 export class Ownership {
@@ -39,6 +41,7 @@ export class Ownership {
   #newestClaim = 1;
   #lookAt = 0;
   #isDefault = false;
+  #rival: Rival | undefined;
   /** When a new branch learns whether the replaced cluster has answered. */
   #checkAt = Number.POSITIVE_INFINITY;
   /** A segment tells later restores that this cluster has outlived the start of another branch. */
@@ -134,10 +137,26 @@ export class Ownership {
   /** Reports a branch that restores pass over, and branches that nobody prunes. */
   #judge(own: Branch): void {
     const { host, settings, tell, cluster } = this.#parts;
-    const [{ url }, usual] = [this.#root, defaultBranch(this.#branches)!];
-    this.#isDefault = usual === own;
+    const [{ url }, before] = [this.#root, defaultBranch(this.#branches)!];
+    const next = { id: own.id, last: own.last + 1, head: withoutRival(own.head) };
+    const afterNext = this.#branches.map((branch) => (branch === own ? next : branch));
+    const usual = defaultBranch(afterNext)!;
+    this.#isDefault = usual === next;
+    this.#owesAnswer ||= this.#isDefault && before !== own;
+    if (this.#knownId === undefined) {
+      const { rival, ageMs = 0 } = own.head?.header ?? {};
+      const hasReturned = this.#isDefault && before.id > own.id;
+      if (hasReturned && !this.#rival)
+        tell(
+          `Another cluster has continued the backup at ${url} as branch ${before.id}. This cluster now becomes the default of a restore again. If the other one has replaced it, stop this cluster within ten minutes.`,
+          true,
+        );
+      this.#rival = hasReturned
+        ? { untilAgeMs: ageMs + returnMs, ...rival, branch: before.id, number: before.last }
+        : rival;
+    }
     this.problem =
-      this.#isDefault || defaultBranch(this.#branches, cluster) === own
+      this.#isDefault || defaultBranch(afterNext, cluster) === next
         ? undefined
         : `This cluster writes to branch ${own.id} of ${url}, but a restore takes branch ${usual.id}, which another cluster has written. Give this cluster its own URL, or restore it with restore.branch (COTERIE_RESTORE_BRANCH) set to ${own.id}.`;
     if (!this.#isDefault || own.bases.length === 0) return;
@@ -156,6 +175,18 @@ export class Ownership {
   /** Whether the branch, which has this age, now stays the default. */
   settles(ageMs = 0): boolean {
     return this.#isDefault && ageMs >= settleMs;
+  }
+
+  /** The rival that a segment of this age names. */
+  async rivalAt(ageMs = 0): Promise<Rival | undefined> {
+    const rival = this.#rival;
+    if (!rival || ageMs >= rival.untilAgeMs) this.#rival = undefined;
+    else
+      this.#rival = {
+        ...rival,
+        number: (await this.#root.branch(rival.branch).lastNumber(rival.number)) ?? 0,
+      };
+    return this.#rival;
   }
 
   /** The lowest segment of the branch `id` that a branch without a base continues. Those that ended before the retention do not count. */
@@ -194,10 +225,11 @@ export class Ownership {
     const now = this.#parts.host.clock.now();
     if (this.#owesAnswer || now < this.#lookAt) return this.#owesAnswer;
     this.#lookAt = now + lookEveryMs;
-    if (!(await this.#root.isClaimed(this.#newestClaim + 1))) return false;
-    this.#newestClaim++;
-    this.#owesAnswer = true;
-    return true;
+    const known = this.#rival?.number;
+    this.#owesAnswer = (await this.rivalAt(this.#writer.clock.read(now)?.ms))?.number !== known;
+    if (await this.#root.isClaimed(this.#newestClaim + 1))
+      [this.#owesAnswer, this.#newestClaim] = [true, this.#newestClaim + 1];
+    return this.#owesAnswer;
   }
 
   lookNow(): void {

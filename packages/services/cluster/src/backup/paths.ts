@@ -5,7 +5,7 @@ import type { Archive } from "./archive.ts";
 import { type Branch, openBranches } from "./branches.ts";
 import type { Base, Link } from "./layout.ts";
 import { foreignSegment, noBase, pointAt, pointBefore, type Route, routesTo, timeText } from "./points.ts";
-import { type BackupRights, defaultBranch, lookEveryMs, placeOf } from "./policy.ts";
+import { type BackupRights, defaultBranch, lookEveryMs, placeOf, withoutRival } from "./policy.ts";
 import type { Segment } from "./segment.ts";
 
 export interface PathRequest {
@@ -55,7 +55,7 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
   const wanted = found?.point ?? (await pointBefore(branches, chosen, chosen.last + 1));
   const notes = [
     ...(found?.warnings ?? []),
-    ...(request.branch === undefined ? rivalsOf(chosen, branches) : []),
+    ...(request.branch === undefined ? othersThan(chosen, branches) : []),
   ];
   const isExact = found?.isExact ?? chosen.holeUpTo(chosen.last) < (wanted?.number ?? 0);
   for (let point = wanted; point; ) {
@@ -85,26 +85,34 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
   throw damage()[0] ?? noBase(root);
 }
 
-/** Opens the branches. If the default one is very new, the cluster that it replaces first gets time to show that it still runs. */
+/** Opens the branches. If one has just become the default, the cluster that it replaces gets time to show that it still runs. */
 async function answeredBranches(
   root: Archive,
   { branch, cluster, clock, signal }: PathRequest,
 ): Promise<Branch[]> {
   const branches = await openBranches(root);
-  const began = defaultBranch(branches, cluster)?.head?.header.branch?.time;
+  const usual = defaultBranch(branches, cluster);
+  const isRival = branches.some(({ head }) => head?.header.rival?.branch === usual?.id);
+  const began = isRival ? usual?.head?.header.time : usual?.head?.header.branch?.time;
   const waitMs = began === undefined ? 0 : Math.min(answerMs, began + answerMs - clock.wall());
   if (branch !== undefined || waitMs <= 0) return branches;
   await sleep(clock, waitMs, signal);
-  return openBranches(root, new Map(branches.map(({ id, head }) => [id, head])));
+  const later = await openBranches(root, new Map(branches.map(({ id, head }) => [id, head])));
+  for (const one of later)
+    if (branches.some(({ id, last }) => id === one.id && last < one.last)) one.head = withoutRival(one.head);
+  return later;
 }
 
 /** Warns of the branches that the operator may have meant instead. */
-function rivalsOf(chosen: Branch, branches: readonly Branch[]): string[] {
-  return branches.flatMap(({ id, head }) =>
-    head && (id > chosen.id || head.header.time > chosen.head!.header.time)
-      ? `The restore has used branch ${chosen.id} of the backup. Branch ${id} has other data, of cluster ${head.header.cluster} until ${timeText(head.header.time)}. If you need that data, restore again with restore.branch (COTERIE_RESTORE_BRANCH) set to ${id}.`
-      : [],
+function othersThan(chosen: Branch, branches: readonly Branch[]): string[] {
+  const others = branches.filter(
+    ({ id, head }) => id > chosen.id || (head?.header.time ?? 0) > chosen.head!.header.time,
   );
+  return others.map(({ id, head }) => {
+    const start = `The restore has used branch ${chosen.id} of the backup. Branch ${id}`;
+    if (!head) return `${start} cannot be read, and may have later data.`;
+    return `${start} has other data, of cluster ${head.header.cluster} until ${timeText(head.header.time)}. If you need that data, restore again with restore.branch (COTERIE_RESTORE_BRANCH) set to ${id}.`;
+  });
 }
 
 async function* readParts({ base, legs }: Route, from: number): AsyncIterable<Uint8Array> {

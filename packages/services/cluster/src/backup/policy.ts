@@ -49,6 +49,10 @@ interface BranchEnd {
   readonly head: Link | undefined;
 }
 
+/** The same segment, as one of a cluster that is known to run. */
+export const withoutRival = (link: Link | undefined): Link | undefined =>
+  link && { ...link, header: { ...link.header, rival: undefined } };
+
 /**
  * The branch that a restore takes unless it is told otherwise. A branch replaces another one only if that has not written since.
  * A node of the cluster `name` does not leave a branch with this name for one with another name. `branches` are oldest first.
@@ -62,13 +66,14 @@ export function defaultBranch<End extends BranchEnd>(
   const latestFirst = (a: End, b: End): number =>
     replaced(b).branch - replaced(a).branch || replaced(b).number - replaced(a).number;
   const follow = (current: End): End => {
-    const cluster = current.head?.header.cluster;
+    const { cluster, rival } = current.head?.header ?? {};
     const heirs = branches
       .filter(
         (one) =>
           one.id > current.id && replaced(one).branch === current.id && replaced(one).number >= current.last,
       )
       .sort(latestFirst);
+    if (rival) heirs.push(...branches.filter(({ id, last }) => id === rival.branch && last > rival.number));
     const namesake = heirs.find(({ head }) => head?.header.cluster === cluster);
     const heir = namesake ?? (name !== undefined && name === cluster ? undefined : heirs[0]);
     return heir ? follow(heir) : current;

@@ -292,6 +292,7 @@ export class Uploader implements Disposable {
     };
     const common = {
       ...{ ...author, ...stamp, steadyTime, cluster: this.#parts.cluster, versions: logs.versions },
+      rival: await this.#ownership.rivalAt(stamp.ageMs),
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
       tokens: uploaded || tokens !== this.#tokens ? record.tokens : undefined,
