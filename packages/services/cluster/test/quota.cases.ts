@@ -1,6 +1,6 @@
 import { apiOf } from "@coterie/store/face";
 import test from "ava";
-import { limitOf } from "../src/core/quota.ts";
+import { limitOfNode } from "../src/core/quota.ts";
 import { checkBackup } from "../src/index.ts";
 import { QuotaKeeper } from "../src/node/quota-keeper.ts";
 import { settingsOf } from "../src/settings.ts";
@@ -13,23 +13,21 @@ const heap = (bytes) => ({ kind: "heap", bytes });
 const all = (space, quotaBytes?) => ({ store: space, queues: space, quotaBytes });
 const inMiB = (bytes) => Math.round(bytes / MiB);
 
-test("quota: the smallest node decides, and the two services share a disk but not a heap", (t) => {
+test("quota: the two services share a disk but not a heap", (t) => {
   const large = all(disk(300.5 * GiB));
   for (const [other, queues, wanted] of [
-    [large, 0, [100 * 1_024, "a", "disk"]],
-    [all(disk(9.5 * GiB)), 0, [3_072, "b", "disk"]],
-    [all(disk(9.5 * GiB)), GiB, [2_048, "b", "disk"]],
-    [all(disk(9.5 * GiB)), 3 * GiB, [384, "b", "disk"]],
-    [all(disk(400 * MiB)), 0, [50, "b", "disk"]],
-    [all(heap(4 * GiB)), GiB, [1_024, "b", "heap"]],
-    [{ store: disk(9.5 * GiB), queues: heap(4 * GiB) }, GiB, [3_072, "b", "disk"]],
-    [all(disk(9.5 * GiB), 8 * GiB), GiB, [7_168, "b", "quotaBytes"]],
-    [all(heap(4 * GiB), 8 * GiB), 0, [1_024, "b", "heap"]],
+    [large, 0, [100 * 1_024, "disk"]],
+    [all(disk(9.5 * GiB)), 0, [3_072, "disk"]],
+    [all(disk(9.5 * GiB)), GiB, [2_048, "disk"]],
+    [all(disk(9.5 * GiB)), 3 * GiB, [384, "disk"]],
+    [all(disk(400 * MiB)), 0, [50, "disk"]],
+    [all(heap(4 * GiB)), GiB, [1_024, "heap"]],
+    [{ store: disk(9.5 * GiB), queues: heap(4 * GiB) }, GiB, [3_072, "disk"]],
+    [all(disk(9.5 * GiB), 8 * GiB), GiB, [7_168, "quotaBytes"]],
+    [all(heap(4 * GiB), 8 * GiB), 0, [1_024, "heap"]],
   ]) {
-    const { bytesMax, node, by } = limitOf("store", new Map(Object.entries({ a: large, b: other })), {
-      queues,
-    });
-    t.deepEqual([inMiB(bytesMax), node, by], wanted);
+    const { bytesMax, by } = limitOfNode(other, "store", { queues });
+    t.deepEqual([inMiB(bytesMax), by], wanted);
   }
 });
 
@@ -62,8 +60,8 @@ async function clusterWith(seed, disks, more = {}) {
   return { nodes, lines, machine, limits };
 }
 
-test("quota: the limits follow the smallest disk, also while its node is down", async (t) => {
-  const disks = { a: 30.5 * GiB, b: 9.5 * GiB, c: 60.5 * GiB };
+test("quota: the limits follow the majority's disks, also while a node is down", async (t) => {
+  const disks = { a: 30.5 * GiB, b: 9.5 * GiB, c: GiB };
   const { nodes, limits } = await clusterWith("smallest", disks);
   for (const id of founders) t.deepEqual(limits(id), [3_072, 3_072]);
   for (const [size, limit] of [

@@ -59,7 +59,7 @@ export async function startNode(
     ...{ ...own, voters, replaceAfterMs, quotaBytes, log },
     steadyMs: 1_000,
     stateFolder: "state",
-    measure: () => measureMachine({ store: "state", queues: "state" }, host),
+    measure: () => measureMachine({ data: ".", store: "state", queues: "state" }, host),
     store: { shards },
     gateway: { tokens: Object.values(clients) },
     snapshots: { snapshotEntries, trailingEntries },

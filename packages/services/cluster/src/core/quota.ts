@@ -1,4 +1,6 @@
+// How the cluster derives the limits of its groups from what the nodes can take.
 import type { NodeId } from "@coterie/host";
+import { type DiskUse, historyOfDisk, type Pressure, quotaOfDisk } from "./disk-budget.ts";
 
 /** The services whose data grows with their use. */
 export const limitedServices = ["store", "queues"] as const;
@@ -10,66 +12,179 @@ export type Sizes = Readonly<Partial<Record<LimitedService, number>>>;
 /** Where a node keeps the state of a service, and how large that place is. */
 export interface Space {
   readonly kind: "disk" | "heap";
-  /** For a disk: its free space, and the files that hold the state now. */
+  /** For a disk: its free space, and the files that hold the state and the logs now. */
   readonly bytes: number;
 }
 
 /** How much data a node can take. */
 export interface Capacity extends Readonly<Record<LimitedService, Space>> {
   readonly quotaBytes?: number | undefined;
+  /** Missing if the node has no data folder. */
+  readonly use?: DiskUse | undefined;
+  /** Whether a service keeps its state in a folder that `use` does not cover. */
+  readonly hasOtherFolders?: boolean | undefined;
 }
 
-/** The limit of one service, and its reason. */
+/** What a node tells the others about its capacity. */
+export interface Offer extends Pick<Capacity, LimitedService | "quotaBytes"> {
+  readonly pressure: Pressure;
+  /** Set if the real files leave room for less data than the quota. */
+  readonly fittingBytes?: number | undefined;
+}
+
+/** A shard, or a whole service without shards. */
+export interface GroupUse {
+  readonly usedBytes: number;
+  /** The current limit. Undefined if this node does not hold the group. */
+  readonly bytesMax: number | undefined;
+  readonly voters: readonly NodeId[];
+}
+
+/** What a node knows about the cluster. */
+export interface Survey {
+  readonly groups: Readonly<Partial<Record<LimitedService, readonly GroupUse[]>>>;
+  /** A node that is down keeps its last offer, so that a restart changes no limit. */
+  readonly offers: ReadonlyMap<NodeId, Offer>;
+  readonly up: ReadonlySet<NodeId>;
+}
+
+/** The limit of one group, and its reason. */
 export interface Limit {
   readonly bytesMax: number;
-  readonly node: NodeId;
-  readonly by: Space["kind"] | "quotaBytes";
+  /** The nodes that keep the limit from rising. */
+  readonly nodes: readonly NodeId[];
+  readonly by: Space["kind"] | "quotaBytes" | "full";
+  /** The group's part of the service's limit. Shards may borrow from each other, so `bytesMax` can be larger. */
+  readonly partBytes: number;
+  /** The share of its limit that the service uses on the node that decides. */
+  readonly share: number;
 }
 
-/** A disk also holds the logs. */
-const logBytes = 2 ** 29;
+export interface HistoryLimit {
+  readonly bytesMax: number;
+  /** Whether the data needs the history's space. */
+  readonly isShort: boolean;
+}
+
 /** The limit of a service that has never been given one. */
 export const initialBytesMax: number = 2 ** 30;
 /** The cluster sets only multiples of this prime. So it recognizes a limit that a program has set, even in a restored backup. */
 const unit = 1_021;
 
-/** Files are larger than their data, and a node needs room for a second copy while it receives or repairs one. */
-const quotaOfDisk = (bytes: number): number => Math.max((bytes - logBytes) / 3, bytes / 8);
+/** A shard has room for the largest command, as long as the store has. */
+const commandBytes = 2 ** 20;
 
 /** The two services share a quota. Each can always use an eighth, so that a full service does not stop the other. */
 const shareOf = (quota: number, othersBytes: number): number => Math.max(quota - othersBytes, quota / 8);
 
-function limitsOfNode(node: NodeId, capacity: Capacity, service: LimitedService, sizes: Sizes): Limit[] {
+/** Every node holds a service without shards, even if it does not vote. */
+const heldBy = (node: NodeId, groups: readonly GroupUse[] = []): readonly GroupUse[] =>
+  groups.length === 1 ? groups : groups.filter(({ voters }) => voters.includes(node));
+
+export const bytesOf = (groups: readonly GroupUse[]): number =>
+  groups.reduce((sum, { usedBytes }) => sum + usedBytes, 0);
+
+/** How much data a node holds. */
+export const sizesOn = (node: NodeId, { groups }: Survey): Record<LimitedService, number> => ({
+  store: bytesOf(heldBy(node, groups.store)),
+  queues: bytesOf(heldBy(node, groups.queues)),
+});
+
+/** How much data of a service one node can take. */
+export function limitOfNode(
+  offer: Offer,
+  service: LimitedService,
+  sizes: Sizes,
+): Pick<Limit, "by" | "bytesMax"> {
   const other = service === "store" ? "queues" : "store";
-  const { kind, bytes } = capacity[service];
-  const limits: Limit[] = [];
+  const { kind, bytes } = offer[service];
+  const limits: Pick<Limit, "by" | "bytesMax">[] = [];
   // A node that installs a snapshot holds two states at once.
-  if (kind === "heap") limits.push({ node, by: kind, bytesMax: bytes / 4 });
-  if (capacity.quotaBytes !== undefined)
-    limits.push({ node, by: "quotaBytes", bytesMax: shareOf(capacity.quotaBytes, sizes[other] ?? 0) });
-  else if (kind === "disk") {
-    const othersBytes = capacity[other].kind === "disk" ? (sizes[other] ?? 0) : 0;
-    limits.push({ node, by: kind, bytesMax: shareOf(quotaOfDisk(bytes), othersBytes) });
-  }
-  return limits;
+  if (kind === "heap") limits.push({ by: kind, bytesMax: bytes / 4 });
+  if (offer.quotaBytes !== undefined)
+    limits.push({ by: "quotaBytes", bytesMax: shareOf(offer.quotaBytes, sizes[other] ?? 0) });
+  const ofDisk = offer.fittingBytes ?? (offer.quotaBytes === undefined ? quotaOfDisk(bytes) : undefined);
+  if (kind === "disk" && ofDisk !== undefined)
+    limits.push({
+      by: kind,
+      bytesMax: shareOf(ofDisk, offer[other].kind === "disk" ? (sizes[other] ?? 0) : 0),
+    });
+  return limits.sort((a, b) => a.bytesMax - b.bytesMax)[0]!;
 }
 
-/** The limit for each group of a service that suits the smallest of these nodes. Undefined if there are none. */
-export function limitOf(
-  service: LimitedService,
-  capacities: ReadonlyMap<NodeId, Capacity>,
-  sizes: Sizes,
-  groupsPerNode = 1,
-): Limit | undefined {
-  const [smallest] = [...capacities]
-    .flatMap(([node, capacity]) => limitsOfNode(node, capacity, service, sizes))
-    .sort((a, b) => a.bytesMax - b.bytesMax || (a.node < b.node ? -1 : 1));
-  return (
-    smallest && {
-      ...smallest,
-      bytesMax: unit * Math.max(1, Math.floor(smallest.bytesMax / groupsPerNode / unit)),
-    }
-  );
+/** Returns a function for the limit that one node would give to each of its groups. */
+function dividerOf(node: NodeId, service: LimitedService, survey: Survey): (group: GroupUse) => Limit {
+  const [offer, sizes, nodes] = [survey.offers.get(node)!, sizesOn(node, survey), [node]];
+  if (offer.pressure === "full")
+    return ({ usedBytes, bytesMax = usedBytes }) => ({
+      nodes,
+      by: "full",
+      share: 1,
+      partBytes: usedBytes,
+      bytesMax: Math.min(usedBytes, bytesMax),
+    });
+  const { by, bytesMax: total } = limitOfNode(offer, service, sizes);
+  const [used, count] = [sizes[service], heldBy(node, survey.groups[service]).length];
+  const [free, share] = [total - used, used / Math.max(1, total)];
+  return ({ usedBytes }) => {
+    const partBytes = usedBytes + free * (free < 0 ? usedBytes / used : 1 / count);
+    // Keys move between shards too slowly to keep them equal. So a large shard gets a large part of what is free.
+    const borrowed = Math.max(
+      (free * usedBytes) / Math.max(1, used, total / 2),
+      Math.min(free, commandBytes),
+    );
+    return { nodes, by, share, partBytes, bytesMax: Math.max(partBytes, usedBytes + borrowed) };
+  };
+}
+
+/** The largest of these limits that a majority of the voters can take, or the smallest if too few are known. */
+function ofMajority<One extends { readonly bytesMax: number }>(
+  limits: readonly One[],
+  voters: number,
+): One | undefined {
+  return limits.toSorted((a, b) => b.bytesMax - a.bytesMax)[
+    Math.min(Math.floor(voters / 2), limits.length - 1)
+  ];
+}
+
+/** The limit of each group of a service: what a majority of its voters can take. Undefined if the limit should stay. */
+export function limitsOf(service: LimitedService, survey: Survey): (Limit | undefined)[] {
+  const { groups, offers, up } = survey;
+  const dividers = new Map([...offers.keys()].map((node) => [node, dividerOf(node, service, survey)]));
+  return (groups[service] ?? []).map((group) => {
+    const { voters, bytesMax: current } = group;
+    // If the group needs the vote of a full node, that node must stay able to write.
+    const hasFull = voters.some((node) => up.has(node) && offers.get(node)?.pressure === "full");
+    const counted = hasFull ? voters.filter((node) => up.has(node)) : voters;
+    const known = counted.flatMap((node) => dividers.get(node)?.(group) ?? []);
+    const unknown = counted.flatMap((node) =>
+      offers.has(node) || current === undefined ? [] : { bytesMax: current },
+    );
+    const chosen = ofMajority([...known, ...unknown], voters.length);
+    const limit = known.find((one) => one === chosen);
+    if (limit === undefined) return undefined;
+    // More space on one node changes little while the others are about as small.
+    const small = known.filter(({ by, bytesMax }) => by === limit.by && bytesMax <= 1.1 * limit.bytesMax);
+    const nodes = small.flatMap((one) => one.nodes).sort();
+    return { ...limit, nodes, bytesMax: unit * Math.max(1, Math.floor(limit.bytesMax / unit)) };
+  });
+}
+
+/** How much history one node can keep for each of its shards. */
+export function historyOfNode(node: NodeId, { offers, groups }: Survey): HistoryLimit {
+  const offer = offers.get(node);
+  if (offer === undefined) return { bytesMax: Number.MAX_SAFE_INTEGER, isShort: false };
+  const { kind, bytes } = offer.store;
+  const total = kind === "heap" ? bytes / 8 : historyOfDisk(bytes);
+  const isShort = kind === "disk" && offer.pressure !== "none";
+  return { bytesMax: total / Math.max(1, heldBy(node, groups.store).length), isShort };
+}
+
+/** How much history a majority of a group's voters can keep. */
+export function historyOf({ voters }: GroupUse, survey: Survey): HistoryLimit | undefined {
+  const limits = voters.map((node) => historyOfNode(node, survey));
+  const limit = ofMajority(limits, voters.length);
+  return limit && { ...limit, isShort: 2 * limits.filter(({ isShort }) => isShort).length >= voters.length };
 }
 
 /** Whether a program has set this limit itself. The cluster leaves such a limit alone. */
@@ -77,8 +192,13 @@ export const isSetByProgram = (bytesMax: number): boolean =>
   bytesMax !== initialBytesMax && bytesMax % unit !== 0;
 
 /** Whether the cluster should replace a limit. Small differences are not worth a log entry. */
-export function isOutdated(bytesMax: number, wanted: number): boolean {
-  return !isSetByProgram(bytesMax) && Math.abs(bytesMax - wanted) > wanted / 100;
+export function isOutdated({ usedBytes, bytesMax }: GroupUse, wanted: Limit, isShard: boolean): boolean {
+  if (bytesMax === undefined || bytesMax === wanted.bytesMax || isSetByProgram(bytesMax)) return false;
+  if (wanted.by === "full") return bytesMax > usedBytes;
+  // The limit of a shard follows its size. A full shard would get a new reserve with each new limit.
+  if (isShard && usedBytes >= Math.max(bytesMax, wanted.bytesMax)) return false;
+  const slack = isShard ? (wanted.bytesMax - usedBytes) / 4 : 0;
+  return Math.abs(bytesMax - wanted.bytesMax) > Math.max(slack, wanted.bytesMax / 100);
 }
 
 /** The place in which a node could not hold this data at all, with the size that the place must have. */

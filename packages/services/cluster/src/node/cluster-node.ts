@@ -475,6 +475,7 @@ export class ClusterNode implements ClusterHandle {
       ...this.host.metrics?.(),
       ...Object.fromEntries(ofGroups),
       ...this.#services.metrics(),
+      ...this.#parts.quotas.disk.metrics(),
       ...this.#backups.continuous?.metrics(),
       cluster_ready: Number(!this.#closed && !this.#removal.isRemoved && this.#readiness.isWorking()),
       cluster_work_problems: this.#parts.meter.problems.length,

@@ -3,58 +3,38 @@ import type { Queues } from "@coterie/queue";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import { setLimit } from "@coterie/store/face";
+import type { GroupUse } from "../core/quota.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 /** A replicated group whose size is limited. */
 export interface LimitedGroup {
   readonly name: string;
-  /** `bytesMax` is undefined if this node does not hold the group. */
-  usage(): { readonly usedBytes: number; readonly bytesMax: number | undefined };
+  use(): GroupUse;
   setLimit(bytesMax: number, wait: Wait): Promise<unknown>;
 }
 
-/** The groups of a service, which all get the same limit. */
-export interface LimitedGroups {
-  readonly all: readonly LimitedGroup[];
-  /** The nodes that hold the groups. */
-  nodes(): readonly NodeId[];
-  /** The most groups that one node holds. */
-  perNode(): number;
-}
+const votersOf = (groups: OpenGroups, name: string): readonly NodeId[] =>
+  groups.get(name)?.status().voters ?? [];
 
-function oneGroup(group: LimitedGroup, groups: OpenGroups): LimitedGroups {
-  const nodes = (): NodeId[] => {
-    const { id, voters, learners } = groups.get(group.name)!.status();
-    return [id, ...voters, ...learners];
-  };
-  return { all: [group], nodes, perNode: () => 1 };
-}
-
-export function groupsOfQueues(queues: Queues, groups: OpenGroups): LimitedGroups {
-  const usage: LimitedGroup["usage"] = () => {
+export function groupsOfQueues(queues: Queues, groups: OpenGroups): LimitedGroup[] {
+  const use = (): GroupUse => {
     const { usedBytes = 0, bytesMax } = queues.metrics();
-    return { usedBytes, bytesMax };
+    return { usedBytes, bytesMax, voters: votersOf(groups, "queues") };
   };
-  return oneGroup({ name: "queues", usage, setLimit: queues.setLimit!.bind(queues) }, groups);
+  return [{ name: "queues", use, setLimit: queues.setLimit!.bind(queues) }];
 }
 
-export function groupsOfStore(store: Store, groups: OpenGroups, keeper: ShardKeeper): LimitedGroups {
+export function groupsOfStore(store: Store, groups: OpenGroups, keeper: ShardKeeper): LimitedGroup[] {
   if (keeper.sharding === undefined) {
-    const usage: LimitedGroup["usage"] = () => {
+    const use = (): GroupUse => {
       const { store_bytes: usedBytes = 0, store_bytes_max: bytesMax } = store.metrics();
-      return { usedBytes, bytesMax };
+      return { usedBytes, bytesMax, voters: votersOf(groups, "store") };
     };
-    return oneGroup({ name: "store", usage, setLimit: (...args) => setLimit(store, ...args) }, groups);
+    return [{ name: "store", use, setLimit: (...args) => setLimit(store, ...args) }];
   }
-  const all = keeper.shards.map(
-    (shard): LimitedGroup => ({
-      name: shard.name,
-      usage: () => ({ usedBytes: shard.bytes, bytesMax: shard.bytesMax }),
-      setLimit: (bytesMax, wait) => shard.propose({ type: "limit", bytesMax }, wait),
-    }),
-  );
-  const nodes = (): NodeId[] => keeper.sharding!.nodes.map(({ id }) => id);
-  const perNode = (): number =>
-    Math.max(...nodes().map((id) => keeper.places.filter((place) => place.includes(id)).length));
-  return { all, nodes, perNode };
+  return keeper.shards.map((shard) => ({
+    name: shard.name,
+    use: () => ({ usedBytes: shard.bytes, bytesMax: shard.bytesMax, voters: shard.voters }),
+    setLimit: (bytesMax, wait) => shard.propose({ type: "limit", bytesMax }, wait),
+  }));
 }

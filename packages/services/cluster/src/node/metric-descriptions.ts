@@ -14,6 +14,12 @@ export const gauges: Readonly<Record<string, string>> = {
   cluster_zones: "Number of zones that the nodes name.",
   cluster_zones_critical:
     "Number of zones whose loss would stop the cluster, because too few voters are up elsewhere.",
+  disk_free_bytes: "Free space on the disk of the data folder.",
+  disk_free_bytes_min: "With less free space than this, the node counts as full.",
+  disk_state_bytes: "Size of the state files of the store and the queues, with their histories.",
+  disk_write_ahead_bytes: "Size of the write-ahead logs of the state files.",
+  disk_journal_bytes: "Size of the journal's files, which also hold the backup's backlog.",
+  disk_copy_bytes: "Size of the snapshots, and of temporary copies of state files.",
   backup_age_seconds: "The continuous backup can restore all writes that are older than this.",
   backup_failing: "1 if the continuous backup is failing or stale, otherwise 0.",
   raft_is_leader: "1 if this node leads the group, otherwise 0.",

@@ -129,6 +129,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     };
     const stateFolder = scratch ? undefined : resolve(directory, "state");
     const folders = {
+      data: scratch ? undefined : resolve(directory),
       store: withFolder("store", options.store, stateFolder).folder,
       queues: withFolder("queues", options.queues, stateFolder).folder,
     };

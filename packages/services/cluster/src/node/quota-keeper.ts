@@ -1,62 +1,54 @@
-import type { Membership } from "@coterie/gossip";
-import { type Cancel, errorText, type Host, type NodeId, type Wait } from "@coterie/host";
+import { type Cancel, errorText, type NodeId, type Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
+import { heldGroupsOf, nextChangeOf } from "@coterie/store/face";
 import type { QuotaStatus } from "../cluster.ts";
 import {
-  type Capacity,
+  bytesOf,
+  type HistoryLimit,
+  historyOf,
+  historyOfNode,
   initialBytesMax,
   isOutdated,
   isSetByProgram,
   type Limit,
   type LimitedService,
-  limitedServices,
-  limitOf,
+  limitOfNode,
+  limitsOf,
+  type Offer,
   type Sizes,
-  shortageOf,
+  type Survey,
+  sizesOn,
 } from "../core/quota.ts";
-import { ClusterOptionError } from "../errors.ts";
-import { capacityOf, capacityText } from "./capacity.ts";
-import type { DecisionLog } from "./decision-log.ts";
-import { boundHistory } from "./history-bound.ts";
-import { groupsOfQueues, groupsOfStore, type LimitedGroup, type LimitedGroups } from "./limited-groups.ts";
-import { isUp, publish } from "./metadata.ts";
+import { offerOf } from "./capacity.ts";
+import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
+import { HistoryBound } from "./history-bound.ts";
+import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";
+import { isUp } from "./metadata.ts";
+import { adviceFor, fullShare, sizeText, warningOf, warningShare } from "./quota-texts.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
-const measureEveryMs = 10_000;
-/** The console and the log warn from this share of a limit. */
-const warningShare = 0.8;
-const fullShare = 0.99;
 /** A failure to set a limit is usual during an election. It is reported once it has lasted this long. */
 const patienceMs = 60_000;
+const remindAfterMs = 86_400_000;
 
-export interface QuotaKeeperParts {
-  readonly host: Host;
-  readonly membership: Membership;
+export interface QuotaKeeperParts extends DiskWatchParts {
   readonly groups: OpenGroups;
-  readonly log: DecisionLog;
-  /** Without this function, the node publishes no capacity, and the cluster keeps its limits. */
-  readonly measure: (() => Promise<Capacity>) | undefined;
-  readonly quotaBytes: number | undefined;
 }
 
-const sizeText = (bytes: number): string =>
-  bytes < 2 ** 20
-    ? `${Math.round(bytes / 2 ** 10)} KiB`
-    : bytes < 2 ** 30
-      ? `${(bytes / 2 ** 20).toFixed(1)} MiB`
-      : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+type Limits = readonly (Limit | undefined)[];
 
 /**
- * Publishes the capacity of this node, and keeps the limits of the store and the queues at what the smallest member can take.
- * The limits are part of the replicated states, so all members refuse the same writes.
+ * Keeps the limits of the store and the queues, and the store's history, at what a majority of each group can take. The limits
+ * are part of the replicated states, so all members refuse the same writes.
  */
 export class QuotaKeeper implements Disposable {
+  readonly disk: DiskWatch;
   readonly #parts: QuotaKeeperParts;
-  readonly #services: Map<LimitedService, LimitedGroups> = new Map();
+  readonly #services: Map<LimitedService, readonly LimitedGroup[]> = new Map();
   /** The services that have not caught up since they opened, with the barrier that is running. Their sizes may be old. */
   readonly #behind: Map<string, Promise<unknown> | undefined> = new Map();
   /** The proposals of limits that are running, by group. */
@@ -64,16 +56,21 @@ export class QuotaKeeper implements Disposable {
   readonly #failsSince: Map<string, number> = new Map();
   /** The share of its limit of which the log has warned last, by service. */
   readonly #warnedOf: Map<LimitedService, number> = new Map();
+  /** When the log last had a line about each lasting condition. */
+  readonly #remindedAt: Map<string, number> = new Map();
   readonly #closed: AbortController = new AbortController();
-  #measureAt = 0;
-  #hasFailedToMeasure = false;
+  #store: Store | undefined;
+  #histories: readonly HistoryBound[] = [];
+  /** The size from which each shard needs a new limit before the next check. */
+  #divideAt: readonly number[] = [];
   #cancel: Cancel = () => {};
 
   constructor(parts: QuotaKeeperParts) {
     this.#parts = parts;
+    this.disk = new DiskWatch(parts);
   }
 
-  /** Begins to publish the capacity. A node that is too small must not get here, because it would lower the cluster's limits. */
+  /** Begins to publish the capacity. */
   async start(): Promise<void> {
     if (this.#parts.measure === undefined) return;
     await this.#measure();
@@ -82,15 +79,18 @@ export class QuotaKeeper implements Disposable {
 
   /** Begins to keep the limit of a service that has opened. Other services than the store and the queues have none. */
   add(name: string, service: object, shards: ShardKeeper): void {
-    const { host, membership, groups } = this.#parts;
+    const { host, groups, measure } = this.#parts;
     if (name === "queues" || name === "store") this.#behind.set(name, undefined);
     if (name === "queues") this.#services.set(name, groupsOfQueues(service as Queues, groups));
     if (name !== "store") return;
-    this.#services.set(name, groupsOfStore(service as Store, groups, shards));
-    const space = capacityOf(membership.self)?.store;
-    // It throws only when this node stops.
-    if (space?.kind === "heap" && shards.sharding === undefined)
-      boundHistory(service as Store, space.bytes, host.clock, this.#closed.signal).catch(() => {});
+    this.#store = service as Store;
+    const all = groupsOfStore(this.#store, groups, shards);
+    this.#services.set(name, all);
+    this.#histories = all.map(
+      () => new HistoryBound(host.clock, this.#closed.signal, (limit) => this.#warnOfHistory(limit)),
+    );
+    // It throws only when the store stops.
+    if (measure) this.#follow(this.#store).catch(() => {});
   }
 
   /**
@@ -99,83 +99,75 @@ export class QuotaKeeper implements Disposable {
    */
   async prepare(name: string, wait: Wait): Promise<void> {
     this.#behind.delete(name);
-    const service = this.#services.get(name as LimitedService);
-    const limit = service && this.#wanted(name as LimitedService);
-    if (limit) await Promise.all(service.all.map((group) => this.#set(group, limit, wait)));
-  }
-
-  /** How much data one node holds. */
-  get #sizes(): Sizes {
-    const sizeOf = (service: LimitedGroups): number =>
-      Math.round((usageOf(service).usedBytes * service.perNode()) / service.all.length);
-    return Object.fromEntries([...this.#services].map(([name, service]) => [name, sizeOf(service)]));
+    if (name !== "store" && name !== "queues") return;
+    const survey = this.#survey();
+    const limits = this.#wanted(name, survey);
+    if (name === "store") this.#planStore(survey, limits);
+    await Promise.all(limits.map((limit, i) => limit && this.#set(name, i, limit, wait)));
   }
 
   /** A new node gets all of a service without shards. Its share of the shards is not known yet. */
   get sizesForNewNode(): Sizes {
-    const isWhole = ([name]: [string, number]): boolean =>
-      this.#services.get(name as LimitedService)!.all.length === 1;
-    return Object.fromEntries(Object.entries(this.#sizes).filter(isWhole));
+    const whole = [...this.#services].filter(([, all]) => all.length === 1);
+    return Object.fromEntries(whole.map(([name, [group]]) => [name, group!.use().usedBytes]));
   }
 
   /** Throws `ClusterOptionError` if this node cannot hold data of these sizes. */
-  async demandRoom(sizes: Sizes): Promise<void> {
-    // `start` reports a failure.
-    const capacity = await this.#parts.measure?.().catch(() => undefined);
-    const shortage = capacity && shortageOf(capacity, sizes);
-    if (shortage === undefined) return;
-    const advice =
-      shortage.kind === "disk"
-        ? "Free some space, or give it a larger disk."
-        : "Let it keep the data on a disk, or raise --max-old-space-size.";
-    throw new ClusterOptionError(
-      `Node ${this.#parts.host.id} is too small for the cluster's data. It needs ${sizeText(shortage.neededBytes)} of ${shortage.kind} space, and has ${sizeText(shortage.bytes)}. ${advice}`,
-    );
+  demandRoom(sizes: Sizes): Promise<void> {
+    return this.disk.demandRoom(sizes);
+  }
+
+  /** The settings of a backup, with a backlog that follows its share of the disk. */
+  withBacklogShare<Settings extends { readonly backlogBytesMax: number }>(settings: Settings): Settings {
+    const share = (): number | undefined => this.disk.logBounds(this.#histories.length)?.backlogBytesMax;
+    return {
+      ...settings,
+      get backlogBytesMax() {
+        return Math.min(settings.backlogBytesMax, share() ?? Number.POSITIVE_INFINITY);
+      },
+    };
   }
 
   status(): QuotaStatus[] {
-    return [...this.#services].map(([name, service]) => this.#statusOf(name, service));
+    const survey = this.#survey();
+    return [...this.#services.keys()].map((name) => statusOf(name, survey, this.#wanted(name, survey)));
   }
 
-  #statusOf(service: LimitedService, groups: LimitedGroups): QuotaStatus {
-    const { usedBytes, ofGroup = this.#wanted(service)?.bytesMax ?? initialBytesMax } = usageOf(groups);
-    const bytesMax = ofGroup * groups.all.length;
-    if (usedBytes < warningShare * bytesMax) return { service, usedBytes, bytesMax };
-    const [subject, remedy] =
-      service === "store"
-        ? ["The store is", "Delete keys"]
-        : ["The queues are", "Add consumers, purge queues"];
-    const state = usedBytes < fullShare * bytesMax ? "almost full" : "full";
-    const limit = isSetByProgram(ofGroup) ? undefined : this.#wanted(service);
-    const warning = `${subject} ${state}: ${sizeText(usedBytes)} of ${sizeText(bytesMax)} are in use. ${remedy}, or ${adviceFor(limit)}.`;
-    return { service, usedBytes, bytesMax, warning };
+  #survey(): Survey {
+    const [offers, up] = [new Map<NodeId, Offer>(), new Set<NodeId>()];
+    for (const member of this.#parts.membership.members()) {
+      const offer = offerOf(member);
+      if (offer) offers.set(member.id, offer);
+      if (isUp(member)) up.add(member.id);
+    }
+    const groups = [...this.#services].map(([name, all]) => [name, all.map(({ use }) => use())]);
+    return { offers, up, groups: Object.fromEntries(groups) };
   }
 
   /**
-   * The limit for each group of a service. It does not rise while a member that is up has published no capacity, because that
-   * member may be of an earlier release.
+   * The limit for each group of a service. It does not rise above the initial one while a member that is up has published no
+   * capacity, because that member may be of an earlier release.
    */
-  #wanted(name: LimitedService): Limit | undefined {
-    const service = this.#services.get(name)!;
-    const capacities = new Map<NodeId, Capacity>();
-    let isComplete = true;
-    for (const id of service.nodes()) {
-      const member = this.#parts.membership.member(id);
-      const capacity = capacityOf(member);
-      if (capacity) capacities.set(id, capacity);
-      else if (isUp(member)) isComplete = false;
-    }
-    const { ofGroup: current = 0 } = usageOf(service);
-    const limit = limitOf(name, capacities, this.#sizes, service.perNode());
-    if (limit === undefined || limit.bytesMax > current) return isComplete ? limit : undefined;
-    if ([...this.#behind.keys()].every((one) => one === name)) return limit;
+  #wanted(name: LimitedService, survey: Survey): Limits {
+    const uses = survey.groups[name] ?? [];
     // The other service may be replaying a time when it was full, so its size must not lower the limit.
-    const alone = limitOf(name, capacities, {}, service.perNode())!;
-    return { ...alone, bytesMax: Math.min(alone.bytesMax, current) };
+    const isOtherBehind = [...this.#behind.keys()].some((one) => one !== name);
+    const alone = isOtherBehind ? limitsOf(name, { ...survey, groups: { [name]: uses } }) : undefined;
+    const learners = this.#parts.groups.get(name)?.status().learners ?? [];
+    return limitsOf(name, survey).map((limit, i) => {
+      const { bytesMax: current, voters } = uses[i]!;
+      if (limit === undefined || current === undefined) return limit;
+      if (limit.bytesMax > current) {
+        const mayBeOld = [...voters, ...learners].some((id) => survey.up.has(id) && !survey.offers.has(id));
+        if (!mayBeOld || limit.bytesMax <= initialBytesMax) return limit;
+        return { ...limit, bytesMax: Math.max(current, initialBytesMax) };
+      }
+      return alone ? alone[i] && { ...alone[i], bytesMax: Math.min(alone[i].bytesMax, current) } : limit;
+    });
   }
 
   /** After a failure, the next check tries again. */
-  #catchUp(name: LimitedService, { all }: LimitedGroups): void {
+  #catchUp(name: LimitedService, all: readonly LimitedGroup[]): void {
     if (!this.#behind.has(name) || this.#behind.get(name) !== undefined) return;
     const barriers = Promise.all(all.map((group) => this.#parts.groups.get(group.name)?.barrier())).then(
       () => this.#behind.delete(name),
@@ -184,24 +176,81 @@ export class QuotaKeeper implements Disposable {
     this.#behind.set(name, barriers);
   }
 
+  #leads({ name }: LimitedGroup): boolean {
+    return this.#parts.groups.get(name)?.inspect().leader === this.#parts.host.id;
+  }
+
   #check(): void {
-    const { host, groups } = this.#parts;
-    const { id, clock } = host;
+    const { clock } = this.#parts.host;
     if (this.#closed.signal.aborted) return;
     this.#cancel = clock.wake(nextInstant(clock.now(), checkEveryMs), () => this.#check());
-    if (clock.now() >= this.#measureAt) void this.#measure();
-    for (const [name, service] of this.#services) {
-      this.#catchUp(name, service);
-      const led = service.all.filter((group) => groups.get(group.name)?.inspect().leader === id);
-      if (led[0] === service.all[0]) this.#warn(name, service);
-      const limit = led.length > 0 && this.#wanted(name);
-      if (limit) for (const group of led) void this.#set(group, limit, {});
+    if (this.disk.isDue) void this.#measure();
+    const survey = this.#survey();
+    const limits = [...this.#services].flatMap(([name, all]) => {
+      this.#catchUp(name, all);
+      return this.#keep(name, survey);
+    });
+    this.disk.report(limits.some(Boolean) && !limits.some((limit) => limit?.by === "full"));
+    this.#checkStore();
+  }
+
+  async #measure(): Promise<void> {
+    await this.disk.measure();
+    if (this.#closed.signal.aborted) return;
+    const knowsData = this.#services.size > 0 && this.#behind.size === 0;
+    this.disk.publish(knowsData ? sizesOn(this.#parts.host.id, this.#survey()) : undefined);
+  }
+
+  /** Sets the limits of the groups that this node leads. */
+  #keep(name: LimitedService, survey: Survey): Limits {
+    const [all, limits] = [this.#services.get(name)!, this.#wanted(name, survey)];
+    for (const [i, limit] of limits.entries())
+      if (limit && this.#leads(all[i]!)) void this.#set(name, i, limit, {});
+    if (name === "store") this.#planStore(survey, limits);
+    const status = statusOf(name, survey, limits);
+    if (all[0] && this.#leads(all[0])) this.#warn(status);
+    if (status.warning === undefined && this.#behind.size === 0) this.#warnIfSmall(name, survey);
+    return limits;
+  }
+
+  /** Decides at which sizes of the store this node acts between two checks. */
+  #planStore(survey: Survey, limits: Limits): void {
+    const { id } = this.#parts.host;
+    const [all, uses] = [this.#services.get("store") ?? [], survey.groups.store ?? []];
+    // A full heap ends the process, so such a node does not leave its history to the majority.
+    const own = survey.offers.get(id)?.store.kind === "heap" ? historyOfNode(id, survey) : undefined;
+    for (const [i, history] of this.#histories.entries()) {
+      const led = this.#leads(all[i]!) ? historyOf(uses[i]!, survey) : undefined;
+      history.limit = own && led ? { ...led, bytesMax: Math.min(own.bytesMax, led.bytesMax) } : (own ?? led);
+    }
+    this.#divideAt = uses.map(({ usedBytes }, i) => {
+      const partBytes = (all.length > 1 ? limits[i]?.partBytes : undefined) ?? Number.POSITIVE_INFINITY;
+      return usedBytes + Math.max((partBytes - usedBytes) / 4, partBytes / 100, 4_096);
+    });
+  }
+
+  async #follow(store: Store): Promise<void> {
+    while (!this.#closed.signal.aborted) {
+      this.#checkStore();
+      await nextChangeOf(store);
     }
   }
 
-  async #set({ name, usage, setLimit }: LimitedGroup, { bytesMax }: Limit, wait: Wait): Promise<void> {
+  #checkStore(): void {
+    let hasGrown = false;
+    for (const [i, group] of (this.#store ? heldGroupsOf(this.#store) : []).entries()) {
+      if (group === undefined) continue;
+      this.#histories[i]?.check(group);
+      hasGrown ||= group.state.keyspace.bytes > (this.#divideAt[i] ?? Number.POSITIVE_INFINITY);
+    }
+    if (hasGrown) this.#keep("store", this.#survey());
+  }
+
+  async #set(service: LimitedService, index: number, limit: Limit, wait: Wait): Promise<void> {
     const { host, log, groups } = this.#parts;
-    const isNeeded = (): boolean => isOutdated(usage().bytesMax ?? bytesMax, bytesMax);
+    const all = this.#services.get(service)!;
+    const [{ name, use, setLimit }, { bytesMax }] = [all[index]!, limit];
+    const isNeeded = (): boolean => isOutdated(use(), limit, all.length > 1);
     const set = async (): Promise<void> => {
       // This node may not have applied a limit that a program has set.
       await groups.get(name)?.barrier(wait);
@@ -229,61 +278,62 @@ export class QuotaKeeper implements Disposable {
   }
 
   /** Warns once when the service is almost full, and once when it is full. */
-  #warn(name: LimitedService, service: LimitedGroups): void {
-    const { usedBytes, bytesMax, warning } = this.#statusOf(name, service);
+  #warn({ service, usedBytes, bytesMax, warning }: QuotaStatus): void {
     const share = usedBytes / bytesMax;
-    if (share < warningShare - 0.1) this.#warnedOf.delete(name);
+    if (warning === undefined && share < warningShare - 0.1) this.#warnedOf.delete(service);
     const reached = share < fullShare ? warningShare : fullShare;
-    if (warning === undefined || reached <= (this.#warnedOf.get(name) ?? 0)) return;
-    this.#warnedOf.set(name, reached);
-    this.#parts.log.write(warning, true, undefined, { service: name });
+    if (warning === undefined || reached <= (this.#warnedOf.get(service) ?? 0)) return;
+    this.#warnedOf.set(service, reached);
+    this.#parts.log.write(warning, true, undefined, { service });
   }
 
-  async #measure(): Promise<void> {
-    const { host, membership, log, measure, quotaBytes } = this.#parts;
-    // A disk that hangs gets no further call.
-    this.#measureAt = Number.POSITIVE_INFINITY;
-    try {
-      const capacity = { ...(await measure!()), quotaBytes };
-      const published = capacityOf(membership.self);
-      const hasChanged = (name: LimitedService): boolean =>
-        !published || Math.abs(capacity[name].bytes - published[name].bytes) > published[name].bytes / 50;
-      if (limitedServices.some(hasChanged))
-        publish(membership, { ...membership.self.metadata, capacity: capacityText(capacity) });
-    } catch (error) {
-      if (!this.#hasFailedToMeasure)
-        log.write(
-          `${host.id} cannot measure its disk, so the quota does not follow it: ${errorText(error)}`,
-          true,
-        );
-      this.#hasFailedToMeasure = true;
-    }
-    this.#measureAt = host.clock.now() + measureEveryMs;
+  /** A node in the minority gets more data than it has offered to take. */
+  #warnIfSmall(service: LimitedService, survey: Survey): void {
+    const { id } = this.#parts.host;
+    const [offer, sizes] = [survey.offers.get(id), sizesOn(id, survey)];
+    const own = offer && limitOfNode(offer, service, sizes);
+    if (own === undefined || sizes[service] <= own.bytesMax) return;
+    this.#remind(
+      service,
+      `Node ${id} is too small: it holds ${sizeText(sizes[service])} of the ${service}, but has room for ${sizeText(own.bytesMax)}. The cluster does not wait for it, so ${adviceFor({ ...own, nodes: [id] })}.`,
+    );
+  }
+
+  #warnOfHistory({ bytesMax, isShort }: HistoryLimit): void {
+    const amount = isShort ? "a few seconds" : sizeText(bytesMax * this.#histories.length);
+    this.#remind(
+      isShort ? "short" : "history",
+      `The store keeps only ${amount} of history, to leave room for its data. Watches and reads that are further behind get STORE_COMPACTED. For a longer history, give the nodes more space.`,
+    );
+  }
+
+  #remind(condition: string, text: string): void {
+    const { host, log } = this.#parts;
+    const last = this.#remindedAt.get(condition);
+    if (last !== undefined && host.clock.now() < last + remindAfterMs) return;
+    this.#remindedAt.set(condition, host.clock.now());
+    log.write(text, true);
   }
 
   [Symbol.dispose](): void {
     this.#closed.abort();
     this.#cancel();
+    this.disk[Symbol.dispose]();
   }
 }
 
-/** The size of all groups, and the limit of one group that this node holds. */
-function usageOf({ all }: LimitedGroups): {
-  readonly usedBytes: number;
-  readonly ofGroup: number | undefined;
-} {
-  const usages = all.map(({ usage }) => usage());
-  return {
-    usedBytes: usages.reduce((sum, { usedBytes }) => sum + usedBytes, 0),
-    ofGroup: usages.find(({ bytesMax }) => bytesMax !== undefined)?.bytesMax,
-  };
-}
-
-function adviceFor(limit: Limit | undefined): string {
-  if (limit === undefined) return "raise the limit";
-  return {
-    disk: `give node ${limit.node} more disk space`,
-    heap: `give node ${limit.node} a disk or a larger heap`,
-    quotaBytes: `raise quotaBytes (COTERIE_QUOTA) of node ${limit.node}`,
-  }[limit.by];
+function statusOf(service: LimitedService, { groups }: Survey, limits: Limits): QuotaStatus {
+  const uses = groups[service]!;
+  const usedBytes = bytesOf(uses);
+  const current = uses.find((use) => use.bytesMax !== undefined)?.bytesMax ?? initialBytesMax;
+  const managed = isSetByProgram(current) ? [] : limits;
+  const [fullest] = managed.flatMap((limit) => limit ?? []).sort((a, b) => b.share - a.share);
+  const parts = uses.map((use, i) => managed[i]?.partBytes ?? use.bytesMax ?? current);
+  let bytesMax = uses.length === 1 ? current : parts.reduce((sum, bytes) => sum + bytes, 0);
+  // The store refuses keys as soon as the nodes of one shard are full.
+  if (uses.length > 1 && fullest && fullest.share >= warningShare)
+    bytesMax = Math.min(bytesMax, usedBytes / fullest.share);
+  const status = { service, usedBytes, bytesMax: Math.max(1, Math.round(bytesMax)) };
+  const warning = warningOf(status, fullest);
+  return warning === undefined ? status : { ...status, warning };
 }
