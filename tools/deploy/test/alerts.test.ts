@@ -41,6 +41,9 @@ const healthy = {
   "coterie_cluster_voters_up{}": 3,
   "coterie_cluster_zones_critical{}": 0,
   "coterie_backup_failing{}": 0,
+  "coterie_disk_free_bytes{}": 100,
+  "coterie_disk_free_bytes_min{}": 10,
+  "coterie_disk_state_bytes{}": 20,
   "coterie_store_bytes{}": 70,
   "coterie_store_bytes_max{}": 100,
   "coterie_queue_used_bytes{}": 70,
@@ -89,6 +92,8 @@ const cases = {
   "an old certificate for clients": ["CertificateExpiring", { "coterie_listener_certificate_expiring{}": 1 }],
   "one zone": ["DependsOnOneZone", { "coterie_cluster_zones_critical{}": 1 }],
   "a failing backup": ["BackupFailing", { "coterie_backup_failing{}": 1 }],
+  "a full disk": ["DiskAlmostFull", { "coterie_disk_free_bytes{}": [100, 15, 100] }],
+  "no room for a copy": ["DiskAlmostFull", { "coterie_disk_state_bytes{}": 300 }],
   "a full store": ["StoreAlmostFull", { "coterie_store_bytes{}": 90 }],
   "a full etcd server": [
     "StoreAlmostFull",

@@ -117,6 +117,13 @@ groups:
         annotations:
           summary: "The continuous backup is failing or stale."
           description: "Check the backup's storage and its credentials. The log has the error."
+      - alert: CoterieDiskAlmostFull
+        expr: coterie_disk_free_bytes < 2 * coterie_disk_free_bytes_min or coterie_disk_free_bytes < coterie_disk_state_bytes / 2
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of free disk space."
+          description: "Free some space on the node's disk, or enlarge it."
       - alert: CoterieStoreAlmostFull
         expr: >-
           max by (job) (coterie_store_bytes / coterie_store_bytes_max or etcd_mvcc_db_total_size_in_bytes /

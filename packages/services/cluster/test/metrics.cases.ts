@@ -79,7 +79,7 @@ test("the metrics reference lists exactly the metrics of a node with all service
   const keys = expected(String, (name, group) => name.replace("raft_", `raft_${group}_`));
   t.deepEqual(Object.keys(cluster.metrics()).sort(), keys);
   const ofHost = documented.filter(
-    ({ name, hasGroup }) => !hasGroup && !/^(backup|cluster|store)_/.test(name),
+    ({ name, hasGroup }) => !hasGroup && !/^(backup|disk|cluster|store)_/.test(name),
   );
   t.deepEqual(Object.keys(cluster.host.metrics()).sort(), ofHost.map(({ name }) => name).sort());
 });

@@ -4,6 +4,7 @@ import { limitOfNode } from "../src/core/quota.ts";
 import { checkBackup } from "../src/index.ts";
 import { QuotaKeeper } from "../src/node/quota-keeper.ts";
 import { settingsOf } from "../src/settings.ts";
+import "./disk-budget.cases.ts";
 import { FakeGroup, surroundings } from "./fakes.ts";
 import { addressOf, codeOf, founders, Nodes, together } from "./nodes.ts";
 

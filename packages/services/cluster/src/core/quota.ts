@@ -71,7 +71,9 @@ export const initialBytesMax: number = 2 ** 30;
 /** The cluster sets only multiples of this prime. So it recognizes a limit that a program has set, even in a restored backup. */
 const unit = 1_021;
 
-/** A shard has room for the largest command, as long as the store has. */
+/** The console and the log warn from this share of a limit. */
+export const warningShare = 0.8;
+/** Until that warning, each shard has room for the largest command. */
 const commandBytes = 2 ** 20;
 
 /** The two services share a quota. Each can always use an eighth, so that a full service does not stop the other. */
@@ -131,9 +133,15 @@ function dividerOf(node: NodeId, service: LimitedService, survey: Survey): (grou
     // Keys move between shards too slowly to keep them equal. So a large shard gets a large part of what is free.
     const borrowed = Math.max(
       (free * usedBytes) / Math.max(1, used, total / 2),
-      Math.min(free, commandBytes),
+      Math.min(free, share < warningShare ? commandBytes : 0),
     );
-    return { nodes, by, share, partBytes, bytesMax: Math.max(partBytes, usedBytes + borrowed) };
+    return {
+      nodes,
+      by,
+      share,
+      partBytes,
+      bytesMax: free < 0 ? partBytes : Math.max(partBytes, usedBytes + borrowed),
+    };
   };
 }
 

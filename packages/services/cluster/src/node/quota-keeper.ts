@@ -21,13 +21,14 @@ import {
   type Sizes,
   type Survey,
   sizesOn,
+  warningShare,
 } from "../core/quota.ts";
 import { offerOf } from "./capacity.ts";
 import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
 import { HistoryBound } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";
 import { isUp } from "./metadata.ts";
-import { adviceFor, fullShare, sizeText, warningOf, warningShare } from "./quota-texts.ts";
+import { adviceFor, fullShare, sizeText, warningOf } from "./quota-texts.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;

@@ -1,8 +1,6 @@
 import type { QuotaStatus } from "../cluster.ts";
-import type { Limit } from "../core/quota.ts";
+import { type Limit, warningShare } from "../core/quota.ts";
 
-/** The console and the log warn from this share of a limit. */
-export const warningShare = 0.8;
 export const fullShare = 0.99;
 
 export const sizeText = (bytes: number): string =>

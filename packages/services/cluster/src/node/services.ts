@@ -1,11 +1,20 @@
 import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
 import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
-import { endsWithin, errorText, type Host, NewerDataError, type NodeId, type Wait } from "@coterie/host";
+import {
+  endsWithin,
+  errorText,
+  type Host,
+  NewerDataError,
+  type NodeId,
+  type Wait,
+  withHost,
+} from "@coterie/host";
 import { type Consensus, hastenFirstElection, presumeVersion } from "@coterie/log-engine";
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import { committedLogOf } from "@coterie/raft/leader";
 import type { GroupOptions } from "@coterie/service-kit";
+import { realStateDisk } from "@coterie/service-kit/disk";
 import type { Group } from "@coterie/service-kit/node";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
@@ -209,17 +218,24 @@ export class Services implements AsyncDisposable {
     voters: readonly NodeId[],
     failed: Map<unknown, string>,
   ): Promise<AsyncDisposable> {
-    const { host, raft, groups, shards, options, peers, record, backup } = this.#parts;
+    const { host, raft, groups, shards, options, peers, record, backup, quotas } = this.#parts;
+    const bounds = quotas.disk.logBounds(shards.sharding?.shards ?? options.store?.shards);
+    const bounded =
+      bounds && !host.stateDisk
+        ? withHost(host, { stateDisk: { ...realStateDisk, ...bounds.stateFile } })
+        : host;
     const log = async <Command, Result, Query, Answer>(
       _: Host,
       { group, ...rest }: GroupOptions<Command, Result, Query, Answer>,
     ): Promise<Consensus<Command, Result, Query, Answer>> => {
       const kind = name === "store" && shards.sharding ? "shard" : name;
       presumeVersion(rest.stateMachine, () => provenVersion(record, kind));
-      const member = await raft.open(group, { ...rest, ...options.snapshots }).catch((error: unknown) => {
-        failed.set(error, group);
-        throw error;
-      });
+      const member = await raft
+        .open(group, { ...bounds?.log, ...rest, ...options.snapshots })
+        .catch((error: unknown) => {
+          failed.set(error, group);
+          throw error;
+        });
       // The group may take a snapshot before the backup has learned which entries it needs.
       if (backup) committedLogOf(member).keepAfter(0, backup.backlogBytesMax);
       // A node opens shards that it does not hold. The `ShardKeeper` adds the others to `groups`.
@@ -242,11 +258,11 @@ export class Services implements AsyncDisposable {
           const layout = sharding
             ? { groups: sharding.shards, replicas: sharding.replicas, members: () => shards.sharding!.nodes }
             : { servesCopies: options.store?.folder === undefined };
-          this.#store = await createStore(host, { ...own, ...layout, log, voters });
+          this.#store = await createStore(bounded, { ...own, ...layout, log, voters });
           return this.#store;
         }
         case "queues": {
-          const queues = await createQueues(host, {
+          const queues = await createQueues(bounded, {
             ...withFolder(name, options.queues, options.stateFolder),
             log,
             voters,

@@ -191,8 +191,9 @@ export async function startCluster(
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
     options.watchProblems?.((text) => log.write(text, true, "refusal"));
     const logHost = logClock ? withHost(host, { clock: logClock }) : host;
+    if (options.measure) await quotas.disk.measure();
     const raft = await damagedLogs.openAll(
-      () => createRaftGroups(logHost, { ...timing, ...journal }),
+      () => createRaftGroups(logHost, { ...timing, ...quotas.disk.logBounds()?.journal, ...journal }),
       signal,
     );
     opened = raft;
@@ -244,7 +245,7 @@ export async function startCluster(
     const parts = { host, membership, raft, rpc, origin, damagedLogs, log, record, options, voting, version };
     node = new ClusterNode({
       ...parts,
-      backup,
+      backup: backup && quotas.withBacklogShare(backup),
       groups,
       meter,
       quotas,
