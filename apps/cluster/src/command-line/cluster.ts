@@ -55,6 +55,7 @@ export function clusterCommands(program: Command): void {
     .description("check all of a continuous backup, and restore it into a temporary folder")
     .argument(...urlArgument)
     .option("--at <time>", "the time to restore, such as 2026-01-31T14:05:00Z; default: the latest")
+    .option("--branch <number>", "the branch to check; default: the one that a restore takes", Number)
     .option(...jsonOption)
     .action(async (url, options) => (await continuous()).verify({ ...options, url, signal: interrupted() }));
 

@@ -1,5 +1,5 @@
 import { listBackup, verifyBackup } from "@coterie/cluster";
-import { say } from "../command-line/terminal.ts";
+import { note, say } from "../command-line/terminal.ts";
 
 interface Flags {
   readonly url: string | undefined;
@@ -11,7 +11,7 @@ const timeText = (ms: number): string => new Date(ms).toISOString();
 
 /** Prints the time spans that a continuous backup can restore. */
 export async function showRanges({ url, json, signal }: Flags): Promise<void> {
-  const ranges = await listBackup({ url, signal });
+  const ranges = await listBackup({ url, signal, log: note });
   const lines = ranges.map(
     ({ from, to, generation }) => `${timeText(from)} to ${timeText(to)}  generation ${generation}`,
   );
@@ -19,8 +19,14 @@ export async function showRanges({ url, json, signal }: Flags): Promise<void> {
 }
 
 /** Checks a continuous backup with a trial restore. Throws if the backup has a gap or damage, or if the trial fails. */
-export async function verify({ url, at, json, signal }: Flags & { readonly at?: string }): Promise<void> {
-  const report = await verifyBackup({ url, at, signal });
+export async function verify({
+  url,
+  at,
+  branch,
+  json,
+  signal,
+}: Flags & { readonly at?: string; readonly branch?: number }): Promise<void> {
+  const report = await verifyBackup({ url, at, branch, signal, log: note });
   const { problems, restored } = report;
   if (json) say(JSON.stringify(report));
   else {

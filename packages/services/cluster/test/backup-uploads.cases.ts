@@ -3,6 +3,7 @@ import { objectBytes } from "../src/backup/archive.ts";
 import { ChangedDocuments } from "../src/backup/changed-documents.ts";
 import { backupTo, problemOf, put, restored, single, TestBucket } from "./backups.ts";
 import { greeting } from "./nodes.ts";
+import "./long-restore.cases.ts";
 
 test("each kind of data is uploaded again after a failure, without a further change or base", async (t) => {
   const bucket = new TestBucket();

@@ -224,4 +224,3 @@ export async function findRanges(root: Archive): Promise<BackupRange[]> {
   if (ranges.length === 0 && damage) throw damage;
   return ranges;
 }
-export { findPoint, type RestorePoint } from "./find-point.ts";

@@ -1,15 +1,16 @@
 import { serveDocuments } from "@coterie/crdt-sync";
 import type { Host } from "@coterie/host";
-import type { RaftGroupsHandle } from "@coterie/raft";
 import { groupsOf } from "../core/shard-nodes.ts";
-import { ClusterBackupError } from "../errors.ts";
-import type { Origin } from "../node/origin.ts";
 import { versionOfService } from "../node/service-machines.ts";
-import { type ServicesOptions, unknownService } from "../node/services.ts";
+import { unknownService } from "../node/services.ts";
 import { Archive } from "./archive.ts";
 import { type BackupHeader, newerBackup, readBackup } from "./backup-file.ts";
-import { findPoint } from "./points.ts";
-import { replay } from "./replay.ts";
+import { isDamage } from "./branches.ts";
+import type { SegmentHeader } from "./layout.ts";
+import { findPaths } from "./paths.ts";
+import { noBase } from "./points.ts";
+import { importDocument, otherRestore, Replay, type ReplayParts } from "./replay.ts";
+import { RestoreFolder } from "./restore-folder.ts";
 import type { RestoreSettings } from "./settings.ts";
 
 /** Opens a backup for reading. It is read twice. */
@@ -19,76 +20,90 @@ export type BackupSource = () => AsyncIterable<Uint8Array>;
 export type Restore = BackupSource | { readonly settings: () => RestoreSettings };
 
 /**
- * Checks a backup, and writes it to the disk of a node that has not begun its cluster yet. After a crash, the next start repeats
- * this. Throws `ClusterBackupError`, the signal's reason, and the disk's errors.
+ * Checks a backup, and writes it to the disk of a node that has not begun its cluster yet. After a crash, the next start calls
+ * this again. Throws `ClusterBackupError`, the signal's reason, and the disk's errors.
  */
-export async function restoreBackup(
-  restore: Restore,
-  parts: {
-    readonly host: Host;
-    readonly raft: RaftGroupsHandle;
-    readonly origin: Origin;
-    readonly options: ServicesOptions;
-    readonly signal: AbortSignal;
-    readonly tell: (text: string, isProblem?: boolean) => void;
-  },
-): Promise<BackupHeader> {
+export function restoreBackup(restore: Restore, parts: ReplayParts): Promise<BackupHeader> {
+  return typeof restore === "function"
+    ? restoreFile(restore, parts)
+    : restoreContinuous(restore.settings(), parts);
+}
+
+async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts): Promise<BackupHeader> {
+  const { host, origin, options, signal, tell } = parts;
+  const [{ clock }, { at, branch }] = [host, settings];
+  const archive = new Archive(settings, clock, signal, { isPatient: true, remembers: true, tell });
+  let folder: RestoreFolder | undefined;
+  for await (const path of findPaths(archive, {
+    at,
+    branch,
+    cluster: options.cluster ?? "coterie",
+    clock,
+    signal,
+  })) {
+    const { cluster, services, time, run } = path.header;
+    await demandReadable(host, path.header);
+    if (!folder) {
+      folder = await RestoreFolder.open(host.disk);
+      // An interrupted restore may have merged other documents.
+      const saved = folder.checkpoint;
+      if (saved.run === undefined && (origin.afterReplay?.time ?? time) > time) throw otherRestore();
+      if (saved.merged !== undefined && saved.run !== run.id) throw otherRestore();
+    }
+    await using replay = new Replay(parts, path, folder);
+    try {
+      await replay.run(settings);
+    } catch (error) {
+      if (replay.hasPathFailed && isDamage(error)) continue;
+      throw error;
+    }
+    for (const warning of path.warnings) tell(warning, true);
+    if (path.isShort) settings.onShort?.(path.warnings[0]!);
+    return { cluster, services, takenAt: time };
+  }
+  throw noBase(archive);
+}
+
+async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<BackupHeader> {
   const { host, raft, origin, options, signal } = parts;
-  const settings = typeof restore === "function" ? undefined : restore.settings();
-  const archive =
-    settings && new Archive(settings, host.clock, signal, { isPatient: true, tell: parts.tell });
-  const point = archive && (await findPoint(archive, settings.at));
   const read = async function* (): AsyncIterable<Uint8Array> {
-    for await (const chunk of typeof restore === "function" ? restore() : archive!.parts(point!.base)) {
+    for await (const chunk of source()) {
       signal.throwIfAborted();
       yield chunk;
     }
   };
-  const versions = new Map<string, number>();
-  const base = await readBackup(read(), async (part) => {
-    if ("group" in part) versions.set(part.group, part.version);
+  const versions: Record<string, number> = {};
+  const { cluster, services, tokens, counts, takenAt } = await readBackup(read(), async (part) => {
+    if ("group" in part) versions[part.group] = part.version;
   });
-  const { services, tokens, counts } = point ? { ...point.header, tokens: point.tokens } : base;
-  for (const [group, version] of Object.entries(point?.header.versions ?? {})) versions.set(group, version);
-  const unknown = unknownService(services);
-  if (unknown !== undefined)
-    throw newerBackup(undefined, `The backup has the service ${unknown}, which this release does not have`);
-  for (const service of services) {
-    const version = Math.max(0, ...groupsOf([service], counts).map((group) => versions.get(group) ?? 0));
-    if (version > (await versionOfService(host, service, counts !== undefined)))
-      throw newerBackup(undefined, `The backup needs version ${version} of the service ${service}`);
-  }
-  // An interrupted restore may have merged later documents, and may have begun to fill the logs.
-  if (origin.afterReplay && origin.afterReplay.time > (point?.header.time ?? -1))
-    throw new ClusterBackupError(
-      "The restore of another backup, or of a later time, into this folder was interrupted. Empty the folder.",
-    );
-  if (point)
-    for (const name of groupsOf(origin.restored ?? [], origin.restoredCounts)) await raft.destroy(name);
-  const afterReplay = point && {
-    time: point.header.time,
-    pausesQueues: settings.paused === true,
-    restoredAfter: point.restoredAfter,
-  };
-  const takenAt = point?.header.time ?? base.takenAt;
+  await demandReadable(host, { services, counts, versions });
+  if (origin.afterReplay) throw otherRestore();
   await origin.update({
     restored: services,
     restoredTokens: tokens,
     restoredCounts: counts,
     restoredTime: takenAt,
-    afterReplay,
     isFromBackup: true,
   });
-  await using documents =
-    services.includes("documents") && !settings?.skipsDocuments
-      ? await serveDocuments(host, options.documents)
-      : null;
-  await readBackup(read(), async (part) => {
-    if ("group" in part) return raft.beginFrom(part.group, part);
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of part.chunks) chunks.push(chunk);
-    await documents?.import({ name: part.document, bytes: Buffer.concat(chunks) }, { signal });
-  });
-  if (point) await replay(archive, point, raft, documents);
-  return { cluster: base.cluster, services, takenAt };
+  await using documents = services.includes("documents")
+    ? await serveDocuments(host, options.documents)
+    : undefined;
+  await readBackup(read(), (part) =>
+    "group" in part ? raft.beginFrom(part.group, part) : importDocument(documents, part, signal),
+  );
+  return { cluster, services, takenAt };
+}
+
+async function demandReadable(
+  host: Host,
+  { services, counts, versions }: Pick<SegmentHeader, "services" | "counts" | "versions">,
+): Promise<void> {
+  const unknown = unknownService(services);
+  if (unknown !== undefined)
+    throw newerBackup(undefined, `The backup has the service ${unknown}, which this release does not have`);
+  for (const service of services) {
+    const version = Math.max(0, ...groupsOf([service], counts).map((group) => versions[group] ?? 0));
+    if (version > (await versionOfService(host, service, counts !== undefined)))
+      throw newerBackup(undefined, `The backup needs version ${version} of the service ${service}`);
+  }
 }

@@ -75,6 +75,8 @@ export interface RestoreSettings extends ArchiveSettings {
   readonly paused?: boolean | undefined;
   /** For a trial restore that does not know the schemas of the documents. */
   readonly skipsDocuments?: boolean | undefined;
+  /** Called if damage has kept the restore from reaching the latest point. */
+  readonly onShort?: (warning: string) => void;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;

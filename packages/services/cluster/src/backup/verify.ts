@@ -6,27 +6,34 @@ import { SnapshotFormatError } from "@coterie/state-machine";
 import { ClusterBackupError } from "../errors.ts";
 import { openNode } from "../node/open-node.ts";
 import type { ServicesOptions } from "../node/services.ts";
-import { Archive, BucketError } from "./archive.ts";
+import { Archive, type ArchiveSettings, BucketError } from "./archive.ts";
 import { checkBackup } from "./backup-file.ts";
 import { isDamage, openBranches } from "./branches.ts";
 import { WrongKeyError } from "./encryption.ts";
 import { baseName, parseBaseName } from "./layout.ts";
 import { type BackupRange, findRanges, foreignSegment, noBase, timeText } from "./points.ts";
 import { defaultBranch } from "./policy.ts";
+import { progressTo } from "./progress.ts";
 import {
   archiveSettings,
   type BackupLocation,
+  branchOf,
   type RestoreOptions,
   type RestoreSettings,
   timeOf,
 } from "./settings.ts";
 
+/** Options of `listBackup`. */
+interface ListOptions extends BackupLocation, Wait {
+  /** Gets a line now and then about the progress, and while the call waits for the bucket. Default: none. */
+  readonly log?: ((line: string) => void) | undefined;
+}
+
 /** Options of `verifyBackup`. Without `documents`, the trial restore leaves the documents out, because it lacks their schemas. */
 export interface VerifyOptions
-  extends BackupLocation,
-    Pick<RestoreOptions, "at">,
-    Pick<ServicesOptions, "documents">,
-    Wait {}
+  extends ListOptions,
+    Pick<RestoreOptions, "at" | "branch">,
+    Pick<ServicesOptions, "documents"> {}
 
 /** The result of `verifyBackup`. */
 export interface BackupReport {
@@ -45,9 +52,9 @@ export interface BackupReport {
 const problemsMax = 100;
 
 /** Lists the time spans that a continuous backup can restore. Throws `ClusterOptionError`, `ClusterBackupError`, or the signal's reason. */
-export async function listBackup(options: BackupLocation & Wait = {}): Promise<readonly BackupRange[]> {
+export async function listBackup(options: ListOptions = {}): Promise<readonly BackupRange[]> {
   return limited(options, async (signal) => {
-    const archive = new Archive(archiveSettings(options), systemClock(), signal);
+    const archive = openArchive(archiveSettings(options), options, signal);
     const ranges = await findRanges(archive);
     if (ranges.length === 0) throw noBase(archive);
     return ranges;
@@ -63,14 +70,28 @@ export async function verifyBackup(options: VerifyOptions = {}): Promise<BackupR
   return limited(options, (signal) => verify(options, signal));
 }
 
+function openArchive(
+  { bucket, key }: ArchiveSettings,
+  { log: tell }: ListOptions,
+  signal: AbortSignal,
+): Archive {
+  const progress = progressTo(systemClock(), tell);
+  let [objects, bytes] = [0, 0];
+  const onRead = (length: number): void => {
+    bytes += length;
+    progress(`Read ${++objects} objects (${Math.round(bytes / 2 ** 20)} MiB) of ${bucket.url}.`);
+  };
+  return new Archive({ bucket, key }, systemClock(), signal, { isPatient: true, tell, onRead });
+}
+
 async function verify(options: VerifyOptions, signal: AbortSignal): Promise<BackupReport> {
-  const { documents } = options;
-  const settings = { ...archiveSettings(options), at: timeOf(options.at) };
-  const problems = await findProblems(new Archive(settings, systemClock(), signal));
+  const { documents, log = () => {} } = options;
+  const settings = { ...archiveSettings(options), at: timeOf(options.at), branch: branchOf(options.branch) };
+  const problems = await findProblems(openArchive(settings, options, signal), settings.branch);
   try {
     const restored = await tryRestore(
-      { ...settings, skipsDocuments: !documents },
-      { signal, ...(documents && { documents }) },
+      { ...settings, skipsDocuments: !documents, onShort: (warning) => problems.push(warning) },
+      { signal, log, ...(documents && { documents }) },
     );
     return { problems, restored };
   } catch (error) {
@@ -161,7 +182,10 @@ async function problemsIn(archive: Archive, first: number): Promise<string[]> {
 
 async function tryRestore(
   restore: RestoreSettings,
-  options: Pick<ServicesOptions, "documents"> & { readonly signal: AbortSignal },
+  options: Pick<ServicesOptions, "documents"> & {
+    readonly signal: AbortSignal;
+    readonly log: (line: string) => void;
+  },
 ): Promise<NonNullable<BackupReport["restored"]>> {
   const directory = await mkdtemp(join(tmpdir(), "coterie-trial-"));
   try {
@@ -180,8 +204,11 @@ async function tryRestore(
     const onRestored = (takenAt: number): void => {
       time = takenAt;
     };
+    const log = (line: string): void => {
+      if (time === 0) options.log(line);
+    };
     await using node = await openNode(
-      { ...options, ...alone, directory, backup: false, exclusive: true, log: () => {} },
+      { ...options, ...alone, directory, backup: false, exclusive: true, log },
       { keepAlive: true, trial: { restore, onRestored } },
     );
     const { store_keys: keys = 0, queue_messages: messages = 0 } = node.metrics();
