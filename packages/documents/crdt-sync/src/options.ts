@@ -89,6 +89,8 @@ export interface ServeOptions {
   readonly outboxBytesMax?: number;
   /** Maximum size of a client's presence state as JSON. A larger state is not shared. Default: 4,096. */
   readonly presenceBytesMax?: number;
+  /** While this returns false, the server refuses new attachments, and clients keep their changes and send them later. Default: always true. */
+  readonly hasRoom?: () => boolean;
 }
 
 export const serveTable: OptionTable<ServeOptions> = {
@@ -129,6 +131,7 @@ export const serveTable: OptionTable<ServeOptions> = {
   messageBytesMax: { default: 67_108_864, min: 1_024, whole: true },
   outboxBytesMax: { default: 1_048_576, whole: true },
   presenceBytesMax: { default: 4_096, whole: true },
+  hasRoom: { default: () => true },
 };
 
 export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> {

@@ -34,6 +34,21 @@ test("changes reach the other pages, and survive a restart of the server", async
   t.is(await second.documents.use("notes", (content) => content.toString()), "> hello world");
 });
 
+test("a server without room refuses attachments, and gets the changes of a page later", async (t) => {
+  let hasRoom = false;
+  const { url, documents } = await serve(t, await temporary(t), { hasRoom: () => hasRoom });
+  const { room, text } = page(t, url, "ann");
+  const stored = () => documents.use("notes", String);
+  await until(() => room.status.isConnected);
+  text.insert(0, "hello");
+  await until(() => !room.status.isConnected);
+  await t.throwsAsync(documents.attachments.put("notes", new Uint8Array(1)), { code: "limit" });
+  t.is(await stored(), "");
+  hasRoom = true;
+  await until(() => room.status.isStored);
+  t.is(await stored(), "hello");
+});
+
 test("a page without the right to write can read, and a page without rights gets an error", async (t) => {
   const { url } = await serve(t, await temporary(t), {
     authorize: ({ token }) =>

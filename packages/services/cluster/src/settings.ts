@@ -51,7 +51,7 @@ export interface NodeOptions {
   /** The zone whose nodes should lead. Use the same on all nodes. `COTERIE_PREFERRED_ZONE`. Default: none. */
   readonly preferredZone?: string;
   /**
-   * How much data the store and the queues may hold together. The smallest quota of all nodes counts. `COTERIE_QUOTA`, such as
+   * How much data the store and the queues may hold together. Use the same on all nodes. `COTERIE_QUOTA`, such as
    * `20GB`. Default: about a third of this node's disk.
    */
   readonly quotaBytes?: number;

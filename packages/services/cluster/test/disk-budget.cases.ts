@@ -5,6 +5,7 @@ import { heldGroupsOf } from "@coterie/store/face";
 import test from "ava";
 import {
   fittingBytesOf,
+  heldAfter,
   historyOfDisk,
   logBoundsOf,
   pressureOf,
@@ -55,6 +56,12 @@ test("budget: with wasteful rows or too large a quota, history gives way, and gr
     t.true(use().stateBytes <= filesMax && use().stateBytes > 0.9 * filesMax);
     t.is(pressureOf(use(), "none", quotaBytes), "short");
   }
+});
+
+test("budget: deleted data leaves room in a file until the file shrinks", (t) => {
+  const held = (stateBytes, dataBytes) =>
+    heldAfter({ stateBytes: 200, dataBytes: 100 }, { stateBytes, dataBytes }).dataBytes;
+  t.deepEqual([held(200, 10), held(300, 10), held(50, 10), held(200, 120)], [100, 100, 25, 120]);
 });
 
 test("budget: each kind of file counts, and foreign files do not", async (t) => {

@@ -25,6 +25,7 @@ export interface ServerAttachments {
 interface Limits {
   readonly attachmentBytesMax: number;
   readonly attachmentsBytesMax: number;
+  readonly hasRoom?: () => boolean;
 }
 
 /** A deleted attachment has empty content, which does not match its id. */
@@ -87,6 +88,8 @@ export class Attachments implements ServerAttachments {
       ({ root }) => {
         // A file that is already stored needs no room.
         if (root.file.value?.length === file.length) return;
+        if (this.#limits.hasRoom?.() === false)
+          throw new RequestError("limit", "The server's disk is full. Free some space on it, or enlarge it.");
         if (total > attachmentsBytesMax)
           throw new RequestError(
             "limit",

@@ -24,6 +24,7 @@ export interface ConnectionSettings {
   /** Returns the client's rights to a document; undefined if it may not open it. */
   readonly authorize: (document: string, token: string) => Promise<AccessRights | undefined>;
   readonly handlers?: Handlers;
+  readonly hasRoom?: () => boolean;
   readonly messageBytesMax: number;
   readonly outboxBytesMax: number;
   readonly presenceBytesMax: number;
@@ -292,6 +293,13 @@ export class Connection {
     { shared, member, mayWrite }: NonNullable<Room["open"]>,
   ): Promise<void> {
     if (!mayWrite) return this.#refuse(room, true, "forbidden", `This page may only read ${shared.name}.`);
+    if (this.#settings.hasRoom?.() === false)
+      return this.#refuse(
+        room,
+        false,
+        "unavailable",
+        "The server's disk is full. The page sends its changes later.",
+      );
     let stored: Promise<void>;
     try {
       stored = shared.write(member, update);

@@ -94,8 +94,20 @@ export function pressureOf(use: DiskUse, before: Pressure, quotaBytes?: number):
   return isLarge || unpromised(use, shares) < Math.min(shares.freeBytes, use.stateBytes) ? "short" : "none";
 }
 
+/** State files of this size have room for this much data. */
+export interface Held {
+  readonly stateBytes: number;
+  readonly dataBytes: number;
+}
+
+/** Files that have not shrunk since a delete can take the deleted amount again. So a delete does not lower the quota. */
+export function heldAfter(before: Held, now: Held): Held {
+  const kept = before.dataBytes * Math.min(1, now.stateBytes / Math.max(1, before.stateBytes));
+  return { ...now, dataBytes: Math.max(now.dataBytes, kept) };
+}
+
 /**
- * How much data fits, judged by the real files, which hold `dataBytes` now. Undefined if the whole quota fits. A row can take
+ * How much data fits, judged by the real files, which can hold `dataBytes`. Undefined if the whole quota fits. A row can take
  * twice its size, for example if it fills just over half a page.
  */
 export function fittingBytesOf(use: DiskUse, dataBytes: number, quotaBytes?: number): number | undefined {

@@ -2,6 +2,8 @@ import type { Membership } from "@coterie/gossip";
 import { type Cancel, errorText, type Host } from "@coterie/host";
 import {
   fittingBytesOf,
+  type Held,
+  heldAfter,
   type LogBounds,
   logBoundsOf,
   type Pressure,
@@ -34,6 +36,7 @@ export class DiskWatch implements Disposable {
   readonly #parts: DiskWatchParts;
   #capacity: Capacity | undefined;
   #pressure: Pressure = "none";
+  #held: Held = { stateBytes: 0, dataBytes: 0 };
   #measureAt = 0;
   #hasFailed = false;
   #reported: "nothing" | "line" | "problem" = "nothing";
@@ -85,9 +88,10 @@ export class DiskWatch implements Disposable {
     if (capacity === undefined) return;
     const onDisk = limitedServices.filter((name) => capacity[name].kind === "disk");
     const dataBytes = onDisk.reduce((sum, name) => sum + (sizes?.[name] ?? 0), 0);
+    if (capacity.use) this.#held = heldAfter(this.#held, { stateBytes: capacity.use.stateBytes, dataBytes });
     const fittingBytes =
       sizes && capacity.use && !capacity.hasOtherFolders
-        ? fittingBytesOf(capacity.use, dataBytes, quotaBytes)
+        ? fittingBytesOf(capacity.use, this.#held.dataBytes, quotaBytes)
         : published?.fittingBytes;
     const differs = (bytes = -1, before = -1): boolean => Math.abs(bytes - before) > Math.abs(before) / 50;
     if (

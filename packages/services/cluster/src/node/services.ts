@@ -54,7 +54,7 @@ export interface ServicesOptions {
     ShardOptions;
   readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group" | "folder"> & StateOptions;
   readonly tasks?: TasksOptions;
-  readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
+  readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter" | "hasRoom">;
 }
 
 export interface SnapshotOptions {
@@ -273,7 +273,12 @@ export class Services implements AsyncDisposable {
         }
         case "documents":
           await this.#parts.checkDocuments();
-          return await serveDocuments(host, { ...options.documents, peers, keepAll: true });
+          return await serveDocuments(host, {
+            ...options.documents,
+            peers,
+            keepAll: true,
+            hasRoom: () => !quotas.disk.isFull,
+          });
         default:
           throw new Error(`${String(name)} is unknown here: update this node`);
       }
