@@ -4,7 +4,7 @@ import test from "ava";
 import { RefusedError, UnreachableError } from "../src/backup/bucket.ts";
 import { Objects } from "../src/backup/objects.ts";
 import { backupTo, key, problemOf, put, restoreFrom, single, TestBucket } from "./backups.ts";
-import { greeting, hold, Nodes } from "./nodes.ts";
+import { began, founders, greeting, hold, Nodes } from "./nodes.ts";
 
 const count = 40;
 const { signal } = new AbortController();
@@ -130,6 +130,22 @@ test("the upload of a full copy repeats only the part that has failed", async (t
   bucket.before = () => {};
   await nodes.world.runFor(15_000);
   t.deepEqual([tried.size, bucket.names("bases/").length, problemOf(nodes)], [1, 1, undefined]);
+});
+
+test("the cluster compresses only while every voter can read that", async (t) => {
+  const bucket = new TestBucket();
+  const nodes = await began("formats", founders, backupTo(bucket));
+  const formatAfter = async (value) => {
+    await nodes.world.runFor(3_000);
+    await put(nodes, value);
+    await nodes.world.runFor(1_000);
+    return bucket.objects.get(bucket.names("log/").at(-1))[0];
+  };
+  t.is(await formatAfter("new"), 2);
+  const { membership } = nodes.world.node("c");
+  const { backup: _, ...earlier } = membership.self.metadata;
+  membership.update(earlier);
+  t.is(await formatAfter("mixed"), 1);
 });
 
 /** A clock that stands still, and ends each pause at once. */

@@ -12,7 +12,10 @@ export class BaseUpload {
   }
 
   /** Resolves with the base, which still needs its first point. */
-  async upload(chunks: AsyncIterable<Uint8Array>): Promise<Omit<Base, "point" | "time">> {
+  async upload(
+    chunks: AsyncIterable<Uint8Array>,
+    progress: (text: string) => void,
+  ): Promise<Omit<Base, "point" | "time">> {
     const base = this.#base;
     let part: Uint8Array[] = [];
     let bytes = 0;
@@ -24,7 +27,12 @@ export class BaseUpload {
     for await (const chunk of chunks) {
       part.push(chunk);
       bytes += chunk.length;
-      if (bytes >= objectBytes) await store();
+      if (bytes >= objectBytes) {
+        await store();
+        progress(
+          `Uploading a full copy to ${this.#archive.url}: ${Math.round(base.bytes / 2 ** 20)} MiB so far.`,
+        );
+      }
     }
     if (bytes > 0) await store();
     return base;

@@ -2,6 +2,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import type { Deadline, Wait } from "@coterie/host";
 import type { RaftGroupsHandle } from "@coterie/raft";
+import { publishBackupFormat } from "../node/metadata.ts";
 import { ContinuousBackup } from "./continuous-backup.ts";
 import { CutServer } from "./cut-server.ts";
 import { DistributedCut } from "./distributed-cut.ts";
@@ -35,6 +36,7 @@ export class NodeBackups implements Disposable {
     this.#parts = parts;
     this.#server = new CutServer(host, rpc, raft, groups);
     this.#distributed = distributed;
+    if (settings) publishBackupFormat(parts.membership);
     this.continuous =
       settings &&
       new ContinuousBackup({ ...parts, settings, distributed, takeBase: (wait) => this.take(wait) });

@@ -15,7 +15,9 @@ export interface ObjectsOptions {
   readonly isPatient?: boolean;
   /** Gets a line when a patient request waits for the bucket. */
   readonly tell?: ((text: string) => void) | undefined;
-  /** Keeps the last results of `read`. For a reader that looks at a few objects before it reads them all. */
+  /** Gets the size of each object that is read. */
+  readonly onRead?: (bytes: number) => void;
+  /** Keeps the last objects that were read alone. For a reader that looks at a few objects before it reads them all. */
   readonly remembers?: boolean;
   /** Whether all nodes can read compressed objects. Default: they can. */
   readonly compresses?: () => boolean;
@@ -126,6 +128,7 @@ export class Objects {
       this.#remembered.get(name) ??
       (await this.#request((own) => this.#bucket.read(name, own), { bytes: objectBytes, signal }));
     if (bytes === undefined) throw this.missing(name);
+    this.#options.onRead?.(bytes.length);
     return bytes;
   }
 
@@ -166,16 +169,18 @@ export class Objects {
   async *readAll(names: Iterable<string>): AsyncIterable<Buffer> {
     const stop = new AbortController();
     const ahead: { readonly name: string; readonly bytes: Promise<Uint8Array> }[] = [];
-    let expectedBytes = objectBytes;
+    let [expectedBytes, count] = [objectBytes, 0];
     const take = async (): Promise<Buffer> => {
       const { name, bytes } = ahead.shift()!;
       expectedBytes = Math.max((await bytes).length, expectedBytes / 2);
+      if (count === 1 && this.#options.remembers) this.#remember(name, await bytes);
       return this.#open(name, await bytes);
     };
     try {
       for (const name of names) {
         const bytes = this.#download(name, AbortSignal.any([this.#signal, stop.signal]));
         bytes.catch(() => {});
+        count++;
         ahead.push({ name, bytes });
         while (ahead.length >= Math.min(readsAheadMax, heldBytes / expectedBytes)) yield await take();
       }

@@ -4,6 +4,7 @@ import { allowingForLinks, Deadline, type Host, type Wait } from "@coterie/host"
 import { publicMarkOf } from "@coterie/service-kit/remote";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { countsOf, groupsOf } from "../core/shard-nodes.ts";
+import { readsCompressedBackup } from "../node/metadata.ts";
 import { Archive } from "./archive.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
@@ -90,6 +91,9 @@ export class Uploader implements Disposable {
     this.#writer = writer;
     this.#root = new Archive(parts.settings, parts.host.clock, this.#stop.signal, {
       tell: (text) => parts.tell(text, true),
+      // The next leader must read the last segment.
+      compresses: () =>
+        parts.record.status().voters.every((id) => readsCompressedBackup(parts.membership.get(id))),
     });
     this.#ownership = new Ownership(parts, writer, this.#root);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
@@ -411,7 +415,8 @@ export class Uploader implements Disposable {
     });
     this.#abandoned = upload;
     const signal = AbortSignal.any([this.#stop.signal, stopped]);
-    this.#uploaded = await upload.upload(this.#parts.takeBase({ signal }));
+    const { host, tell, takeBase } = this.#parts;
+    this.#uploaded = await upload.upload(takeBase({ signal }), progressTo(host.clock, tell));
     this.#abandoned = undefined;
   }
 

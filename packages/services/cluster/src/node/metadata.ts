@@ -30,6 +30,14 @@ export function publishZone(membership: Membership, zone: string): void {
   membership.update({ ...membership.self.metadata, zone });
 }
 
+/** Tells the other nodes that this node can continue a backup with compressed objects. */
+export function publishBackupFormat(membership: Membership): void {
+  publish(membership, { ...membership.self.metadata, backup: "2" });
+}
+
+export const readsCompressedBackup = (member: Member | undefined): boolean =>
+  Number(member?.metadata.backup) >= 2;
+
 export const reportsLoss = (member: Member | undefined, group: string): boolean =>
   (member?.metadata.lost ?? "").split(" ").includes(group);
 
