@@ -12,8 +12,16 @@ const timeText = (ms: number): string => new Date(ms).toISOString();
 /** Prints the time spans that a continuous backup can restore. */
 export async function showRanges({ url, json, signal }: Flags): Promise<void> {
   const ranges = await listBackup({ url, signal, log: note });
-  const lines = ranges.map(
-    ({ from, to, generation }) => `${timeText(from)} to ${timeText(to)}  generation ${generation}`,
+  const lines = ranges.map(({ from, to, generation, branch }) =>
+    [
+      `${timeText(from)} to ${timeText(to)}`,
+      `generation ${generation}`,
+      branch && `branch ${branch.id} of cluster ${branch.cluster}`,
+      branch?.parent && `from branch ${branch.parent}`,
+      branch?.isDefault && "default",
+    ]
+      .filter(Boolean)
+      .join("  "),
   );
   say(json ? JSON.stringify(ranges) : lines.join("\n"));
 }

@@ -4,9 +4,11 @@ import { type Base, type BaseName, baseName, type Link, segmentName } from "./la
 import { isDamage } from "./objects.ts";
 
 export { isDamage };
+import { listMerged } from "./stored-segments.ts";
+import { WrongKeyError } from "./encryption.ts";
 
-/** If this many segments in a row cannot be read, the key is probably wrong. */
-const unreadableMax = 100;
+/** If this many segments in a row have another key, the whole branch has. */
+const wrongKeysMax = 8;
 
 /** One branch, as it was when it was opened. Its methods note damage, and throw only the bucket's errors. */
 export class Branch {
@@ -66,8 +68,11 @@ export class Branch {
   /** Throws the error unless it means damage. */
   async noteSegment(number: number, error: unknown): Promise<void> {
     if (!isDamage(error)) throw error;
+    // The segments of a merged object fail together.
+    const isRepeated = this.damage.get(segmentName(number + 1))?.message === error.message;
+    const merged = isRepeated ? (await listMerged(this.archive, number, number)).at(-1) : undefined;
     this.damage.set(segmentName(number), error);
-    this.#holes.push({ first: number, last: number });
+    this.#holes.push({ first: merged?.first ?? number, last: number });
     await this.list();
   }
 
@@ -91,7 +96,7 @@ export class Branch {
   /** The last intact segment up to a number. */
   async linkUpTo(highest: number): Promise<Link | undefined> {
     const lowest = this.head?.header.branch?.first ?? 1;
-    for (let number = highest, failures = 0; number >= lowest && failures < unreadableMax; ) {
+    for (let number = highest, wrongKeys = 0; number >= lowest && wrongKeys < wrongKeysMax; ) {
       const hole = this.#holes.find(({ first, last }) => first <= number && number <= last);
       if (hole) number = hole.first - 1;
       else if (this.#links.has(number)) return this.#links.get(number);
@@ -100,7 +105,7 @@ export class Branch {
           this.#links.set(number, { number, header: (await this.archive.segment(number)).header });
         } catch (error) {
           await this.noteSegment(number, error);
-          failures++;
+          if (error instanceof WrongKeyError) wrongKeys++;
         }
     }
     return undefined;

@@ -2,7 +2,7 @@
 import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
 import { type Branch, openBranches } from "./branches.ts";
-import { type Base, type ClockJump, type Link, type SegmentHeader, segmentName } from "./layout.ts";
+import { type Base, type ClockJump, type Link, segmentName } from "./layout.ts";
 import { defaultBranch } from "./policy.ts";
 import { corrections } from "./times.ts";
 
@@ -46,9 +46,6 @@ interface Stretch {
 const lookAhead = 64;
 
 export const timeText = (ms: number): string => new Date(ms).toISOString();
-
-/** A writer's later copy of a document includes its earlier ones. Another writer's copy may not. */
-export const documentKey = ({ writer }: SegmentHeader, name: string): string => `${writer} ${name}`;
 
 export const noBase = ({ url }: Archive): Error =>
   new ClusterBackupError(
