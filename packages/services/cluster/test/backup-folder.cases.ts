@@ -65,26 +65,31 @@ test("a node that closes completes its backup, and each restore goes beyond all 
     (await listBackup(backup)).map(({ generation }) => generation),
     [1, 2, 3],
   );
-  t.like(await verifyBackup(backup), { problems: [], restored: { keys: 1, messages: 1 } });
-  const segments = join(backup.url, "log/000000000");
+  const third = { ...backup, branch: 3 };
+  t.like(await verifyBackup(third), { problems: [], restored: { keys: 1, messages: 1 } });
+  const segments = join(backup.url, "branches/000003/log/000000000");
   truncateSync(join(segments, readdirSync(segments).at(-1)), 60);
-  t.regex(String((await verifyBackup(backup)).problems), /is damaged.*The trial restore has failed/);
+  t.regex(String((await verifyBackup(third)).problems), /is damaged.*has only reached/);
   await t.throwsAsync(verifyBackup({ ...backup, key: "x".repeat(32) }), { message: /another key/ });
 });
 
-test("a copy of a node's folder does not write into the node's backup", async (t) => {
-  const { root, open } = setUp(t);
+test("a copy of a node's folder begins a branch, and the node keeps its own", async (t) => {
+  const { root, backup, open } = setUp(t);
   {
     await using original = await open("original");
     await (await original.store()).put("greeting", "hello");
   }
   cpSync(join(root, "original"), join(root, "copy"), { recursive: true });
-  await using copy = await open("copy");
-  await until(() => copy.status().backup.problem);
-  t.regex(copy.status().backup.problem, /backup of another cluster, or of a copy/);
+  const copy = await open("copy");
+  await until(() => copy.metrics().backup_uploaded_bytes_total > 0);
+  await copy[Symbol.asyncDispose]();
   await using original = await open("original");
   await (await original.store()).put("greeting", "again");
   await until(() => original.metrics().backup_uploaded_bytes_total > 0);
+  t.like(await listBackup(backup), [
+    { branch: { id: 1, isDefault: true } },
+    { branch: { id: 2, parent: 1 } },
+  ]);
 });
 
 test("a node reports a folder that cannot be written, and catches up when it can", async (t) => {

@@ -88,14 +88,14 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
 /** Opens the branches. If one has just become the default, the cluster that it replaces gets time to show that it still runs. */
 async function answeredBranches(
   root: Archive,
-  { branch, cluster, clock, signal }: PathRequest,
+  { at = Number.POSITIVE_INFINITY, branch, cluster, clock, signal }: PathRequest,
 ): Promise<Branch[]> {
   const branches = await openBranches(root);
   const usual = defaultBranch(branches, cluster);
   const isRival = branches.some(({ head }) => head?.header.rival?.branch === usual?.id);
   const began = isRival ? usual?.head?.header.time : usual?.head?.header.branch?.time;
   const waitMs = began === undefined ? 0 : Math.min(answerMs, began + answerMs - clock.wall());
-  if (branch !== undefined || waitMs <= 0) return branches;
+  if (branch !== undefined || waitMs <= 0 || at < (usual?.head?.header.branch?.time ?? 0)) return branches;
   await sleep(clock, waitMs, signal);
   const later = await openBranches(root, new Map(branches.map(({ id, head }) => [id, head])));
   for (const one of later)
