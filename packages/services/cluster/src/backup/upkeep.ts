@@ -1,4 +1,5 @@
 import { errorText } from "@coterie/host";
+import { offerOf } from "../node/capacity.ts";
 import type { Archive } from "./archive.ts";
 import { Inventory, type Loss } from "./inventory.ts";
 import type { Base, Link } from "./layout.ts";
@@ -54,8 +55,11 @@ export class Upkeep {
   }
 
   isBaseDue(base: Base | undefined, { header }: Link): boolean {
+    const { settings, membership } = this.#parts;
+    // A restore must fit on a machine like this one, with the state next to the changes.
+    const roomBytes = (offerOf(membership.self)?.store.bytes ?? Number.POSITIVE_INFINITY) / 4;
     this.#isMending = this.#loss !== undefined && this.#loss.number >= (base?.first ?? header.run.first);
-    return !base || this.#isMending || isBaseDue(base, header, this.#parts.settings.retentionMs, 0);
+    return !base || this.#isMending || isBaseDue(base, header, settings.retentionMs, roomBytes);
   }
 
   /** Whether an idle cluster needs an empty segment. That shows how far the backup reaches, and stores the steady time. */
@@ -93,7 +97,8 @@ export class Upkeep {
     this.#toldLosses = new Set(losses.map(({ text }) => text));
     if (!bases[0] || !base) return;
     const usable = complete.filter(({ point }) => point <= needed);
-    const { first } = oldestNeeded(usable, now, settings.retentionMs) ?? bases[0];
+    const oldest = oldestNeeded(usable, now, settings.retentionMs);
+    const { first } = oldest ?? bases[0];
     const endAt = host.clock.now() + this.#everyMs;
     await merger
       .merge(archive, {
@@ -109,7 +114,8 @@ export class Upkeep {
         this.#warn("The backup cannot merge small objects, so a restore takes longer.", error),
       );
     inventory.forgetBefore(first);
-    await prune(archive, bases, first).catch((error: unknown) =>
+    // The segments before a branch's first base are restorable through its parent.
+    await prune(archive, bases, last.header.branch && !oldest ? 0 : first).catch((error: unknown) =>
       this.#warn(
         "The backup cannot delete old objects, so it keeps growing. Restores are not affected. Check that the credentials allow deletes.",
         error,
