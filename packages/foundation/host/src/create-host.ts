@@ -18,7 +18,7 @@ import {
   warnOfUnknown,
   withoutContext,
 } from "@coterie/node-kit";
-import { type Disk, fileDisk, lockFolder } from "@coterie/storage";
+import { type Disk, diskRoomOf, fileDisk, lockFolder } from "@coterie/storage";
 import {
   type Channel,
   type Clock,
@@ -301,6 +301,7 @@ class RealHost implements Host {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.health[Symbol.dispose]();
+    diskRoomOf(this)?.[Symbol.dispose]();
     this.#remembered[Symbol.dispose]();
     await this.#transport?.[Symbol.asyncDispose]();
     await this.#storing.catch(() => {});

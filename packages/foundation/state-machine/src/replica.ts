@@ -1,6 +1,6 @@
 import { decodeCommand } from "./command.ts";
 import { NoJsonError, RecordFormatError, SnapshotFormatError } from "./errors.ts";
-import type { AppliedPosition, FileTransfer, OnDiskStateMachine } from "./on-disk.ts";
+import type { AppliedPosition, FileTransfer, OnDiskStateMachine, ReplicaRecords } from "./on-disk.ts";
 import { encodeNumbers } from "./session-table.ts";
 import { type SessionOptions, Sessions } from "./sessions.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
@@ -55,13 +55,14 @@ export class Replica<Command, Result, Query, Answer> {
 
   /**
    * Opens a state on disk and resolves with the last applied position; null if nothing is stored, and for a state machine in
-   * memory. Throws `RecordFormatError` and errors of the state machine.
+   * memory. `reopen` takes the place of the state machine's `open`. Throws `RecordFormatError` and errors of the state machine.
    */
-  async open(): Promise<AppliedPosition | null> {
+  async open(reopen?: () => Promise<ReplicaRecords>): Promise<AppliedPosition | null> {
     if (!this.#machine.isOnDisk) return null;
     // A member rebuilds such a state machine after a failed `open`, so the state machine must be closed in any case.
-    this.#isOpen = this.canClear;
-    const records = await this.#machine.open((error) => this.onDamage(error));
+    this.#isOpen ||= this.canClear;
+    const records = await (reopen?.() ?? this.#machine.open((error) => this.onDamage(error)));
+    if (reopen) this.#sessions = new Sessions(this.#sessionOptions, true);
     this.#isOpen = true;
     const position = records.get(positionKey);
     if (position === undefined) return null;

@@ -48,7 +48,8 @@ export class FileNotFoundError extends DiskError {
 
 /** Whether the error or one of its causes reports a full disk. Compares codes, as `isFileNotFound` does. */
 export function isDiskFull(error: unknown): boolean {
-  const { code, cause } = (error ?? {}) as { readonly code?: unknown; readonly cause?: unknown };
+  const { code, cause, syscall } = (error ?? {}) as Partial<Record<"code" | "cause" | "syscall", unknown>>;
+  if (code === "ENOSPC" || code === "EDQUOT") return !String(syscall).endsWith("sync");
   return code === "DISK_FULL" || (cause !== undefined && isDiskFull(cause));
 }
 

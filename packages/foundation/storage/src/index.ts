@@ -3,6 +3,7 @@ export { fileDisk } from "#node/file-disk";
 export { lockFolder } from "#node/folder-lock";
 export { crc32 } from "#node/journal/checksum";
 export { type AtomicFile, type AtomicFileOptions, openAtomicFile } from "./atomic-file.ts";
+export { type DiskRoom, diskRoomOf, type RoomHost } from "./disk-room.ts";
 export {
   AtomicFileCorruptError,
   AtomicFileFailedError,

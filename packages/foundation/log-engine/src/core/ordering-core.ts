@@ -34,6 +34,8 @@ export interface OrderingCore<Message, Own extends { readonly type: string } = n
   compact(index: number, stateBytes?: number): void;
   /** Like `compact`, but also drops entries that slow members need. Without this method, a damaged journal stops the host. */
   compactFully?(index: number): void;
+  /** Called when the member's intake changes. Without this method, the log has no bound while snapshots lag behind. */
+  setIntake?(intake: Intake, now: number): void;
   /** Called when a snapshot from `from` is durable here. Its content is committed, even if the sender is no longer a member. */
   install(from: NodeId, meta: SnapshotMeta, now: number): void;
   /** Called when the transfer to a member has ended: the member has the snapshot at `index`, or the transfer failed (null). */
@@ -47,6 +49,14 @@ export interface OrderingCore<Message, Own extends { readonly type: string } = n
   freshAt?(applied: number, now: number): number;
   /** In protocols that trust no peer: verifies an incoming snapshot before it is installed. */
   judge?(meta: SnapshotMeta): SnapshotJudge;
+}
+
+/** Which commands a member takes at the moment. */
+export interface Intake {
+  /** Whether it adds commands to its log. It always adds other entries, because a new leader needs them. */
+  readonly appends: boolean;
+  /** Whether it forwards its own commands to the leader. */
+  readonly forwards: boolean;
 }
 
 /** A core of any protocol. */

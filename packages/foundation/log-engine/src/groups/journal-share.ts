@@ -1,5 +1,5 @@
 import { type Clock, sleep } from "@coterie/host";
-import type { Excerpt, Journal, Replay } from "@coterie/storage";
+import type { DiskRoom, Excerpt, Journal, Replay } from "@coterie/storage";
 import { SharedRecord } from "../gen/log.ts";
 import type { Abandon, RepairLink } from "../journal/journal-repair.ts";
 import type { LogErrors } from "../protocol.ts";
@@ -22,6 +22,10 @@ export interface ShareParts {
   readonly recordBytesMax: number;
   /** Adds the group's member to the repairs of the journal. */
   readonly repairWith: (abandon: Abandon) => RepairLink | undefined;
+  readonly room?: DiskRoom | undefined;
+  /** Whether the groups write faster than the journal frees space. */
+  readonly isCrowded?: () => boolean;
+  readonly trimmed?: () => void;
   /** Called when the share is closed. */
   readonly closed: () => void;
 }
@@ -50,6 +54,10 @@ export class JournalShare implements Journal {
 
   get pendingBytes(): number {
     return this.#journal.pendingBytes;
+  }
+
+  get isCrowded(): boolean {
+    return this.#parts.isCrowded?.() === true;
   }
 
   /** Replays the group's records: from memory after the start, or from disk if the group is opened again. */
@@ -138,6 +146,7 @@ export class JournalShare implements Journal {
 
   async trim(position: number): Promise<void> {
     this.#part.trim(position);
+    this.#parts.trimmed?.();
   }
 
   repairWith(abandon: Abandon): RepairLink | undefined {
@@ -151,7 +160,8 @@ export class JournalShare implements Journal {
 
   /** Waits for pending writes. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.append([]).catch(() => {});
+    const written = this.append([]).catch(() => {});
+    await (this.#parts.room?.unlessStuck(written) ?? written);
     this.#parts.closed();
   }
 }

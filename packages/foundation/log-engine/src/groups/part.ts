@@ -57,6 +57,11 @@ export class Part {
     return oldest;
   }
 
+  /** The positions of the needed records before `end`. */
+  positionsBefore(end: number): number[] {
+    return this.#positions.filter((position) => position < end);
+  }
+
   /**
    * Adds a record during startup, in the journal's order. A record that was moved appears again, after later records. `bytes` is
    * the encoded record, if it may be kept in memory.

@@ -1,5 +1,5 @@
-import { type Host, journalExtent } from "@coterie/host";
-import { type Disk, isDamage, type Journal, openJournal } from "@coterie/storage";
+import { type Cancel, type Host, journalExtent } from "@coterie/host";
+import { type Disk, type DiskRoom, diskRoomOf, isDamage, type Journal, openJournal } from "@coterie/storage";
 import { FastWriter } from "@coterie/transport";
 import { SharedRecord } from "../gen/log.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "../journal/journal-repair.ts";
@@ -31,6 +31,10 @@ export type JournalHost = Pick<Host, "disk" | "epoch" | "reach" | "fail" | "heal
 /** How much of the journal is kept in memory between startup and the opening of its groups. The rest is read again. */
 const foundBytesMax = 268_435_456;
 const moveBytes = 262_144;
+/** Scattered records from up to this many reads are moved with one sync. */
+const readsMax = 32;
+/** A group needs no more records than this after a snapshot, or if it is nearly idle. */
+const fewRecords = 64;
 /** How many groups write a snapshot at a time during a repair. */
 const abandoningMax = 16;
 /** How many bytes of an append go into one record. */
@@ -58,6 +62,13 @@ export class SharedJournal implements AsyncDisposable {
   /** How large the journal may become before it is compacted. */
   #limit: number;
   #tidying: Promise<void> | null = null;
+  /** The end of the journal and the moved bytes when `#tidying` began. */
+  #began = { end: 0, movedBytes: 0 };
+  #tidiesAgain = false;
+  /** After the disk was found full, space is freed without delay until the journal has reached this position. */
+  #shortUntil = 0;
+  readonly #room: DiskRoom | undefined;
+  readonly #stopListening: Cancel | undefined;
   #closed = false;
   readonly #writer: FastWriter = new FastWriter();
   readonly #counters = { moved: 0, movedBytes: 0 };
@@ -76,6 +87,11 @@ export class SharedJournal implements AsyncDisposable {
     this.#parts = parts;
     this.#tidyAt = journal.end + options.segmentBytes;
     this.#limit = options.bytesMax;
+    this.#room = diskRoomOf(host);
+    this.#stopListening = this.#room?.onShortage(() => {
+      this.#shortUntil = journal.end + options.segmentBytes;
+      this.#tidyIfShort();
+    });
     const { id = "", health } = host;
     const abandon = (position: number, damage: Error): Promise<void> => this.#abandon(position, damage);
     this.#repair =
@@ -104,6 +120,7 @@ export class SharedJournal implements AsyncDisposable {
       pendingBytesMax: 2 ** 31 - 1,
       clock: host.clock,
       extent: journalExtent(host),
+      room: diskRoomOf(host),
       replayReuses: true,
       replay: (bytes, position) => {
         held += bytes.length;
@@ -164,6 +181,9 @@ export class SharedJournal implements AsyncDisposable {
         write,
         recordBytesMax: Math.min(this.#options.recordBytesMax, shareBytesMax),
         repairWith: (abandon) => this.#repairWith(abandon),
+        room: this.#room,
+        isCrowded: () => this.#isCrowded,
+        trimmed: () => this.#tidyIfShort(),
         closed,
       });
       await share.replay(replay);
@@ -205,16 +225,38 @@ export class SharedJournal implements AsyncDisposable {
       this.#writer,
     );
     part.placed(sequence, await this.#journal.append([this.#writer.cut()]));
-    if (this.#journal.end >= this.#tidyAt && this.#tidying === null && !this.#closed)
-      this.#tidying = this.#tidy()
-        .catch((error: Error) => {
-          if (this.#repair && isDamage(error)) void this.#repair.repair(error);
-          else this.#host.fail(error);
-        })
-        .finally(() => {
-          this.#tidying = null;
-        });
+    if (this.#journal.end >= this.#tidyAt) this.#beginTidying();
     return sequence;
+  }
+
+  /** Above the limit, the groups may only write in proportion to the progress of the compaction. */
+  get #isCrowded(): boolean {
+    if (this.#tidying === null) return false;
+    const { start, end } = this.#journal;
+    const moved = this.#counters.movedBytes - this.#began.movedBytes;
+    const written = end - this.#began.end - moved;
+    return end - start > this.#limit && written > this.#options.segmentBytes + moved / 2;
+  }
+
+  #tidyIfShort(): void {
+    if (this.#journal.end >= this.#shortUntil) return;
+    this.#tidiesAgain = true;
+    this.#beginTidying();
+  }
+
+  #beginTidying(): void {
+    if (this.#tidying !== null || this.#closed) return;
+    this.#tidiesAgain = false;
+    this.#began = { end: this.#journal.end, movedBytes: this.#counters.movedBytes };
+    this.#tidying = this.#tidy()
+      .catch((error: Error) => {
+        if (this.#repair && isDamage(error)) void this.#repair.repair(error);
+        else if (!this.#closed) this.#host.fail(error);
+      })
+      .finally(() => {
+        this.#tidying = null;
+        if (this.#tidiesAgain) this.#beginTidying();
+      });
   }
 
   /** Frees disk space, in parallel with the writes. */
@@ -223,7 +265,7 @@ export class SharedJournal implements AsyncDisposable {
     this.#tidyAt = this.#journal.end + segmentBytes;
     await this.#trim();
     const { start, end } = this.#journal;
-    if (end - start <= this.#limit) return this.#moveFew();
+    if (end - start <= this.#limit || end < this.#shortUntil) return this.#moveFew();
     const before = this.#counters.movedBytes;
     const scanned = (await this.#moveUntil((start + end) / 2)) - start;
     await this.#trim();
@@ -241,8 +283,12 @@ export class SharedJournal implements AsyncDisposable {
   async #moveFew(): Promise<void> {
     const { segmentBytes } = this.#options;
     const { start, end } = this.#journal;
-    if (end - start <= 3 * segmentBytes) return;
-    await this.#moveUntil(end - 2 * segmentBytes, segmentBytes / 16);
+    const isShort = end < this.#shortUntil;
+    if (end - start <= (isShort ? 1 : 3) * segmentBytes) return;
+    const until = isShort ? Math.max(start + segmentBytes, end - segmentBytes) : end - 2 * segmentBytes;
+    // On a full disk, moves must leave room for the records with which the groups shorten their logs.
+    if (isShort && this.#positionsBefore(until).length > fewRecords * this.#parts.size) return;
+    await this.#moveUntil(until, segmentBytes / 16);
     await this.#trim();
   }
 
@@ -285,23 +331,50 @@ export class SharedJournal implements AsyncDisposable {
   /** Moves the needed records before `until` to the end, up to about `bytesMax`. Returns the position that was reached. */
   async #moveUntil(until: number, bytesMax: number = Number.POSITIVE_INFINITY): Promise<number> {
     const enough = this.#counters.movedBytes + bytesMax;
+    const positions = this.#positionsBefore(until);
     let at = this.#journal.start;
-    while (at < until && this.#counters.movedBytes < enough && !this.#closed) {
-      const excerpt = await this.#journal.read(at, Math.min(moveBytes, bytesMax));
-      if (excerpt === undefined || excerpt.records.length === 0 || this.#closed) break;
-      const { next } = excerpt;
+    for (let i = 0; i < positions.length; ) {
+      if (this.#counters.movedBytes >= enough || this.#closed) return at;
+      // The groups may have dropped records meanwhile.
+      at = Math.max(at, Math.min(until, this.#oldest()));
+      const stepBytes = Math.min(moveBytes, bytesMax);
+      const needed: (readonly [Uint8Array, number, number])[] = [];
+      for (let bytes = 0, reads = 0; i < positions.length && bytes < stepBytes && reads < readsMax; i++) {
+        const from = positions[i]!;
+        if (from < at) continue;
+        const excerpt = await this.#journal.read(from, stepBytes);
+        if (excerpt === undefined || excerpt.records.length === 0 || this.#closed) return at;
+        at = excerpt.next;
+        reads++;
+        for (const record of excerpt.records.filter((one) => this.#ownerOf(one, from, at))) {
+          needed.push([record, from, at]);
+          bytes += record.length;
+        }
+      }
       this.#host.reach(`${groupsFolder(this.#options.protocol)}:before-move`);
-      await Promise.all(excerpt.records.map((bytes) => this.#move(bytes, at, next)));
+      await Promise.all(needed.map((record) => this.#move(...record)));
       this.#host.reach(`${groupsFolder(this.#options.protocol)}:after-move`);
-      at = next;
+      if (at - this.#journal.start >= this.#options.segmentBytes) await this.#trim();
     }
-    return at;
+    return Math.max(at, until);
+  }
+
+  /** The positions of the needed records, in order. */
+  #positionsBefore(until: number): Float64Array {
+    return new Float64Array([...this.#parts.values()].flatMap((part) => part.positionsBefore(until))).sort();
+  }
+
+  /** The part that needs a record which was read between `from` and `to`. */
+  #ownerOf(bytes: Uint8Array, from: number, to: number): { part: Part; sequence: number } | undefined {
+    const { group, sequence } = SharedRecord.decode(bytes);
+    const part = this.#parts.get(group);
+    return part?.isAt(sequence, from, to) ? { part, sequence } : undefined;
   }
 
   async #move(bytes: Uint8Array, from: number, to: number): Promise<void> {
-    const { group, sequence } = SharedRecord.decode(bytes);
-    const part = this.#parts.get(group);
-    if (part === undefined || !part.isAt(sequence, from, to)) return;
+    const owner = this.#ownerOf(bytes, from, to);
+    if (owner === undefined) return;
+    const { part, sequence } = owner;
     this.#counters.moved++;
     this.#counters.movedBytes += bytes.length;
     part.placed(sequence, await this.#journal.append([bytes]));
@@ -319,8 +392,9 @@ export class SharedJournal implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
-    await this.#repair?.close();
-    await this.#tidying;
+    this.#stopListening?.();
+    const idle = Promise.all([this.#repair?.close(), this.#tidying]);
+    await (this.#room?.unlessStuck(idle) ?? idle);
     await this.#journal[Symbol.asyncDispose]();
   }
 }

@@ -1,5 +1,5 @@
 import { type Host, journalExtent } from "@coterie/host";
-import { type Journal, openJournal } from "@coterie/storage";
+import { diskRoomOf, type Journal, openJournal } from "@coterie/storage";
 import { FastWriter } from "@coterie/transport";
 import { firstMembersOf } from "../core/bootstrap.ts";
 import { logStart, type Position, sizeOf } from "../core/log.ts";
@@ -40,6 +40,8 @@ export class GroupJournal {
   /** The position where the last read stopped, and the next entry at this position. */
   #cursor: Place | null = null;
   #trimming: Promise<void> = Promise.resolve();
+  /** The number of unfinished trims. */
+  #trims = 0;
   #isClosing = false;
   #repair: JournalRepair | undefined;
   #baseIndex: number;
@@ -99,6 +101,7 @@ export class GroupJournal {
       writesMax: sizes.writesMax,
       clock: host.clock,
       extent: open ? undefined : journalExtent(host),
+      room: diskRoomOf(host),
       replay: (bytes, position) => {
         const header = reader.header(bytes);
         if (header !== undefined) {
@@ -273,9 +276,16 @@ export class GroupJournal {
   #trim(position: number): void {
     // A write may end while the journal is being closed. The next compaction frees this space.
     if (this.#isClosing) return;
+    this.#trims++;
     this.#trimming = this.#trimming
       .then(() => this.#journal.trim(position))
+      .then(() => void this.#trims--)
       .catch((error: Error) => this.#host.fail(error));
+  }
+
+  /** Whether writes are faster than disk space is freed. */
+  get isCrowded(): boolean {
+    return this.#journal instanceof JournalShare ? this.#journal.isCrowded : this.#trims > 2;
   }
 
   /** The duration of the current write so far or of the last write, whichever is longer, in milliseconds. */

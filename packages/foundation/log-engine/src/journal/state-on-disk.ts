@@ -1,6 +1,7 @@
 import type { Host } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
+import { isDiskFull } from "@coterie/storage/errors";
 import { logStart, type Position, positionOf } from "../core/log.ts";
 import type { RecoveredLog } from "../core/recovery.ts";
 import { StateCorruptError } from "../errors.ts";
@@ -78,6 +79,7 @@ export async function openOnDisk(
       // Without damage, the state was in memory until now, or a crash has interrupted a restore.
       return damage ? rebuilt(applied, reason, "snapshot") : { applied };
     } catch (error) {
+      if (host.health && isDiskFull(error)) return { applied: recovered.snapshot, unusable: error as Error };
       if (!isDamage(error)) throw error;
       damage ??= error as Error;
     }

@@ -122,10 +122,13 @@ export class Applier {
     this.#parts.done(this.#position.index);
   }
 
+  get isIdle(): boolean {
+    return this.#slice.length === 0 && !this.#storing && !this.#restoring;
+  }
+
   /** Calls `take` once the state machine has stored all applied changes, and before it applies more entries. */
   whenStored(take: () => void): void {
-    const isBusy = this.#slice.length > 0 || this.#storing || this.#restoring;
-    if (isBusy && !this.#isSuspended) this.#whenStored.push(take);
+    if (!this.isIdle && !this.#isSuspended) this.#whenStored.push(take);
     else take();
   }
 
@@ -188,17 +191,19 @@ export class Applier {
   restore(to: Position, read: () => AsyncIterable<Uint8Array>): Promise<boolean> {
     const position = positionOf(to);
     const { signal } = this.#closing;
-    return this.#replace(position, () =>
-      this.#parts.replica.restore(this.#whileOpen(read()), position, signal),
-    );
+    return this.replace(async () => {
+      await this.#parts.replica.restore(this.#whileOpen(read()), position, signal);
+      return position;
+    });
   }
 
   /** Like `restore`, but returns to the state before the first entry. */
   clear(): Promise<boolean> {
-    return this.#replace(logStart, () => this.#parts.replica.clear());
+    return this.replace(() => this.#parts.replica.clear().then(() => logStart));
   }
 
-  #replace(position: Position, replace: () => Promise<void>): Promise<boolean> {
+  /** Like `restore`, with a function that replaces the state and resolves with its position. */
+  replace(replace: () => Promise<Position>): Promise<boolean> {
     this.#dropSlice();
     const before = this.#restoring ?? this.#storing ?? Promise.resolve();
     const turn = ++this.#restores;
@@ -206,7 +211,7 @@ export class Applier {
     const restore = async (): Promise<boolean> => {
       // The file of a superseded snapshot may have been deleted.
       if (!isLast()) return false;
-      await replace();
+      const position = await replace();
       if (!isLast()) return false;
       this.#position = position;
       this.#restoring = null;

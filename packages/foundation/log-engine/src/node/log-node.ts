@@ -14,6 +14,7 @@ import { SnapshotPolicy } from "../snapshots/policy.ts";
 import { Agreement } from "./agreement.ts";
 import { Applier } from "./applier.ts";
 import { ApplyPause, type Pause } from "./apply-pause.ts";
+import { BackPressure } from "./back-pressure.ts";
 import { Commands } from "./commands.ts";
 import type { Opened } from "./open.ts";
 import { Proposer } from "./proposer.ts";
@@ -55,6 +56,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #agreement: Agreement;
   readonly #policy: SnapshotPolicy;
   readonly #repair: Repair;
+  readonly #pressure: BackPressure;
   readonly #rewriter: Rewriter;
   readonly #driver: Driver;
   readonly #stateChecks: StateChecks;
@@ -104,6 +106,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       core,
       applier: this.#applier,
       replica,
+      fullDisk:
+        host.health && replica.isOnDisk && options.stateMachine.isOnDisk
+          ? options.stateMachine.fullDisk
+          : undefined,
       sources: () => (protocol.trustsMembers ? this.#others(core.inspection.log.lastIndex) : []),
       request: (from, index) => this.#snapshots.request(from, index),
       handOver: () => ordering.handOver?.(),
@@ -132,6 +138,12 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
           this.#snapshots.offer(from, index);
       },
       repair: this.#repair,
+      noRoom:
+        host.health &&
+        ((overflow) => {
+          this.#pressure.overflowed(overflow);
+          return this.#repair.makeRoomFor(overflow, () => this.#beginRepair(overflow.error));
+        }),
     });
     this.#agreement = new Agreement({
       clock,
@@ -161,7 +173,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
       failed,
     });
-    this.#rewriter = new Rewriter(opened, { core, applier: this.#applier, policy: this.#policy, touch });
+    const parts = { core, applier: this.#applier, policy: this.#policy, repair: this.#repair, touch };
+    this.#rewriter = new Rewriter(opened, parts);
+    this.#pressure = new BackPressure(opened, parts);
     replica.raise(this.#policy.latest?.version ?? 0);
     this.#driver = drive<Message, Parameters<typeof journal.persist>[0][number], LogEffect | Own>(host, {
       name: protocol.name,
@@ -176,6 +190,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       replica,
       restores: () => this.#counters.restored,
       admitsDivergence: () => this.#repair.admitsDivergence(),
+      outlasts: (error) => this.#repair.outlasts(error),
       repair: (error, majority) => this.#beginRepair(error, majority),
       failed: (error) => this.fail(error),
     });
@@ -200,7 +215,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     const { core, perform } = this.#ordering;
     switch (effect.type) {
       case "stored":
-        return core.stored(effect, this.#opened.host.clock.now());
+        core.stored(effect, this.#opened.host.clock.now());
+        return this.#pressure.check();
       case "fetch":
         return this.#fetch(effect);
       case "apply":
@@ -227,6 +243,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
 
   #beginRepair(error: Error, majority?: readonly NodeId[]): void {
     if (this.#isClosed) return;
+    if (isDiskFull(error) && !this.#repair.outlasts(error)) return this.fail(error);
     const slice = this.#slice;
     this.#slice = none;
     if (!this.#repair.isActive) {
@@ -239,6 +256,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     // A `StateMachineError` would tell the operator that the member has stopped.
     const reason = error instanceof GroupError && isError(error.cause) ? error.cause : error;
     this.#repair.begin(reason, this.#passedIndex, slice, majority);
+    this.#pressure.check();
   }
 
   readonly #onRepaired = (held: readonly Entry[], proposals: readonly number[]): void => {
@@ -299,7 +317,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         this.#ordering.events.emit("restored", { index: snapshot.meta.index });
       },
       (error: Error) => {
-        if (isDamage(error) && protocol.trustsMembers) this.#beginRepair(error);
+        if ((isDamage(error) && protocol.trustsMembers) || this.#repair.outlasts(error))
+          this.#beginRepair(error);
         else this.fail(unread || isDiskFull(error) ? error : thrown(error));
       },
     );
@@ -475,6 +494,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #stop = (): void => {
     this.#isClosed = true;
     this.#rewriter.stop();
+    this.#pressure.stop();
     this.#pausing.stop();
     this.#stateChecks.stop();
     this.#repair.stop(() => this.#stopped(false));

@@ -1,10 +1,13 @@
 import { type Cancel, errorText, type NodeId, type Wait, Waiting } from "@coterie/host";
-import type { Replica } from "@coterie/state-machine";
-import { isDamage } from "@coterie/storage";
+import type { FullDiskSteps, Replica } from "@coterie/state-machine";
+import { isDamage, JournalFailedError } from "@coterie/storage";
+import { isDiskFull } from "@coterie/storage/errors";
+import { logStart, type Position } from "../core/log.ts";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StateCorruptError } from "../errors.ts";
 import { type Entry, EntryKind, type SnapshotMeta } from "../gen/log.ts";
 import { linksOf } from "../links.ts";
+import type { Overflow } from "../snapshots/receiver.ts";
 import type { ReadableSnapshot } from "../snapshots/sender.ts";
 import type { Applier } from "./applier.ts";
 import type { OpenedLog } from "./open.ts";
@@ -12,7 +15,9 @@ import type { OpenedLog } from "./open.ts";
 export interface RepairParts {
   readonly core: AnyOrderingCore;
   readonly applier: Applier;
-  readonly replica: Pick<Replica<never, unknown, never, unknown>, "canClear" | "raise">;
+  readonly replica: Pick<Replica<never, unknown, never, unknown>, "canClear" | "raise" | "open" | "trySync">;
+  /** Undefined if a full disk stops the member. */
+  readonly fullDisk?: FullDiskSteps | undefined;
   /** The members that may have a good copy of the state. */
   readonly sources: () => readonly NodeId[];
   /** Asks a member for a snapshot that includes the entry at `index`. */
@@ -42,6 +47,12 @@ interface Fault {
   floor: number;
   /** Whether the own log may still be able to rebuild the state. */
   triesLog: boolean;
+  /** Set once the disk had no room for the state. */
+  lack?: Error | undefined;
+  /** Whether the state's own files are intact, and have only lacked room. */
+  triesFiles: boolean;
+  /** While the disk is full, the member asks for no snapshot before this time. */
+  asksAt: number;
   requests: number;
   /** The member whose snapshot is arriving. */
   sender?: { readonly id: NodeId; readonly heardAt: number } | undefined;
@@ -58,6 +69,10 @@ interface Rebuild {
 
 /** The pause between two requests for a snapshot doubles from the first value to the second value. */
 const requestMs = [250, 4_000] as const;
+/** The same on a full disk, where each request may cost another member a copy in vain. */
+const fullRequestMs = [5_000, 60_000] as const;
+/** How often a member on a full disk tries its own files. */
+const reopenMs = 1_000;
 /** A sender repeats its chunks every second, so on a fast link a longer silence means that the transfer has ended. */
 const silentMs = 2_500;
 const sliceBytes = 65_536;
@@ -69,7 +84,7 @@ const hourMs = 3_600_000;
  * Replaces a damaged or diverged state while the member keeps running. The core is not involved: it keeps voting and storing
  * entries, and the repair skips the entries that the core passes on. The log is not compacted in the meantime. Once there is a
  * good starting point, the repair reads the skipped entries from the journal and applies them. A starting point is another
- * member's snapshot, or the empty state if the log is complete.
+ * member's snapshot, or the empty state if the log is complete. After a full disk, it is also the state's last commit.
  */
 export class Repair {
   readonly #opened: OpenedLog;
@@ -91,6 +106,47 @@ export class Repair {
     return this.#fault !== undefined;
   }
 
+  /** Set while the repair waits for room on the disk. */
+  get lack(): Error | undefined {
+    return this.#fault?.lack;
+  }
+
+  /** Whether the error reports a full disk, and the state can go on once there is room. A journal's failure is final. */
+  outlasts(error: unknown): boolean {
+    return this.#parts.fullDisk !== undefined && isDiskFull(error) && !(error instanceof JournalFailedError);
+  }
+
+  /**
+   * Deletes the state if a snapshot would then fit, and resolves with whether it did. `begin` must begin a repair. A quorum has
+   * committed the snapshot's last entry without this member, so that quorum has all data that is deleted here.
+   */
+  async makeRoomFor({ index, bytes, writtenBytes }: Overflow, begin: () => void): Promise<boolean> {
+    const { fullDisk, core, applier } = this.#parts;
+    const { durable, protocol, host, options } = this.#opened;
+    const { snapshots, journal } = durable;
+    if (!fullDisk || !protocol.trustsMembers || index <= core.inspection.log.lastIndex) return false;
+    const { latest } = snapshots;
+    const ownBytes = fullDisk.bytes() + ((await latest?.sum().catch(() => undefined))?.bytes ?? 0);
+    // The disk must hold the snapshot and the state that is made from it.
+    if (ownBytes === 0 || ownBytes + writtenBytes < 2 * bytes) return false;
+    begin();
+    const fault = this.#fault;
+    if (!fault || this.#isStopped) return false;
+    host.warn?.(
+      `This node deletes its outdated state of group ${options.group}, to make room for a newer one.`,
+    );
+    fault.triesFiles = false;
+    fault.triesLog = false;
+    fault.floor = Math.max(fault.floor, index);
+    await applier.replace(() => fullDisk.discard().then(() => logStart));
+    if (latest && latest.meta.index <= fault.skipped) {
+      // The next start needs a snapshot or a mark at which the log begins.
+      if (latest.meta.index > (journal.marked?.index ?? 0)) await journal.mark(latest.meta);
+      await snapshots.clear();
+    }
+    return true;
+  }
+
   /** Whether a member whose state differs from the majority should repair it. Counts the divergence. */
   admitsDivergence(): boolean {
     const now = this.#opened.host.clock.now();
@@ -108,22 +164,28 @@ export class Repair {
     const { host, options } = this.#opened;
     const { applier, replica } = this.#parts;
     const what = `This node's state of group ${options.group}`;
+    const isFull = this.outlasts(error);
     applier.suspend();
     const fault: Fault = {
       error,
-      endProblem: host.health?.impair(`${what} is being repaired. Calls on this node wait until then.`),
+      endProblem: isFull
+        ? undefined
+        : host.health?.impair(`${what} is being repaired. Calls on this node wait until then.`),
       majority,
       proposals: [],
       skipped: index,
       floor: Math.max(1, index),
       // Applying the log again would repeat a divergence.
       triesLog: replica.canClear && isDamage(error),
+      lack: isFull ? error : undefined,
+      triesFiles: isFull,
+      asksAt: host.clock.now() + fullRequestMs[0],
       requests: 0,
     };
     this.#fault = fault;
     const text = `${what} cannot be used, so the node rebuilds it from a good copy. ${errorText(error)}`;
-    if (host.health) host.health.damaged(text);
-    else host.warn?.(text);
+    if (!host.health) host.warn?.(text);
+    else if (!isFull) host.health.damaged(text);
     this.#skip(fault, open, applier.position.index);
     this.#seekIn(fault, 0);
   }
@@ -198,12 +260,13 @@ export class Repair {
   /** Looks for a good copy. Runs regularly until the repair has ended. */
   #seek(fault: Fault): void {
     const { core, sources, request, handOver, failed } = this.#parts;
-    this.#seekIn(fault, Math.min(requestMs[0] * 2 ** fault.requests, requestMs[1]));
+    this.#seekIn(fault, fault.lack ? reopenMs : Math.min(requestMs[0] * 2 ** fault.requests, requestMs[1]));
     handOver();
     if (fault.rebuild || fault.received || this.#isReceiving(fault)) return;
     const agreeing = sources().filter((id) => fault.majority?.includes(id));
     const members = agreeing.length > 0 ? agreeing : sources();
     const { log } = core.inspection;
+    if (fault.lack) return this.#seekRoom(fault, members);
     if (fault.triesLog && log.base.index === 0) return void this.#rebuild(fault, undefined);
     if (members.length > 0) return request(members[fault.requests++ % members.length]!, fault.floor);
     // A node that is waiting to be added does not know the members yet.
@@ -211,9 +274,36 @@ export class Repair {
       failed(new StateCorruptError(this.#opened.options.group, fault.error));
   }
 
-  /** Starts from a snapshot or from the empty state, and applies the skipped entries. */
+  /** Tries this member's own data again. Sometimes asks for a snapshot instead, because the others may have deleted data. */
+  #seekRoom(fault: Fault, members: readonly NodeId[]): void {
+    const { core, request } = this.#parts;
+    const { host, durable } = this.#opened;
+    const now = host.clock.now();
+    if (members.length > 0 && now >= fault.asksAt) {
+      request(members[fault.requests++ % members.length]!, fault.floor);
+      fault.asksAt = now + Math.min(fullRequestMs[0] * 2 ** fault.requests, fullRequestMs[1]);
+      return;
+    }
+    const { latest } = durable.snapshots;
+    const index = latest?.meta.index ?? -1;
+    const isUsable = index >= Math.max(fault.floor, core.inspection.log.base.index) && index <= fault.skipped;
+    if (fault.triesFiles) void this.#rebuild(fault, undefined);
+    else if (isUsable) void this.#rebuild(fault, latest!);
+  }
+
+  /** Resolves with false if the log does not continue from the state's own files. */
+  async #reopen(fault: Fault): Promise<boolean> {
+    const { applier, replica, core, fullDisk } = this.#parts;
+    const reopen = async (): Promise<Position> => (await replica.open(() => fullDisk!.reopen())) ?? logStart;
+    if (!(await applier.replace(reopen))) return false;
+    const { index } = applier.position;
+    fault.triesFiles &&= index >= core.inspection.log.base.index;
+    return fault.triesFiles && index <= fault.skipped;
+  }
+
+  /** Starts from a snapshot, from the state's own files or from the empty state, and applies the skipped entries. */
   async #rebuild(fault: Fault, snapshot: ReadableSnapshot | undefined): Promise<void> {
-    const { applier, replica, core, idle, failed } = this.#parts;
+    const { applier, replica, core, idle, failed, fullDisk } = this.#parts;
     const { durable, options, protocol } = this.#opened;
     const rebuild: Rebuild = { held: [] };
     const goesOn = (): boolean => fault.rebuild === rebuild;
@@ -222,9 +312,18 @@ export class Repair {
     try {
       await idle();
       if (!goesOn()) return;
-      // A sync that has just ended may have compacted the log.
-      if ((snapshot?.meta.index ?? 0) < core.inspection.log.base.index) return this.#giveUpRebuild(fault);
-      await (snapshot ? applier.restore(snapshot.meta, () => snapshot.read(0)) : applier.clear());
+      if (!snapshot && fault.triesFiles) {
+        if (!(await this.#reopen(fault))) return goesOn() ? this.#giveUpRebuild(fault) : undefined;
+      } else {
+        // A sync that has just ended may have compacted the log.
+        if ((snapshot?.meta.index ?? 0) < core.inspection.log.base.index) return this.#giveUpRebuild(fault);
+        fault.triesFiles = false;
+        // The snapshot is durable, so the state that it replaces can make room for the new one.
+        if (fault.lack) await applier.replace(() => fullDisk!.discard().then(() => logStart));
+        if (!goesOn()) return;
+        await (snapshot ? applier.restore(snapshot.meta, () => snapshot.read(0)) : applier.clear());
+        fault.triesFiles = goesOn() && fullDisk !== undefined;
+      }
       replica.raise(snapshot?.meta.version ?? 0);
       while (goesOn() && applier.position.index < fault.skipped) {
         const entries = await durable.journal.read(applier.position.index + 1, fault.skipped, sliceBytes);
@@ -234,11 +333,13 @@ export class Repair {
           rebuild.wake = resolve;
           applier.apply(entries);
         });
+        // Small transactions need little room, and the next attempt keeps them. They also prove that there is room again.
+        if (fault.lack && goesOn()) await replica.trySync();
       }
     } catch (error) {
       if (!goesOn()) return;
       // A later snapshot may have replaced the file.
-      if (isDamage(error) || (snapshot && snapshot !== durable.snapshots.latest))
+      if (isDamage(error) || this.outlasts(error) || (snapshot && snapshot !== durable.snapshots.latest))
         return this.#giveUpRebuild(fault, error as Error);
       const at = snapshot?.meta ?? applier.position;
       return failed(new protocol.errors.StateMachineError(options.group, "was rebuilt up to", at, error));
@@ -265,6 +366,9 @@ export class Repair {
   #giveUpRebuild(fault: Fault, error?: Error): void {
     if (!fault.rebuild) return;
     const { host, options } = this.#opened;
+    if (this.outlasts(error)) fault.lack = error;
+    else if (error) [fault.lack, fault.triesFiles] = [undefined, false];
+    if (fault.lack) return this.#skip(fault, this.#endRebuild(fault), 0);
     if (error) host.warn?.(`An attempt to repair group ${options.group} has failed. ${errorText(error)}`);
     this.#skip(fault, this.#endRebuild(fault), 0);
     // The skipped entries may be the cause, so the next snapshot must make them unnecessary.
@@ -277,7 +381,8 @@ export class Repair {
     this.#cancel();
     fault.endProblem?.();
     const text = `This node has rebuilt its state of group ${options.group} from ${source}.`;
-    if (host.health) host.health.repaired(text);
+    if (this.outlasts(fault.error)) host.warn?.(`The state of group ${options.group} has room again.`);
+    else if (host.health) host.health.repaired(text);
     else host.warn?.(text);
     this.#waiting.answerUpTo(this.#nextWaiter, undefined);
     this.#parts.applier.resume();

@@ -11,6 +11,8 @@ export interface StateChecksParts {
   readonly restores: () => number;
   /** Whether a diverged state may be repaired once more. */
   readonly admitsDivergence: () => boolean;
+  /** Whether the error reports a full disk, after which the state can be repaired. */
+  readonly outlasts: (error: unknown) => boolean;
   /** Begins a repair. `majority`: the members whose state is known to be right. */
   readonly repair: (error: Error, majority?: readonly NodeId[]) => void;
   readonly failed: (error: Error) => void;
@@ -30,9 +32,9 @@ export class StateChecks {
     this.#endScrub = parts.replica.verify && opened.host.health?.scrub(() => this.#scrub());
   }
 
-  /** Begins a repair if the error reports damage to a state on disk. Returns whether the error does. */
+  /** Begins a repair if the error reports that a state on disk is damaged or has no room. Returns whether the error does. */
   repairs(error: unknown): boolean {
-    const isOfState = this.#parts.replica.isOnDisk && isDamage(error);
+    const isOfState = this.#parts.replica.isOnDisk && (isDamage(error) || this.#parts.outlasts(error));
     if (isOfState) this.#parts.repair(error as Error);
     return isOfState;
   }

@@ -10,7 +10,7 @@ import type { Repair } from "../node/repair.ts";
 import { ofMembers } from "../outsiders.ts";
 import { FileFormats } from "./file-formats.ts";
 import type { GroupSnapshots } from "./group-snapshots.ts";
-import { SnapshotReceiver } from "./receiver.ts";
+import { type ReceiverParts, SnapshotReceiver } from "./receiver.ts";
 import { RateLimit, type ReadableSnapshot, SnapshotSender } from "./sender.ts";
 import { withoutState } from "./witness.ts";
 
@@ -26,7 +26,7 @@ export interface SnapshotsParts {
   readonly reported: (from: NodeId, report: MachineWord) => void;
   /** Must be called after each direct call to the core, so that the effects of the call are carried out. */
   readonly touch: () => void;
-  /** Called when all followers that needed a snapshot have received it. */
+  /** Called when all followers that needed a snapshot have received it, or one has refused it. */
   readonly served: () => void;
   /** The position up to which this member's state is durable, in a snapshot or on disk, with the members at that position. */
   readonly latest: () => SnapshotMeta | null;
@@ -37,6 +37,7 @@ export interface SnapshotsParts {
   /** Called when a member asks for a snapshot that includes `index`. */
   readonly requested: (from: NodeId, index: number) => void;
   readonly repair: Pick<Repair, "isActive" | "wants" | "received">;
+  readonly noRoom?: ReceiverParts["noRoom"];
 }
 
 const windowBytes = 1_048_576;
@@ -118,6 +119,7 @@ export class Snapshots {
         // During a repair, several members may be sending. The leader's snapshot is the only one that the log may need.
         (meta.index > core.inspection.commitIndex &&
           (!this.#asked.has(from) || from === core.inspection.leader)),
+      noRoom: parts.noRoom,
       judge: (meta) => core.judge?.(meta),
       begin: async (meta) => {
         const { leader, commitIndex } = core.inspection;
@@ -347,6 +349,8 @@ export class Snapshots {
         `"${to}" needs a snapshot of group ${this.#opened.options.group} but the transfer has failed: ${refusal}. It is retried after longer and longer pauses`,
         "CoterieSnapshotWarning",
       );
+    // The next attempt gets a new copy, which is smaller if data has been deleted.
+    this.#parts.served();
     this.#failIn(to, Math.min(retryMs * 2 ** times, pauseMsMax));
   }
 

@@ -1,3 +1,5 @@
+import { diskRoomOf } from "@coterie/storage";
+import { isDiskFull } from "@coterie/storage/errors";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import type { SnapshotMeta } from "../gen/log.ts";
 import type { Applier } from "../node/applier.ts";
@@ -18,6 +20,10 @@ export interface SnapshotPolicyParts {
  * about as long as to restore this many bytes, so the log at most doubles the duration of a restart.
  */
 const bytesPerEntry = 256;
+/** While a snapshot is taken, the log may grow by at least this much. */
+const headroomBytesMin = 8 * 2 ** 20;
+/** The pause after a snapshot for which the disk had no room. */
+const fullDiskMs = 2_000;
 
 /**
  * Decides when a member takes a snapshot of its own state, and compacts the log afterwards. A state machine on disk is synced
@@ -32,6 +38,11 @@ export class SnapshotPolicy {
   /** A snapshot is due as long as this damaged snapshot is the latest. */
   #damaged: object | undefined;
   #marking: Promise<void> | null = null;
+  /** Whether the next compaction keeps no trailing entries. */
+  #isShedding = false;
+  /** Whether the state machine has declined the last sync. It may need further commands to free space. */
+  #isDeclined = false;
+  #noRoom: { readonly error: Error; readonly retryAt: number } | undefined;
 
   constructor(opened: OpenedLog, parts: SnapshotPolicyParts) {
     this.#opened = opened;
@@ -50,18 +61,69 @@ export class SnapshotPolicy {
     return this.latest?.index ?? 0;
   }
 
+  /** Whether snapshots lag so far behind the committed entries that the member must take no further commands. */
+  get isBehind(): boolean {
+    const { log, commitIndex } = this.#parts.core.inspection;
+    const from = Math.max(this.index, log.base.index);
+    if (this.#isDeclined || commitIndex <= from) return false;
+    const due = this.#dueBytes;
+    return (
+      log.bytesBetween(from, Math.min(commitIndex, log.lastIndex)) >= due + Math.max(due, headroomBytesMin)
+    );
+  }
+
+  /** Whether the member is taking a snapshot to make room. */
+  get isShedding(): boolean {
+    return this.#isShedding && (this.#marking !== null || this.#opened.durable.snapshots.isWriting);
+  }
+
+  /** Set if the disk had no room for the last snapshot. */
+  get lack(): Error | undefined {
+    return this.#noRoom?.error;
+  }
+
+  get #stateBytes(): number {
+    return this.#opened.replica.isOnDisk ? 0 : this.#opened.durable.snapshots.bytes;
+  }
+
+  get #dueBytes(): number {
+    return Math.max(this.#opened.limits.snapshotBytes, this.#stateBytes);
+  }
+
+  /** Called when the disk is full. Shortens the log, with a new snapshot if that takes less space than it frees. */
+  shed(): void {
+    const { applier, core } = this.#parts;
+    if (this.#closed || applier.isRestoring) return;
+    const { log } = core.inspection;
+    const { index } = applier.position;
+    this.#compact(Math.min(this.index, index), false);
+    const from = Math.max(this.index, log.base.index);
+    if (this.#isShedding || index <= from || log.bytesBetween(from, index) <= this.#stateBytes) return;
+    this.#isShedding = true;
+    this.hurry(Math.max(index, this.#hurried));
+  }
+
   /** Called after entries were applied. If the log has become long, takes a snapshot while more entries are applied. */
   applied(): void {
     const { replica, durable } = this.#opened;
-    const { applier, snapshots, failed } = this.#parts;
+    const { applier, snapshots } = this.#parts;
     durable.snapshots.needed?.onApplied();
     if (this.#closed || applier.isRestoring || !this.#logIsLong(applier.position.index)) return;
     if (replica.isOnDisk) return this.#beginMark();
     if (durable.snapshots.isWriting) return snapshots.abandonStale();
+    if (this.#noRoom && this.#opened.host.clock.now() < this.#noRoom.retryAt) return;
     const meta = this.#meta();
     const chunks = this.#state(meta);
-    if (chunks !== null) snapshots.take(meta, chunks).then(() => this.#taken(meta.index), failed);
+    if (chunks !== null) snapshots.take(meta, chunks).then(() => this.#taken(meta.index), this.#notTaken);
   }
+
+  readonly #notTaken = (error: Error): void => {
+    const { host } = this.#opened;
+    if (!isDiskFull(error) || !diskRoomOf(host)) return this.#parts.failed(error);
+    if (!this.#noRoom)
+      host.warn?.(`A snapshot of group ${this.#opened.options.group} has to wait for room: ${error.message}`);
+    this.#noRoom = { error, retryAt: host.clock.now() + fullDiskMs };
+  };
 
   /** Takes a snapshot that includes `index`, however short the log is, unless there is one. */
   hurry(index: number): void {
@@ -132,7 +194,8 @@ export class SnapshotPolicy {
     const meta = this.#meta();
     host.reach(`${name}:before-sync`);
     // A repair may need the log.
-    if (!(await replica.trySync()) || this.#parts.applier.isSuspended) {
+    this.#isDeclined = !(await replica.trySync());
+    if (this.#isDeclined || this.#parts.applier.isSuspended) {
       this.#marking = null;
       return;
     }
@@ -168,30 +231,38 @@ export class SnapshotPolicy {
 
   #taken(index: number): void {
     if (this.#closed) return;
+    this.#compact(index, !this.#isShedding);
+    this.#isShedding = false;
+    this.#noRoom = undefined;
+    this.#parts.taken(index);
+  }
+
+  #compact(index: number, keepsTrail: boolean): void {
     const { limits, durable } = this.#opened;
-    const { core, taken } = this.#parts;
+    const { core } = this.#parts;
     const { log } = core.inspection;
     if (index > log.base.index) {
-      const trail = Math.max(index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes));
+      const trail = keepsTrail
+        ? Math.max(index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes))
+        : index;
       const { needed } = durable.snapshots;
       const kept = needed ? Math.max(needed.index, log.reachBack(index, needed.bytesMax)) : trail;
       core.compact(Math.min(trail, kept), durable.snapshots.bytes);
     }
-    taken(index);
   }
 
   /** Whether a snapshot is due. With a large state in memory, the log must grow more before the state is written again. */
   #logIsLong(index: number): boolean {
-    const { limits, options, replica, durable } = this.#opened;
+    const { limits, options, durable } = this.#opened;
     const { core } = this.#parts;
     const from = this.index;
-    const stateBytes = replica.isOnDisk ? 0 : durable.snapshots.bytes;
+    const stateBytes = this.#stateBytes;
     const entries = options.snapshotEntries ?? Math.max(limits.snapshotEntries, stateBytes / bytesPerEntry);
     if (index - from >= entries || (from < this.#hurried && index >= this.#hurried)) return true;
     if (index >= from && durable.snapshots.latest === this.#damaged) return true;
     const { log } = core.inspection;
     if (index <= from || from < log.base.index) return false;
-    return log.bytesBetween(from, index) >= Math.max(limits.snapshotBytes, stateBytes);
+    return log.bytesBetween(from, index) >= this.#dueBytes;
   }
 
   /** Resolves once the current sync has ended, if there is one. */
@@ -202,6 +273,6 @@ export class SnapshotPolicy {
   /** Resolves once the state machine and the journal are no longer used here. */
   async close(): Promise<void> {
     this.#closed = true;
-    await this.#marking;
+    await (diskRoomOf(this.#opened.host)?.unlessStuck(this.#marking) ?? this.#marking);
   }
 }

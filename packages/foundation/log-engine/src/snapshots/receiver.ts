@@ -1,4 +1,5 @@
 import type { Channel, NodeId } from "@coterie/host";
+import { isDiskFull } from "@coterie/storage/errors";
 import type { SnapshotJudge } from "../core/ordering-core.ts";
 import type { SnapshotAck, SnapshotChunk, SnapshotMessage, SnapshotMeta, SnapshotSum } from "../gen/log.ts";
 import { isSameSum, RunningSum } from "./sum.ts";
@@ -23,6 +24,17 @@ export interface ReceiverParts {
   readonly judge?: (meta: SnapshotMeta) => SnapshotJudge | undefined;
   /** Called when the snapshot is durable. */
   readonly install: (from: NodeId, meta: SnapshotMeta) => void;
+  /** Called when a snapshot did not fit. Resolves with whether it has made room. Default: `receive` rejects. */
+  readonly noRoom?: ((overflow: Overflow) => Promise<boolean>) | undefined;
+}
+
+/** A snapshot for which the disk had no room. */
+export interface Overflow {
+  readonly error: Error;
+  readonly index: number;
+  readonly bytes: number;
+  /** How many of its bytes did fit. */
+  readonly writtenBytes: number;
 }
 
 interface Incoming {
@@ -52,6 +64,8 @@ export class SnapshotReceiver {
   readonly #queue: { readonly from: NodeId; readonly chunk: SnapshotChunk }[] = [];
   #working: Promise<void> | null = null;
   #incoming: Incoming | null = null;
+  /** The last transfer that did not fit. More of its chunks may be on their way. */
+  #refused: Pick<Incoming, "from" | "transfer"> | undefined;
 
   constructor(parts: ReceiverParts) {
     this.#parts = parts;
@@ -68,7 +82,22 @@ export class SnapshotReceiver {
 
   async #work(): Promise<void> {
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift())
-      await this.#take(next.from, next.chunk);
+      try {
+        await this.#take(next.from, next.chunk);
+      } catch (error) {
+        await this.#overflowed(next.from, next.chunk, error as Error);
+      }
+  }
+
+  async #overflowed(from: NodeId, chunk: SnapshotChunk, error: Error): Promise<void> {
+    const { noRoom } = this.#parts;
+    if (!noRoom || !isDiskFull(error)) throw error;
+    // After a failed write, the writer has already discarded the snapshot.
+    await this.#dropIncoming(from, chunk.transfer).catch(() => {});
+    const overflow = { error, index: chunk.meta!.index, bytes: chunk.sum!.bytes, writtenBytes: chunk.offset };
+    const refused = !(await noRoom(overflow));
+    if (refused) this.#refused = { from, transfer: chunk.transfer };
+    this.#ack(from, chunk, { offset: 0, refused });
   }
 
   async #take(from: NodeId, chunk: SnapshotChunk): Promise<void> {
@@ -78,6 +107,8 @@ export class SnapshotReceiver {
       await this.#dropIncoming(from, transfer);
       return this.#ack(from, chunk, { offset: 0, done: true });
     }
+    if (this.#refused?.from === from && this.#refused.transfer === transfer)
+      return this.#ack(from, chunk, { offset: 0, refused: true });
     // The sender has since abandoned this transfer.
     if (this.#incoming?.from === from && transfer < this.#incoming.transfer) return;
     const incoming = await this.#incomingOf(from, chunk.transfer, meta, sum);

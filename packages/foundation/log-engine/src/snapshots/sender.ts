@@ -201,7 +201,8 @@ export class SnapshotSender {
     if (ack.transfer !== this.#transfer || this.#ended !== null) return;
     if (ack.done) this.#ended = true;
     else if (ack.refused) {
-      this.#refusal = "the data was changed on the way, or no quorum has vouched for it";
+      this.#refusal =
+        "the data was changed on the way, or no quorum has vouched for it, or the disk there is full";
       this.#ended = false;
     } else this.#onProgress(ack);
     this.#wake();

@@ -181,6 +181,7 @@ export class GroupCommitter implements FolderWriter {
   async retire(): Promise<void> {
     if (!this.#closing)
       this.#fail(new Error("it was opened again in this process, and only the last one opened may write"));
+    this.#segments.stopWaiting();
     await this.#running;
     this.#markTimer?.stop();
     await this.#marking?.catch(() => {});
@@ -194,6 +195,7 @@ export class GroupCommitter implements FolderWriter {
   }
 
   async #close(): Promise<void> {
+    this.#segments.stopWaiting();
     await this.#running;
     await this.#answered;
     this.#markTimer?.stop();
@@ -212,6 +214,12 @@ export class GroupCommitter implements FolderWriter {
   #demandOpen(): void {
     if (this.#failure) throw this.#failure;
     if (this.#closing) throw new JournalClosedError();
+  }
+
+  /** A node that notices a full disk early still has room for the records that let it trim. Many journals never fill one segment. */
+  get #needsNext(): boolean {
+    const { base, bytes } = this.#segment;
+    return this.#offset > bytes / 2 || (base > 0 && this.#settings.room !== undefined);
   }
 
   get #hasFreeFile(): boolean {
@@ -246,8 +254,8 @@ export class GroupCommitter implements FolderWriter {
       // Recovery would not find a record after a mark that was never written, so the mark must have been written first.
       if (this.#marking !== undefined) await this.#marking;
       this.#marking = undefined;
-      if (this.#rolls) await this.#advance();
-      for (let from = 0; ; await this.#advance()) {
+      if (this.#rolls) await this.#advance(batch.length);
+      for (let from = 0; ; await this.#advance(batch.length - from)) {
         // There must always be room for a mark after the last record.
         const room = this.#segment.bytes - this.#offset - recordHeaderBytes;
         const position = this.#segment.base + this.#offset;
@@ -277,7 +285,7 @@ export class GroupCommitter implements FolderWriter {
         await Promise.all([file.write(offset, [bytes]), file.sync()]);
         isSynced = true;
         this.#counts.bytes += bytes.length;
-        if (this.#offset > this.#segment.bytes / 2 && !this.#isBroken) this.#segments.prepare();
+        if (this.#needsNext && !this.#isBroken) this.#segments.prepare();
       } catch (error) {
         this.#rejectAll(error as Error);
       }
@@ -300,7 +308,7 @@ export class GroupCommitter implements FolderWriter {
   }
 
   /** Switches to the next segment, once all writes to the current one have finished. */
-  async #advance(): Promise<void> {
+  async #advance(recordBytes: number): Promise<void> {
     if (this.#unanswered > 0) await this.#answered;
     if (this.#isBroken) throw this.#failure!;
     this.#rolls = false;
@@ -309,7 +317,7 @@ export class GroupCommitter implements FolderWriter {
       await this.#writeMark();
       await this.#files[0]!.sync();
     }
-    const next = await this.#segments.advance();
+    const next = await this.#segments.advance(segmentHeaderBytes + recordBytes + recordHeaderBytes);
     for (const [i, former] of this.#files.entries()) {
       this.#files[i] = await this.#disk.open(next.path);
       await former.close();

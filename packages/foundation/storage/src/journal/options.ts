@@ -1,5 +1,6 @@
 import type { Chosen } from "@coterie/options";
 import type { Clock } from "@coterie/ports";
+import type { DiskRoom } from "../disk-room.ts";
 import { InvalidOptionError } from "../errors.ts";
 import { identityBytesMax, recordHeaderBytes, segmentHeaderBytes } from "./format.ts";
 import type { Replay } from "./scan.ts";
@@ -47,11 +48,13 @@ export interface JournalOptions {
    * for instance in a restored folder. Default: no such file.
    */
   readonly extent?: "check" | "reset" | undefined;
+  /** With `diskRoomOf(host)`, appends wait while the disk is full. Default: they reject with `JournalFullError`. */
+  readonly room?: Pick<DiskRoom, "onShortage" | "makeRoom" | "retry"> | undefined;
 }
 
 /** Options with every default filled in. */
-export type JournalSettings = Chosen<Omit<JournalOptions, "now" | "clock" | "extent">> &
-  Pick<JournalOptions, "now" | "clock" | "extent">;
+export type JournalSettings = Chosen<Omit<JournalOptions, "now" | "clock" | "extent" | "room">> &
+  Pick<JournalOptions, "now" | "clock" | "extent" | "room">;
 
 export function journalSettings(options: JournalOptions): JournalSettings {
   const { folder, replay, identity = "", segmentBytes = 2 ** 24, pendingBytesMax = 2 ** 26 } = options;
@@ -67,11 +70,11 @@ export function journalSettings(options: JournalOptions): JournalSettings {
   demand("identity's length in bytes", identityBytes, 0, identityBytesMax);
   const { clock, now = clock && (() => clock.now()), writesMax = 1 } = options;
   demand("writesMax", writesMax, 1, 4);
-  const { extent } = options;
+  const { extent, room } = options;
   if (extent !== undefined && extent !== "check" && extent !== "reset")
     throw new InvalidOptionError(`extent must be "check" or "reset", not ${String(extent)}`);
   const sizes = { segmentBytes, recordBytesMax, pendingBytesMax, writesMax };
-  return { folder, replay, replayReuses, identity, ...sizes, now, clock, extent };
+  return { folder, replay, replayReuses, identity, ...sizes, now, clock, extent, room };
 }
 
 function demand(name: string, value: number, min: number, max: number): void {

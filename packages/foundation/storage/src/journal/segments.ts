@@ -1,5 +1,12 @@
-import type { Disk } from "@coterie/ports";
-import { isDamage, isDiskFull, isFileNotFound, JournalCorruptError, JournalFullError } from "../errors.ts";
+import type { Cancel, Disk } from "@coterie/ports";
+import {
+  DiskFullError,
+  isDamage,
+  isDiskFull,
+  isFileNotFound,
+  JournalCorruptError,
+  JournalFullError,
+} from "../errors.ts";
 import type { ExtentFile } from "./extent.ts";
 import { identityHash, segmentHeaderBytes } from "./format.ts";
 import type { JournalSettings } from "./options.ts";
@@ -8,6 +15,8 @@ import { createSegment, endOf, inspectSegment, type Segment, type UsedSegment } 
 
 /** How much `verify` reads in one step. */
 const verifyBytes = 256 * 1024;
+/** If the disk has no room for a whole segment, the segment's size is a multiple of this. */
+const smallBytes = 128 * 1024;
 
 /** The segments of an open journal. Reads them, creates the next segment ahead of time and removes old segments. */
 export class Segments {
@@ -21,6 +30,11 @@ export class Segments {
   #trimming: Promise<void> = Promise.resolve();
   /** The files of segments before this position may have been removed. */
   #trimmedTo = 0;
+  #isAdvancing = false;
+  /** Whether `#preparing` has failed for lack of room. */
+  #lacksNext = false;
+  readonly #patience: AbortController = new AbortController();
+  readonly #stopListening: Cancel | undefined;
 
   constructor(
     disk: Disk,
@@ -33,6 +47,7 @@ export class Segments {
     this.#identity = identityHash(settings.identity);
     this.#extent = extent;
     this.#used = [...used];
+    this.#stopListening = settings.room?.onShortage(() => this.#releaseNext());
   }
 
   get start(): number {
@@ -86,21 +101,43 @@ export class Segments {
   prepare(): void {
     if (this.#preparing) return;
     this.#preparing = this.#make();
-    this.#preparing.catch(() => {});
+    this.#preparing.catch((error: unknown) => {
+      this.#lacksNext = isDiskFull(error);
+      if (this.#lacksNext) this.#settings.room?.makeRoom();
+    });
   }
 
-  /** Moves on to the next segment. Rejects with `JournalFullError` if there is no space, and may then be called again. */
-  async advance(): Promise<Segment> {
+  /** Gives up the prepared segment. Its space may let a state become durable, after which the journal can be trimmed. */
+  #releaseNext(): void {
+    if (!this.#preparing || this.#lacksNext || this.#isAdvancing) return;
+    const releasing = this.#preparing.then(async ({ path }): Promise<Segment> => {
+      await this.#disk.remove(path);
+      throw new DiskFullError(`${path} was removed to make room`);
+    });
+    this.#preparing = releasing;
+    releasing.catch((error: unknown) => {
+      if (this.#preparing === releasing) this.#lacksNext = isDiskFull(error);
+    });
+  }
+
+  /**
+   * Moves on to the next segment, for a write that needs a file of `neededBytes`. Without the option `room`, rejects with
+   * `JournalFullError` if there is no space, and may then be called again.
+   */
+  async advance(neededBytes: number): Promise<Segment> {
+    this.#isAdvancing = true;
     this.prepare();
     try {
       // The segment may have been prepared long ago.
       const next = await this.#preparing!.then(({ path }) =>
         inspectSegment(this.#disk, path, this.#settings.identity),
-      ).catch((error) => this.#makeAgain(error));
+      ).catch((error) => this.#makeAgain(error, neededBytes));
       this.#used.push({ ...next, end: next.base + segmentHeaderBytes });
       return next;
     } finally {
       this.#preparing = undefined;
+      this.#isAdvancing = false;
+      this.#lacksNext = false;
     }
   }
 
@@ -117,9 +154,19 @@ export class Segments {
         await this.#disk.syncFolder(this.#settings.folder);
         this.#used.shift();
       }
+      if (!this.#lacksNext || this.#isAdvancing || !this.#settings.room) return;
+      // The next write prepares a segment in the space that has become free.
+      this.#preparing = undefined;
+      this.#lacksNext = false;
     });
     this.#trimming = trimmed.catch(() => {});
     return trimmed;
+  }
+
+  /** Ends the wait for room, and all later ones. */
+  stopWaiting(): void {
+    this.#stopListening?.();
+    this.#patience.abort();
   }
 
   /** Waits until no creation or removal is in progress, whether they succeeded or not. */
@@ -130,13 +177,15 @@ export class Segments {
   }
 
   /** Tries again if the prepared segment is damaged, or if the disk was full: there may be space now. */
-  async #makeAgain(error: unknown): Promise<Segment> {
+  async #makeAgain(error: unknown, neededBytes: number): Promise<Segment> {
     if (!isDiskFull(error) && !isDamage(error) && !isFileNotFound(error)) throw error;
+    const { room, segmentBytes: bytes } = this.#settings;
+    const small = Math.min(bytes, Math.ceil(neededBytes / smallBytes) * smallBytes);
     try {
-      return await this.#make();
+      if (room === undefined) return await this.#make();
+      return await room.retry(() => this.#make(isDiskFull(error) ? small : bytes), this.#patience.signal);
     } catch (cause) {
       if (!isDiskFull(cause)) throw cause;
-      const bytes = this.#settings.segmentBytes;
       throw new JournalFullError(
         `the disk has no space for another segment of ${bytes} bytes, and earlier records are safe: ${(cause as Error).message}`,
         { cause },
@@ -144,8 +193,8 @@ export class Segments {
     }
   }
 
-  #make(): Promise<Segment> {
-    const { folder, identity, segmentBytes: bytes } = this.#settings;
+  #make(bytes: number = this.#settings.segmentBytes): Promise<Segment> {
+    const { folder, identity } = this.#settings;
     return createSegment(this.#disk, folder, { base: endOf(this.#used.at(-1)!), bytes, identity });
   }
 }

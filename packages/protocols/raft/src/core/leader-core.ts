@@ -27,7 +27,13 @@ import {
   reachOf,
   type WantedMembers,
 } from "./membership-changes.ts";
-import { flushProposals, holdProposals, onProposeRequest, releaseProposals } from "./proposals.ts";
+import {
+  flushProposals,
+  holdProposals,
+  onProposeRequest,
+  releaseProposals,
+  takeTurnedAway,
+} from "./proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
 import { flushReads, freshAt, leaseIndex, onQuorumRead, onReadRequest, onReadResponse } from "./reads.ts";
 import { isFromBeforeRecovery, recoveredIn } from "./recovered-group.ts";
@@ -39,8 +45,9 @@ import {
   onHeartbeat,
   onHeartbeatResponse,
   replicate,
+  takeDeferred,
 } from "./replication.ts";
-import type { LeaderBody, LeaderEffect, LeaderMessage } from "./replication-state.ts";
+import type { LeaderBody, LeaderEffect, LeaderMessage, ReplicationState } from "./replication-state.ts";
 import { isFromBeforeRestore } from "./restored-folder.ts";
 import { compactLog, dropEntries, installSnapshot, snapshotSent } from "./snapshots.ts";
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./suspicion.ts";
@@ -157,7 +164,9 @@ export abstract class LeaderCore<
     );
     if (s.role === "leader") return Math.min(own, s.commitNotices.deadline);
     const reads = Math.min(own, s.reads.deadline, earlyCampaignAt(s));
-    return s.leader === null ? reads : Math.min(reads, s.proposals.deadline(s.term));
+    return s.leader === null || s.intake?.forwards === false
+      ? reads
+      : Math.min(reads, s.proposals.deadline(s.term));
   }
 
   advance(now: number): void {
@@ -405,6 +414,13 @@ export abstract class LeaderCore<
 
   compactFully(index: number): void {
     dropEntries(this.s, index);
+  }
+
+  setIntake?(intake: ReplicationState["intake"], now: number): void {
+    this.s.now = now;
+    this.s.intake = intake;
+    takeDeferred(this.s);
+    takeTurnedAway(this.s);
   }
 
   install(from: NodeId, meta: SnapshotMeta, now: number): void {

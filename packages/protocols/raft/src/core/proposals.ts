@@ -13,7 +13,7 @@ export function flushProposals(s: ReplicationState): void {
       appendOwn(s, EntryKind.COMMAND, s.id, id, data);
       return true;
     });
-  else if (s.leader !== null) s.proposals.forward(s, s.leader);
+  else if (s.leader !== null && s.intake?.forwards !== false) s.proposals.forward(s, s.leader);
 }
 
 /**
@@ -33,12 +33,23 @@ export function onProposeRequest(
   if (taken === undefined) return;
   for (const [i, { id, data }] of proposals.entries()) {
     if (sequence + i !== taken.next) continue;
+    if (s.intake?.appends === false) {
+      s.turnedAway ??= new Map();
+      s.turnedAway.set(from, [s.term, from, message, isUnconfirmed]);
+    }
     if (!s.mayAppend) break;
     appendOwn(s, EntryKind.COMMAND, from, id, data);
     taken.next++;
   }
   const value = { epoch, next: taken.next, request, process };
   s.send(from, { $case: "proposeResponse", value });
+}
+
+/** Handles the refused requests again, because their senders would wait for a timeout. */
+export function takeTurnedAway(s: ReplicationState): void {
+  const requests = s.turnedAway?.values() ?? [];
+  s.turnedAway = undefined;
+  for (const [term, ...request] of requests) if (term === s.term) onProposeRequest(s, ...request);
 }
 
 /** A leader appends no command until `releaseProposals`. To followers, this looks like a slow network. */

@@ -219,7 +219,14 @@ export abstract class ReplicationState {
   /** Whether the leader asked this node to campaign. */
   transfer = false;
 
+  /** Default: the member takes all commands. */
+  intake?: { readonly appends: boolean; readonly forwards: boolean } | undefined;
+  /** The last request that this member has left unanswered because of `intake`. */
+  deferred?: { readonly term: number; readonly from: NodeId; readonly request: AppendRequest } | undefined;
+
   // Leaders.
+  /** For each follower, the request that this leader has refused because of `intake`. */
+  turnedAway?: Map<NodeId, HeldRequest> | undefined;
   /** While a backup holds back new commands: the number of such backups, and the requests that wait, each with its term. */
   held?: { count: number; readonly requests: HeldRequest[] } | undefined;
   /** What this leader knows about each other member (`nextIndex[]`, `matchIndex[]`). */
@@ -299,8 +306,9 @@ export abstract class ReplicationState {
     return true;
   }
 
-  /** Whether a leader may append commands. False during a leadership transfer, and while too much is uncommitted. */
+  /** Whether a leader may append commands. False during a leadership transfer, and while too much is uncommitted or unsaved. */
   get mayAppend(): boolean {
+    if (this.intake?.appends === false) return false;
     return this.handover === null && this.uncommittedBytes < this.options.uncommittedBytesMax;
   }
 

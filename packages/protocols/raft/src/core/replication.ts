@@ -239,6 +239,11 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
       round,
     });
   }
+  // After a rejection, the leader would send the same entries again at once.
+  if (s.intake?.appends === false && needsCommands(s, request)) {
+    s.deferred = { term: s.term, from, request };
+    return;
+  }
   // The logs conflict, or entries are missing here. Reject the request, with a hint where the logs may agree.
   if (s.log.term(prevLogIndex) !== prevLogTerm) {
     const hintIndex = s.log.latestNotAfter(prevLogIndex, prevLogTerm);
@@ -252,6 +257,20 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   if (isUnconfirmed(s)) s.verified = { term: s.term, index: Math.max(verified, verifiedIndex(s)) };
   s.commitTo(Math.min(leaderCommit, verified));
   accept(verified);
+}
+
+function needsCommands({ log }: ReplicationState, { prevLogIndex, entries }: AppendRequest): boolean {
+  const isNewCommand = ({ index, kind }: Entry): boolean =>
+    index > log.lastIndex && kind === EntryKind.COMMAND;
+  return prevLogIndex > log.lastIndex || entries.some(isNewCommand);
+}
+
+/** Handles the deferred request as if the network had delayed it, so that the leader need not wait for its next heartbeat. */
+export function takeDeferred(s: ReplicationState): void {
+  const { deferred } = s;
+  s.deferred = undefined;
+  if (deferred?.term === s.term && deferred.from === s.leader)
+    onAppendRequest(s, deferred.from, deferred.request);
 }
 
 const verifiedIndex = ({ verified, term }: ReplicationState): number =>
