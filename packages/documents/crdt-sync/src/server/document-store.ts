@@ -11,6 +11,7 @@ import { Turns } from "./turns.ts";
 import { Unsaved } from "./unsaved.ts";
 
 const FOLDER = "crdt-sync";
+const MOVES_AT_ONCE = 16;
 const JOURNAL = { folder: `${FOLDER}/journal`, identity: "crdt-sync" } as const;
 
 /** The last saved state of a document, and the updates since then. */
@@ -109,6 +110,10 @@ export class DocumentStore implements AsyncDisposable {
     return this.#unsaved;
   }
 
+  get journalEnd(): number {
+    return this.#journal.end;
+  }
+
   get journalBytes(): number {
     return this.#journal.end - this.#journal.start;
   }
@@ -197,6 +202,17 @@ export class DocumentStore implements AsyncDisposable {
   async #write(name: string, update: Uint8Array): Promise<void> {
     const position = await this.#journal.append([encodeRecord(name, update)]);
     this.#unsaved.add(name, position, update);
+  }
+
+  /** Appends the unsaved updates of a document again, so that they do not keep the records of other documents. */
+  async move(name: string): Promise<void> {
+    const forget = this.#unsaved.seal(name);
+    const updates = this.#unsaved.updates(name);
+    // A removal waits for the writes that have begun, and then forgets all updates.
+    while (updates.length > 0 && this.#unsaved.has(name))
+      await Promise.all(updates.splice(0, MOVES_AT_ONCE).map((update) => this.append(name, update)));
+    forget(false);
+    await this.#trimJournal();
   }
 
   /** Saves a whole document. `bytes` must include all updates appended before. `keepsPlace`: see `Unsaved.seal`. */

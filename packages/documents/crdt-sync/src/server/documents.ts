@@ -6,6 +6,7 @@ import type { Catalog } from "./catalog.ts";
 import { ChangeReports, type ReportSettings } from "./change-reports.ts";
 import { Deletion } from "./deletion.ts";
 import type { DocumentStore } from "./document-store.ts";
+import { JournalBound } from "./journal-bound.ts";
 import type { JournalLoss } from "./journal-loss.ts";
 import { Loader } from "./loader.ts";
 import { isCompanion, isTombstone, tombstoneOf } from "./names.ts";
@@ -17,8 +18,6 @@ import { type DocumentHooks, SharedDocument } from "./shared-document.ts";
 import { Turns } from "./turns.ts";
 import { Vacancies } from "./vacancies.ts";
 
-/** Beyond this journal size, documents are saved, oldest updates first, so that the journal can be truncated. */
-const JOURNAL_BYTES = 1 << 26;
 const CLOSING_SAVES_MS = 500;
 /** Beyond this number of open documents that are not in use, the oldest are closed before `idleMs` is over. */
 const IDLE_MAX = 1_000;
@@ -64,15 +63,22 @@ export class Documents {
   readonly repairs: Repairs;
   readonly #saverHooks: SaverHooks = {
     isDeleted: (name) => this.isDeleted(name),
+    admit: (bytes) => this.#bound.admit(bytes),
     isReportDue: (name) => this.#reports?.isDue(name) === true,
     failed: (shared, error) => this.#closeFailed(shared, error),
   };
-  #isSavingOldest = false;
+  readonly #bound: JournalBound;
   #isClosed = false;
 
   constructor(host: Host, store: DocumentStore, settings: Settings, reports?: ReportSettings) {
     this.#host = host;
     this.#store = store;
+    this.#bound = new JournalBound({
+      host,
+      store,
+      save: (name) => this.visit(name, (shared) => this.#open.get(name)!.saver.save(shared, false)),
+      isClosed: () => this.#isClosed,
+    });
     this.#settings = settings;
     this.servers = otherServers(host.id, settings.peers);
     this.repairs = new Repairs(host, store, (name) =>
@@ -348,17 +354,7 @@ export class Documents {
     this.catalog.changed(name);
     this.#report(name, false);
     await saver.append(shared, update);
-    if (this.#store.journalBytes > JOURNAL_BYTES) void this.#saveOldest();
-  }
-
-  async #saveOldest(): Promise<void> {
-    const oldest = this.#store.unsaved.oldest?.name;
-    if (oldest === undefined || this.#isClosed || this.#isSavingOldest) return;
-    this.#isSavingOldest = true;
-    await this.visit(oldest, (shared) => this.#open.get(oldest)!.saver.save(shared, false)).catch(
-      (error: unknown) => this.#host.warn?.(`The document ${oldest} could not be saved: ${String(error)}`),
-    );
-    this.#isSavingOldest = false;
+    await this.#bound.written();
   }
 
   /** Closes a document after a failed write. Clients join again, and send the changes that were not stored. */

@@ -11,6 +11,8 @@ export interface SaverHooks {
   isDeleted(name: string): boolean;
   /** Whether `onChange` must still be called for the document, if need be after a restart. */
   isReportDue(name: string): boolean;
+  /** Throws if the journal must not grow by an update of this size. */
+  admit?(bytes: number): void;
   failed(shared: SharedDocument, error: unknown): void;
 }
 
@@ -32,6 +34,7 @@ export class Saver {
   /** Resolves once the update is on disk. */
   async append(shared: SharedDocument, update: Uint8Array): Promise<void> {
     try {
+      this.#hooks.admit?.(update.length);
       if (update.length <= UPDATE_BYTES_MAX) await this.#store.append(shared.name, update);
       else if (!(await this.save(shared)))
         throw new Error("A long update depends on changes that are missing.");

@@ -1,10 +1,13 @@
 import type { Disk } from "@coterie/ports";
+import { JournalFullError } from "../errors.ts";
 import type { Healing } from "./healing-journal.ts";
 import { openRecordJournal, type RecordJournal, type RecordJournalOptions } from "./records.ts";
 
 /** A journal is compacted when it has more than `garbageFactor` times as many records as the state, plus `garbageMin`. */
 const garbageFactor = 4;
 const garbageMin = 1_024;
+/** The same rule holds for bytes, because a few records may be much larger than the others. */
+const garbageBytesMin = 32 * 2 ** 20;
 
 /** The current state, which contains all changes appended so far. */
 export interface JournaledState<Record> {
@@ -62,6 +65,8 @@ class StateJournal<Record> implements CompactingJournal<Record> {
   readonly #latest: Latest<Record>;
   readonly #onFailure: (error: Error) => void;
   #records: number;
+  /** How much the journal has grown during the last compaction, and where that ended. */
+  #compacted: { readonly bytes: number; readonly end: number };
   #lastAppend: Promise<unknown> = Promise.resolve();
   #compaction: Promise<void> | undefined;
   #isClosing = false;
@@ -74,6 +79,7 @@ class StateJournal<Record> implements CompactingJournal<Record> {
   ) {
     this.#journal = journal;
     this.#records = records;
+    this.#compacted = { bytes: 0, end: journal.journal.start };
     this.#latest = latest;
     this.#onFailure = onFailure;
   }
@@ -83,13 +89,19 @@ class StateJournal<Record> implements CompactingJournal<Record> {
     if (changes.length > 0) this.#lastAppend = this.#journal.append(changes);
     const written = this.#lastAppend;
     this.#records += changes.length;
-    if (this.#records >= garbageMin + garbageFactor * state.size)
+    const { bytes, end } = this.#compacted;
+    const isLong = this.#journal.journal.end - end >= garbageBytesMin + garbageFactor * bytes;
+    if (isLong || this.#records >= garbageMin + garbageFactor * state.size)
       this.#compaction ??= this.#compact(state)
-        .catch(this.#onFailure)
+        // On a full disk, the old records stay in use.
+        .catch((error: Error) => (error instanceof JournalFullError ? undefined : this.#onFailure(error)))
         .finally(() => {
           this.#compaction = undefined;
         });
     await written;
+    // Writers must not outrun a compaction.
+    if (this.#journal.journal.end - end >= 2 * (garbageBytesMin + garbageFactor * bytes))
+      await this.#compaction;
   }
 
   /** Appends the state, then removes the records before it. */
@@ -105,6 +117,8 @@ class StateJournal<Record> implements CompactingJournal<Record> {
     if (first === undefined) return;
     this.#journal.trim(first);
     this.#records -= outdated;
+    const { end } = this.#journal.journal;
+    this.#compacted = { bytes: end - first, end };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -19,6 +19,7 @@ export interface StoreState {
 
 /** The journal is compacted when it has this many times the number of needed records, plus `garbageMin`. */
 const garbageFactor = 4;
+const garbageBytesMin = 32 * 2 ** 20;
 const garbageMin = 1_024;
 /** Number of keys in each record of a compacted journal. */
 const chunk = 64;
@@ -32,6 +33,8 @@ export class StoreJournal implements AsyncDisposable {
   readonly state: StoreState = { data: new Map(), prepared: new Map() };
   readonly #host: Host;
   #journal!: RecordJournal<StoreRecord>;
+  /** The position at which the journal is compacted, however few its records are. */
+  #compactAt: number | undefined;
   #records = 0;
   #endScrub: Cancel | undefined;
 
@@ -81,12 +84,20 @@ export class StoreJournal implements AsyncDisposable {
     const { data, prepared } = this.state;
     const written = this.#append([{ kind }]);
     const needed = data.size / chunk + prepared.size;
-    if (this.#records > garbageMin + garbageFactor * needed) {
+    const { journal } = this.#journal;
+    if (
+      this.#records > garbageMin + garbageFactor * needed ||
+      journal.end > (this.#compactAt ?? journal.start + garbageBytesMin)
+    ) {
+      this.#compactAt = Number.POSITIVE_INFINITY;
       const snapshot = [...this.#snapshot()];
       // Large values take more records, which are no garbage.
       this.#records = needed;
       this.#append(snapshot).then(
-        (position) => this.#journal.trim(position),
+        (position) => {
+          this.#compactAt = journal.end + garbageBytesMin + garbageFactor * (journal.end - position);
+          this.#journal.trim(position);
+        },
         // The disk is full. The old journal stays in use.
         () => {},
       );
