@@ -52,11 +52,15 @@ export async function openOnDisk(
     } else host.warn?.(`${reason} ${text}`);
     return { applied };
   };
+  const waitsForRoom = host.health !== undefined && replica.canClear;
   let found = logStart;
   let damage: Error | undefined;
   try {
     found = (await replica.open()) ?? logStart;
   } catch (error) {
+    // A new state needs room for its first files.
+    if (waitsForRoom && isDiskFull(error) && journal.marked === null)
+      return { applied: recovered.snapshot, unusable: error as Error };
     if (!isDamage(error) || !replica.canClear) throw error;
     damage = error as Error;
   }
@@ -79,7 +83,7 @@ export async function openOnDisk(
       // Without damage, the state was in memory until now, or a crash has interrupted a restore.
       return damage ? rebuilt(applied, reason, "snapshot") : { applied };
     } catch (error) {
-      if (host.health && isDiskFull(error)) return { applied: recovered.snapshot, unusable: error as Error };
+      if (waitsForRoom && isDiskFull(error)) return { applied: recovered.snapshot, unusable: error as Error };
       if (!isDamage(error)) throw error;
       damage ??= error as Error;
     }

@@ -6,6 +6,7 @@ import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
 import { queuesMethods } from "@coterie/queue/remote";
 import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
+import { diskRoomOf } from "@coterie/storage";
 import { storeMethods } from "@coterie/store/remote";
 import { type Scheduler, tasksMethods } from "@coterie/tasks/remote";
 import type { WebSocketServer } from "ws";
@@ -16,6 +17,7 @@ import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
 import type { ClientView, Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
+import { problemsOf } from "../node/problems.ts";
 import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { HttpApi } from "./http-api.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
@@ -160,7 +162,7 @@ export class NodeGateway implements Disposable {
     const { gateway } = this;
     gateway.closed.throwIfAborted();
     if (this.#refusal) throw this.#refusal;
-    if (this.#isCutOff) throw this.#cutOff();
+    if (this.#isCutOff || this.#lacksRoom) throw this.#cutOff();
     if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
     const access = await this.#parts.tokens.accessOf(hash);
     await this.#demandCaughtUp();
@@ -219,7 +221,15 @@ export class NodeGateway implements Disposable {
     this.#gateway?.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
   }
 
+  /** Whether this node's disk is full, and another node can serve its clients. */
+  get #lacksRoom(): boolean {
+    const { host, membership } = this.#parts.cluster;
+    if (!diskRoomOf(host)?.isFull) return false;
+    return membership.alive().some(({ id, metadata }) => id !== host.id && problemsOf(metadata).length === 0);
+  }
+
   #cutOff(): Error {
+    if (this.#lacksRoom) return new StoppedError(`The disk of node ${this.gateway.host.id} is full.`);
     return new StoppedError(`Node ${this.gateway.host.id} cannot reach a majority of the voters.`);
   }
 
@@ -237,7 +247,8 @@ export class NodeGateway implements Disposable {
         // An overloaded node has its majority, and other nodes are no better off.
         (error) => !(error instanceof BusyError),
       );
-      if (this.#isCutOff) this.gateway.dismiss(this.#cutOff(), (carrier) => this.#remote.has(carrier));
+      if (this.#isCutOff || this.#lacksRoom)
+        this.gateway.dismiss(this.#cutOff(), (carrier) => this.#remote.has(carrier));
       this.#cancelCheck = undefined;
       this.#checkLater();
     });

@@ -2,9 +2,18 @@ import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
-import { errorText, folderOwner, StoppedError, sleep, systemClock, type Wait } from "@coterie/host";
+import {
+  emitWarning,
+  errorText,
+  folderOwner,
+  StoppedError,
+  sleep,
+  systemClock,
+  type Wait,
+} from "@coterie/host";
 import type { Carrier, Link } from "@coterie/service-kit/remote";
 import { FolderInUseError } from "@coterie/storage";
+import { isDiskFull } from "@coterie/storage/errors";
 import { createLink } from "../client/client-host.ts";
 import { openClient } from "../client/connect.ts";
 import type { LocalNode } from "../client/node-view.ts";
@@ -34,7 +43,24 @@ const isInUse = (error: unknown): boolean =>
 const clientId = (name: string): string => `${localAccess.name}.${name}`;
 const pauseAfter = (waitedMs: number): number => Math.min(retryMs.max, retryMs.min + waitedMs / 20);
 
+/** Waits while the disk has no room for the start. */
 async function startNode(options: ClusterOptions, directory: string, mode: NodeMode): Promise<OwnNode> {
+  const clock = systemClock();
+  for (let isFirst = true; ; isFirst = false) {
+    const began = clock.now();
+    try {
+      return await tryStart(options, directory, mode);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      const text = `The disk of ${directory} is full. The node starts once there is room: ${errorText(error)}`;
+      if (isFirst) emitWarning(text, "CoterieWarning");
+      // An attempt that restores a backup is expensive.
+      await sleep(clock, 1_000 + 2 * (clock.now() - began), options.signal);
+    }
+  }
+}
+
+async function tryStart(options: ClusterOptions, directory: string, mode: NodeMode): Promise<OwnNode> {
   if (options.thread) return startThread(options, directory, mode);
   const handle = await openNode(options, mode);
   if (!options.inMemory && !options.exclusive) handle.gateway.share(noteNode(directory, handle));

@@ -1,5 +1,11 @@
 import { type Health, type Host, type NodeId, reportRepair } from "@coterie/host";
-import { type AtomicFile, type MirroredFile, openAtomicFile, openMirroredFile } from "@coterie/storage";
+import {
+  type AtomicFile,
+  diskRoomOf,
+  type MirroredFile,
+  openAtomicFile,
+  openMirroredFile,
+} from "@coterie/storage";
 import type { AfterReplay } from "../backup/replay.ts";
 import type { Charter } from "../core/founding.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
@@ -47,7 +53,8 @@ export class Origin {
 
   /** Throws the disk's errors. */
   static async open(host: Host): Promise<Origin> {
-    const { id, disk, random, health } = host;
+    const { id, random, health } = host;
+    const disk = diskRoomOf(host)?.patient(host.disk, host.failed) ?? host.disk;
     const file = await openMirroredFile<Stored>(disk, "cluster/origin", reportRepair(id, health));
     const votersFile = await openAtomicFile(disk, votersPath, {
       discardsDamage: file.value?.firstVoters !== undefined,
