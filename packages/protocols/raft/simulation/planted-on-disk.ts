@@ -28,7 +28,7 @@ export const onDisk: readonly PlantedBug[] = [
     "cut-before-sync",
     "compacts the log before the state machine has synced its state",
     "../../../foundation/log-engine/src/snapshots/policy.ts",
-    { find: "!(await replica.trySync()) || ", replace: "" },
+    { find: "!(await replica.trySync())", replace: "false" },
     40,
     suite,
   ),

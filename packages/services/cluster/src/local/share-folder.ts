@@ -53,7 +53,7 @@ async function startNode(options: ClusterOptions, directory: string, mode: NodeM
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       const text = `The disk of ${directory} is full. The node starts once there is room: ${errorText(error)}`;
-      if (isFirst) emitWarning(text, "CoterieWarning");
+      if (isFirst) emitWarning(text);
       // An attempt that restores a backup is expensive.
       await sleep(clock, 1_000 + 2 * (clock.now() - began), options.signal);
     }

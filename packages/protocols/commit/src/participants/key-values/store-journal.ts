@@ -19,8 +19,8 @@ export interface StoreState {
 
 /** The journal is compacted when it has this many times the number of needed records, plus `garbageMin`. */
 const garbageFactor = 4;
-const garbageBytesMin = 32 * 2 ** 20;
 const garbageMin = 1_024;
+const garbageBytesMin = 32 * 2 ** 20;
 /** Number of keys in each record of a compacted journal. */
 const chunk = 64;
 /** A record of a compacted journal has fewer keys if they would exceed this length, because it must fit into a segment. */
