@@ -2,6 +2,7 @@ import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/crdt-sync.suite.ts";
 import "./damage.simulation.cases.ts";
+import "./journal-bound.cases.ts";
 import "./documents.simulation.cases.ts";
 import "./history.simulation.cases.ts";
 import "./operations-faults.simulation.cases.ts";

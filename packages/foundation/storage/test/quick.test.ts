@@ -6,6 +6,7 @@ import "./compacting-journal.cases.ts";
 import "./compacting-journal.model.cases.ts";
 import "./concurrent-writes.cases.ts";
 import "./disk.contract.cases.ts";
+import "./disk-room.cases.ts";
 import "./files.model.cases.ts";
 import "./full-disk.cases.ts";
 import "./healing-journal.cases.ts";

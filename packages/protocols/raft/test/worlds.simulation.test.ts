@@ -13,6 +13,7 @@ import "./leaders.simulation.cases.ts";
 import "./member.simulation.cases.ts";
 import "./new-disk.simulation.cases.ts";
 import "./old-nodes.simulation.cases.ts";
+import "./back-pressure.simulation.cases.ts";
 import "./conversion.simulation.cases.ts";
 import "./file-transfer.simulation.cases.ts";
 import "./on-disk.simulation.cases.ts";

@@ -244,6 +244,34 @@ test("a destroyed group stays deleted after a restart, and may be created again"
   );
 });
 
+test("writers are held back while a compaction is slow, and it reads no dead records", async (t) => {
+  const room = await Room.open();
+  const { disk } = room.host;
+  const [open, slow] = [disk.open.bind(disk), Promise.withResolvers<void>()];
+  let readBytes = 0;
+  disk.open = async (path, how) => {
+    const file = await open(path, how);
+    const read = file.read.bind(file);
+    file.read = async (position, length) => {
+      if (position > 0) await slow.promise;
+      if (position > 0) readBytes += length;
+      return read(position, length);
+    };
+    return file;
+  };
+  await room.openShare("idle");
+  await room.openShare("busy");
+  await room.append("idle", "kept");
+  const busy = room.share("busy");
+  const write = async () => busy.trim(await room.append("busy", "x".repeat(1_500)));
+  for (let i = 0; i < 200 && !busy.isCrowded; i++) await write();
+  t.true(room.journal.metrics().keptBytes < options.bytesMax + 3 * options.segmentBytes);
+  slow.resolve();
+  while (busy.isCrowded) await new Promise(setImmediate);
+  t.true(room.journal.metrics().keptBytes < options.bytesMax);
+  t.true(readBytes > 0 && readBytes <= options.segmentBytes);
+});
+
 test("a group opens with more records than a function can take as arguments", (t) => {
   const part = new Part("g");
   for (let sequence = 1; sequence <= 600_000; sequence++) part.found({ sequence, reopened: 0 }, 8 * sequence);
