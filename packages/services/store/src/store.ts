@@ -73,7 +73,10 @@ export interface Store extends AsyncDisposable {
   get(key: Data, options?: GetOptions): Promise<Entry | null>;
   /** Sets a key. Resolves with the new revision. Throws `LeaseLostError`, `StoreLimitError`. */
   put(key: Data, value: Data, options?: PutOptions & Wait): Promise<number>;
-  /** Deletes keys. Resolves with the number of deleted keys. Throws `StoreLimitError`. */
+  /**
+   * Deletes keys. Resolves with the number of deleted keys. A range that is too large for one transaction is deleted in several.
+   * Use `txn` to delete all keys or none.
+   */
   delete(keys: Keys, options?: Wait): Promise<number>;
   /** Reads one page of a range. Throws `CompactedError`, `FutureRevisionError`. */
   range(keys: Keys, options?: RangeOptions): Promise<Page>;

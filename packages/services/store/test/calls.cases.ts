@@ -86,6 +86,15 @@ test("a call beyond a limit of the state fails with an error that names the limi
   });
 });
 
+test("delete() divides a range that is too large for one transaction", async (t) => {
+  const { store, until } = laggingStores({ limits: { changesMax: 2 } });
+  for (const key of ["a", "b/1", "b/2", "b/3", "b/4", "b/5", "c"])
+    await until(store.put(key, "x".repeat(400_000)));
+  await t.throwsAsync(until(store.txn({ do: [{ delete: { prefix: "b/" } }] })), { code: "STORE_LIMIT" });
+  t.is(await until(store.delete({ prefix: "b/" }, { timeoutMs: 60_000 })), 5);
+  t.is(await until(store.delete({})), 2);
+});
+
 test("each call passes its signal, its timeout and its consistency to the log", async (t) => {
   for (const shards of [undefined, 2]) {
     const { store, until, logs } = laggingStores({ shards });

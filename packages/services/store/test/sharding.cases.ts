@@ -230,12 +230,18 @@ test("a transaction moves its keys to the first shard that can get them, or fail
     ]) {
       const { store, until } = await split({ limits });
       for (const keys of [low, high]) await until(putAll(store, [...keys], value));
-      const ending = await until(store.delete({}).catch(({ name }) => name));
+      const ending = await until(
+        store.txn({ do: [{ delete: {} }] }).then(
+          ({ results }) => results[0],
+          ({ name }) => name,
+        ),
+      );
       t.is(ending, owner === undefined ? "StoreLimitError" : 5);
       t.is(
         store.base.all.findIndex(({ owned }) => owned.has(allKeys)),
         owner ?? -1,
       );
+      t.is(await until(store.delete({})), owner === undefined ? 6 : 0, "delete() works in parts");
     }
   for (const [options, value, message] of [
     [{ commandBytesMax: 1_000 }, "x".repeat(600), /too many to migrate/],

@@ -31,6 +31,7 @@ import {
 } from "../transaction.ts";
 import type { Base, Written } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
+import { deleteInParts, exceedsLimit } from "./delete-in-parts.ts";
 import { LeaseKeeper } from "./lease.ts";
 import { Watcher } from "./watch.ts";
 
@@ -86,9 +87,14 @@ export class StoreNode implements Store {
     return revision;
   }
 
-  async delete(keys: Keys, wait?: Wait): Promise<number> {
-    const { results } = await this.txn({ do: [{ delete: keys }] }, given("delete", wait));
-    return results[0]!;
+  async delete(keys: Keys, options?: Wait): Promise<number> {
+    const wait = given("delete", options);
+    try {
+      return (await this.txn({ do: [{ delete: keys }] }, wait)).results[0]!;
+    } catch (error) {
+      if (!exceedsLimit(error)) throw error;
+      return deleteInParts(this.base, this.#host.clock, rangeOf(keys), wait);
+    }
   }
 
   async range(keys: Keys, options?: RangeOptions): Promise<Page> {
