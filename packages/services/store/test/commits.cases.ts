@@ -58,27 +58,28 @@ test("a crash loses only the last few batches, and closing loses only a transact
   }
 });
 
-test.serial("a thread keeps the write-ahead log short, except while a snapshot is being read", async (t) => {
-  const { get } = SqliteFile.prototype;
-  SqliteFile.prototype.get = function (sql, ...values) {
-    if (sql.includes("wal_checkpoint")) t.fail("The main thread has done a checkpoint.");
-    return get.call(this, sql, ...values);
-  };
-  t.teardown(() => Object.assign(SqliteFile.prototype, { get }));
-  const machine = await opened(t);
-  const megabytes = () => statSync(`${machine.path}-wal`).size / 2 ** 20;
-  await fill(machine, 0, 42);
-  t.true(megabytes() < 12, `${megabytes()}`);
-  const snapshot = machine.snapshot();
-  await fill(machine, 42, 82);
-  t.true(megabytes() > 18, `${megabytes()}`);
-  const copy = new Machine();
-  await copy.restore(snapshot);
-  t.is(copy.state.keyspace.size, 42);
-  await fill(machine, 82, 112);
-  t.true(megabytes() < 12, `${megabytes()}`);
-  await machine.close();
-});
+test.serial(
+  "a thread keeps the write-ahead log short, also while a snapshot waits for its receiver",
+  async (t) => {
+    const { get } = SqliteFile.prototype;
+    SqliteFile.prototype.get = function (sql, ...values) {
+      if (sql.includes("wal_checkpoint")) t.fail("The main thread has done a checkpoint.");
+      return get.call(this, sql, ...values);
+    };
+    t.teardown(() => Object.assign(SqliteFile.prototype, { get }));
+    const machine = await opened(t);
+    const megabytes = () => statSync(`${machine.path}-wal`).size / 2 ** 20;
+    await fill(machine, 0, 42);
+    t.true(megabytes() < 12, `${megabytes()}`);
+    const snapshot = machine.snapshot();
+    await fill(machine, 42, 142);
+    t.true(megabytes() < 12, `${megabytes()}`);
+    const copy = new Machine();
+    await copy.restore(snapshot);
+    t.is(copy.state.keyspace.size, 42);
+    await machine.close();
+  },
+);
 
 test("a write-ahead log that was deleted is noticed before a checkpoint", async (t) => {
   const machine = await opened(t);

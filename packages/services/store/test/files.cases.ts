@@ -275,13 +275,15 @@ test("a changed header or schema is damage, although SQLite has no code for it",
   }
 });
 
-test("a full disk is no damage", async (t) => {
+test("a full disk is reported as such, and not as corruption", async (t) => {
   const file = await SqliteFile.open(join(await folderFor(t), "state"), fileErrors);
+  const reported = [];
+  file.onDamage = ({ code }) => reported.push(code);
   file.exec("CREATE TABLE rows (value BLOB); PRAGMA max_page_count = 3");
   t.throws(() => file.run("INSERT INTO rows VALUES (?)", new Uint8Array(99_000)), {
     message: /disk is full/,
   });
-  t.false(file.isDamaged);
+  t.deepEqual(reported, ["DISK_FULL"]);
   // SQLite may have rolled back the transaction, so the file must not be used any further.
   t.throws(() => file.all("SELECT * FROM rows"), { code: "DISK_FULL", message: /Free some space/ });
   file.close();

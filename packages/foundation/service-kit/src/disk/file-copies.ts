@@ -16,7 +16,7 @@ export class FileCopies {
   readonly #file: SqliteFile;
   /** Stays open as long as the connection, because closing any descriptor of a file releases the process's POSIX locks on it. */
   #descriptor: StateReader | undefined;
-  #running = 0;
+  #readers: readonly SqliteFile[] = [];
 
   constructor(file: SqliteFile) {
     this.#file = file;
@@ -39,7 +39,7 @@ export class FileCopies {
     file.demandInPlace();
     this.#descriptor ??= SqliteFile.diskOf(file).openReader(file.path);
     const reader = file.reader();
-    this.#running++;
+    this.#readers = [...this.#readers.filter(({ isOpen }) => isOpen), reader];
     return this.#read(this.#descriptor, reader, bytes);
   }
 
@@ -57,15 +57,14 @@ export class FileCopies {
       }
     } finally {
       reader.close();
-      this.#running--;
       this.release();
     }
   }
 
   /** Called after the connection was closed. Copies that are being read continue. */
   release(): void {
-    if (this.#descriptor === undefined || this.#running > 0 || this.#file.isOpen) return;
-    this.#descriptor.close();
+    if (this.#file.isOpen || this.#readers.some(({ isOpen }) => isOpen)) return;
+    this.#descriptor?.close();
     this.#descriptor = undefined;
   }
 }

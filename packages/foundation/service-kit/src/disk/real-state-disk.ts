@@ -1,4 +1,4 @@
-import { closeSync, constants, fsync, openSync, read, readSync, statSync } from "node:fs";
+import { close, closeSync, constants, fsync, openSync, read, readSync, renameSync, statSync } from "node:fs";
 import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -20,6 +20,7 @@ export const realStateDisk: StateDisk = {
   openWriter,
   createFolder,
   rename: (from, to) => rename(from, to),
+  renameNow,
   remove: (path) => rm(path, { force: true }),
   // Windows syncs only files that are open for writing.
   syncFile: (path) => sync(path, "r+"),
@@ -63,6 +64,19 @@ function openReader(path: string): StateReader {
     readNow: (position, into) => readSync(fd, into, 0, into.length, position),
     close: () => closeSync(fd),
   };
+}
+
+/** The system frees a replaced file's blocks when its last descriptor closes, which takes long. Windows cannot replace an open file. */
+function renameNow(from: string, to: string): void {
+  if (process.platform === "win32") return renameSync(from, to);
+  const replaced = openSync(to, "r");
+  try {
+    renameSync(from, to);
+  } catch (error) {
+    closeSync(replaced);
+    throw error;
+  }
+  close(replaced, () => {});
 }
 
 async function createFolder(path: string): Promise<void> {

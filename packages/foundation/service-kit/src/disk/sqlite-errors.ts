@@ -59,7 +59,7 @@ export function diskErrorOf(cause: SqliteError, path: string): DiskError {
   const code = (cause.errcode ?? 0) & 0xff;
   if (code === fullCode)
     return new DiskFullError(
-      `The disk is full, so ${path} cannot grow. No acknowledged write is lost. Free some space, and start the node again.`,
+      `The disk is full, so ${path} cannot grow. No acknowledged write is lost. Free some space.`,
       { cause },
     );
   const advice = accessCodes.includes(code)

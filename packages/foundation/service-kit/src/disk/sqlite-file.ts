@@ -1,4 +1,6 @@
+import { dirname } from "node:path";
 import { type StateDatabase, type StateDisk, type StateStatement, StoppedError } from "@coterie/host";
+import { DiskFullError } from "@coterie/storage/errors";
 import { realStateDisk } from "./real-state-disk.ts";
 import { diskErrorOf, keepsTransaction, provesDamage, type SqliteError } from "./sqlite-errors.ts";
 
@@ -48,9 +50,11 @@ export class SqliteFile {
   readonly path: string;
   readonly #disk: StateDisk;
   readonly #errors: FileErrors;
-  readonly #database: StateDatabase;
+  #database: StateDatabase;
   readonly #statements: Map<string, StateStatement> = new Map();
-  readonly #identity: unknown;
+  #identity: unknown;
+  readonly #readers: Set<SqliteFile> = new Set();
+  #onClose: (() => void) | undefined;
   #failure: Error | undefined;
   #isClosed = false;
   /** Called once, at the first damage. */
@@ -62,6 +66,36 @@ export class SqliteFile {
 
   static diskOf(file: SqliteFile): StateDisk {
     return file.#disk;
+  }
+
+  /** The open connections from `reader`, the oldest first. */
+  static readersOf(file: SqliteFile): ReadonlySet<SqliteFile> {
+    return file.#readers;
+  }
+
+  /** Closes the connection, lets `replace` put a file with the same rows in its place, and connects again with `setup`. */
+  static reconnect(file: SqliteFile, replace: () => void, setup: string): void {
+    file.demandUsable();
+    file.demandInPlace();
+    file.#statements.clear();
+    file.close();
+    try {
+      replace();
+    } finally {
+      file.#connectAgain(setup);
+    }
+  }
+
+  #connectAgain(setup: string): void {
+    try {
+      this.#database = connect(this.#disk, this.path, this.#errors);
+      this.#isClosed = false;
+      this.#identity = this.#disk.stat(this.path)?.identity;
+      this.exec(setup);
+    } catch (error) {
+      this.#failure ??= error as Error;
+      throw error;
+    }
   }
 
   private constructor(disk: StateDisk, path: string, errors: FileErrors) {
@@ -84,6 +118,8 @@ export class SqliteFile {
       reader.close();
       throw error;
     }
+    this.#readers.add(reader);
+    reader.#onClose = () => this.#readers.delete(reader);
     return reader;
   }
 
@@ -148,6 +184,11 @@ export class SqliteFile {
     if (provesDamage(error, this.#disk, this.path))
       return this.damaged(`SQLite reports "${error.message}"`, error);
     const failure = diskErrorOf(error, this.path);
+    // The log then opens the file again, as in a repair.
+    if (failure instanceof DiskFullError) {
+      damages.add(failure);
+      return this.#report(failure);
+    }
     // Further statements would see and store a wrong state.
     if (!keepsTransaction(error)) this.#failure = failure;
     return failure;
@@ -192,8 +233,19 @@ export class SqliteFile {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#onClose?.();
     this.#database.close();
   }
+}
+
+/** A longer write-ahead log is moved into its file. */
+export function logBytesMaxOf(disk: StateDisk): number {
+  return disk.checkpointBytes ?? 8 * 2 ** 20;
+}
+
+/** The free space of a file's disk. Infinite if the disk cannot tell. */
+export async function freeBytesAt(file: SqliteFile): Promise<number> {
+  return (await SqliteFile.diskOf(file).usage?.(dirname(file.path)))?.freeBytes ?? Number.POSITIVE_INFINITY;
 }
 
 function connect(disk: StateDisk, path: string, errors: FileErrors): StateDatabase {

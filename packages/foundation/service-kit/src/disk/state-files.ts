@@ -1,17 +1,21 @@
 import { dirname } from "node:path";
 import type { StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
-import type { FileTransfer, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import type { FileTransfer, FullDiskSteps, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { syncedCheckpoints } from "./checkpoint-thread.ts";
 import { FileCopies, rewrite, writeCopy } from "./file-copies.ts";
+import { shrinkable, unjournaled } from "./file-rebuild.ts";
 import { LazyCommits, type OpenState } from "./lazy-commits.ts";
 import { realStateDisk } from "./real-state-disk.ts";
+import { Shrinker, type ShrinkerHost } from "./shrinker.ts";
+import { Spools } from "./spools.ts";
 import { type FileErrors, SqliteFile } from "./sqlite-file.ts";
 
 /** The endings of the files that belong to one database. */
 const fileEndings = ["", "-wal", "-shm"] as const;
 /** 16 MiB. The pages of a transaction fit into this cache, so that SQLite writes each of them once. */
 const cacheSize = "PRAGMA cache_size = -16384";
+const setup = `PRAGMA journal_mode = WAL; ${syncedCheckpoints}; ${cacheSize}; PRAGMA temp_store = MEMORY; BEGIN`;
 
 /** How a service lays out its state in an SQLite file. */
 export interface StateFormat<Opened extends OpenState> {
@@ -54,8 +58,21 @@ export class StateFiles<Opened extends OpenState> {
   /** Created on first use, because a service may also commit each batch itself. */
   #commits: LazyCommits | undefined;
   #damaged: (error: Error) => void = () => {};
+  readonly #host: ShrinkerHost | undefined;
+  #shrinker: Shrinker | undefined;
+  /** How often a rebuilt file has replaced the file. */
+  #rebuilds = 0;
+  readonly #spools: Spools;
 
-  constructor(path: string, format: StateFormat<Opened>, disk: StateDisk = realStateDisk) {
+  /** With `host`, the file gives its unused space back in the background. That requires `applying` and `store`. */
+  constructor(
+    path: string,
+    format: StateFormat<Opened>,
+    disk: StateDisk = realStateDisk,
+    host?: ShrinkerHost,
+  ) {
+    this.#host = host;
+    this.#spools = new Spools(disk, path);
     this.disk = disk;
     this.path = path;
     this.#format = format;
@@ -63,6 +80,18 @@ export class StateFiles<Opened extends OpenState> {
     this.#readyPath = `${path}.ready`;
     this.#oldPath = `${path}.old`;
     this.#leavingPath = `${path}.leaving`;
+  }
+
+  /**
+   * Commits, and calls `write`, which must open one reader of the file. A receiver that uses `for await` may take any time, and the
+   * write-ahead log stays bounded.
+   */
+  static snapshotOf<Opened extends OpenState>(
+    files: StateFiles<Opened>,
+    write: () => Iterable<Uint8Array>,
+  ): Iterable<Uint8Array> & AsyncIterable<Uint8Array> {
+    files.commit();
+    return files.#spools.add(files.#opened!.file, write());
   }
 
   /** The state that was opened last. `restore` and `clear` replace it. */
@@ -74,14 +103,16 @@ export class StateFiles<Opened extends OpenState> {
     this.#damaged = damaged;
     await this.disk.createFolder(dirname(this.path));
     if (this.disk.stat(this.#readyPath)) await this.#useReady();
-    // An interrupted restore or migration may have left this file behind. It had no effect.
+    // An interrupted restore, rebuild or migration may have left this file behind. It had no effect.
     await this.#removeFiles(this.#newPath);
+    await this.#spools.removeLeftovers();
     const log = `${this.path}-wal`;
     const hasCrashed = this.disk.stat(log) !== undefined;
     const opened = await this.#openFile();
     // The last process may have stopped at a failed sync. SQLite ignores all commits behind a gap in its log.
     if (hasCrashed && this.disk.stat(log)) await rewrite(this.disk, log);
     await this.#syncFolder();
+    this.#startShrinker();
     return opened;
   }
 
@@ -100,11 +131,40 @@ export class StateFiles<Opened extends OpenState> {
     file.onDamage = (error) => this.#damaged(error);
     this.#copies = new FileCopies(file);
     this.#commits = undefined;
+    this.#shrinker = undefined;
     return this.#opened;
   }
 
+  #startShrinker(): void {
+    this.#shrinker ??=
+      this.#host &&
+      new Shrinker({
+        host: this.#host,
+        state: this.#opened!,
+        commits: this.#lazy,
+        errors: this.#format.errors,
+        newPath: this.#newPath,
+        useRebuilt: () => this.#useRebuilt(),
+      });
+  }
+
+  #useRebuilt(): void {
+    const { file } = this.#opened!;
+    const replace = (): void => {
+      this.#rebuilds++;
+      this.#copies!.release();
+      this.disk.renameNow!(this.#newPath, this.path);
+    };
+    try {
+      // The query creates the write-ahead log.
+      SqliteFile.reconnect(file, replace, `${setup}; SELECT 1 FROM sqlite_schema LIMIT 1`);
+    } finally {
+      this.#lazy.connected();
+    }
+  }
+
   #begin(file: SqliteFile, isNew: boolean): Opened {
-    file.exec(`PRAGMA journal_mode = WAL; ${syncedCheckpoints}; ${cacheSize}; BEGIN`);
+    file.exec(isNew ? `${shrinkable}; ${setup}` : setup);
     return this.#format.open(file, isNew);
   }
 
@@ -126,8 +186,7 @@ export class StateFiles<Opened extends OpenState> {
     await this.#removeFiles(this.#newPath);
     const file = await SqliteFile.open(this.#newPath, this.#format.errors, this.disk);
     try {
-      // After a crash or an error, the file is deleted. So it needs no journal, and its pages are written only once.
-      file.exec(`PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; ${cacheSize}; BEGIN`);
+      file.exec(`${unjournaled}; ${shrinkable}; ${cacheSize}; BEGIN`);
       const made = this.#format.open(file, true);
       made.store(await fill(made));
       file.exec("COMMIT; PRAGMA journal_mode = WAL");
@@ -145,7 +204,10 @@ export class StateFiles<Opened extends OpenState> {
     this.#copies?.release();
     await this.disk.rename(this.#newPath, this.#readyPath);
     await this.#useReady();
-    return this.#openFile();
+    return this.#openFile().then((opened) => {
+      this.#startShrinker();
+      return opened;
+    });
   }
 
   async #useReady(): Promise<void> {
@@ -166,6 +228,8 @@ export class StateFiles<Opened extends OpenState> {
 
   /** The value for `OnDiskStateMachine.store`. Commits only once enough has changed, and does checkpoints in another thread. */
   store(changes: ReplicaChanges): void | Promise<void> {
+    this.#startShrinker();
+    this.#shrinker?.stored();
     return this.#lazy.store(changes);
   }
 
@@ -180,12 +244,13 @@ export class StateFiles<Opened extends OpenState> {
   }
 
   get #lazy(): LazyCommits {
-    this.#commits ??= new LazyCommits(this.#opened!);
+    this.#commits ??= new LazyCommits(this.#opened!, this.#spools);
     return this.#commits;
   }
 
   async sync(): Promise<void> {
     const { file } = this.#opened!;
+    const rebuilds = this.#rebuilds;
     if (file.isOpen) {
       file.demandInPlace();
       this.commit();
@@ -194,14 +259,15 @@ export class StateFiles<Opened extends OpenState> {
       await this.disk.syncFile(`${this.path}-wal`);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-      // A restore may have replaced the file in the meantime. The new file is already durable.
-      if (file.isOpen)
+      // A restore or a rebuild may have replaced the file in the meantime. The new file is already durable.
+      if (file.isOpen && rebuilds === this.#rebuilds)
         throw file.damaged("its write-ahead log was deleted while the node was running", error);
     }
   }
 
   /** Lets `fill` write a new file, which then replaces the state durably. `fill` may call `store` to commit its work in parts. */
   async restore(fill: (into: Opened) => Promise<unknown>, records: ReplicaRecords): Promise<Opened> {
+    await this.#shrinker?.stop();
     await this.#writeNew((into) => fill(into).then(() => records));
     return this.#useNew();
   }
@@ -213,9 +279,12 @@ export class StateFiles<Opened extends OpenState> {
       copy: () => {
         this.commit();
         steps.flush?.(this.#opened!);
-        return this.#copies!.begin();
+        const chunks = this.#copies!.begin();
+        if (chunks) this.#commits?.checkpointed();
+        return chunks && this.#spools.add(this.#opened!.file, chunks);
       },
       install: async (chunks, signal) => {
+        await this.#shrinker?.stop();
         await this.#removeFiles(this.#newPath);
         try {
           await writeCopy(this.disk, this.#newPath, chunks);
@@ -226,6 +295,25 @@ export class StateFiles<Opened extends OpenState> {
         }
         await this.disk.syncFile(this.#newPath);
         return steps.installed(await this.#useNew());
+      },
+    };
+  }
+
+  /** The value for `OnDiskStateMachine.fullDisk`. `reopened` returns the file's records. */
+  static fullDiskOf<Opened extends OpenState>(
+    files: StateFiles<Opened>,
+    reopened: (opened: Opened) => ReplicaRecords,
+  ): FullDiskSteps {
+    return {
+      bytes: () =>
+        fileEndings.reduce((sum, ending) => sum + (files.disk.stat(files.path + ending)?.size ?? 0), 0),
+      reopen: async () => {
+        await StateFiles.closeAll(files);
+        return reopened(await files.open(files.#damaged));
+      },
+      discard: async () => {
+        await StateFiles.closeAll(files);
+        await files.#remove();
       },
     };
   }
@@ -244,7 +332,7 @@ export class StateFiles<Opened extends OpenState> {
 
   /** Replaces the state with an empty one. */
   async clear(): Promise<Opened> {
-    this.close();
+    await StateFiles.closeAll(this);
     await this.#removeFiles(this.#oldPath);
     for (const ending of fileEndings)
       if (this.disk.stat(this.path + ending))
@@ -255,8 +343,18 @@ export class StateFiles<Opened extends OpenState> {
     return opened;
   }
 
+  /** Like `close`, but also waits for the work in the background, and removes the spools. */
+  static async closeAll<Opened extends OpenState>(files: StateFiles<Opened>): Promise<void> {
+    const shrinking = files.#shrinker?.stop();
+    if (shrinking) await shrinking;
+    const spooling = files.#spools.close();
+    if (spooling) await spooling;
+    files.close();
+  }
+
   /** Discards commands that were applied after the last `store`, and then also the batches of their transaction. */
   close(): void {
+    void this.#shrinker?.stop();
     try {
       this.commit();
     } catch {

@@ -1,7 +1,8 @@
-import type { StateDisk } from "@coterie/host";
+import type { Host, StateDisk } from "@coterie/host";
 import { SqliteFile, StateFiles } from "@coterie/service-kit/disk";
 import type {
   FileTransfer,
+  FullDiskSteps,
   LogPosition,
   OnDiskStateMachine,
   ReplicaChanges,
@@ -19,12 +20,18 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   readonly isOnDisk = true as const;
   readonly path: string;
   readonly fileTransfer: FileTransfer;
+  readonly fullDisk: FullDiskSteps;
   readonly #files: StateFiles<StateFile>;
   readonly #sizes: CacheSizes;
   /** The command that `prepareApply` has begun. */
   #begun: { readonly steps: Steps<Result>; result?: Result } | undefined;
 
-  constructor(path: string, sizes: CacheSizes = cacheSizes, disk?: StateDisk) {
+  constructor(
+    path: string,
+    sizes: CacheSizes = cacheSizes,
+    disk?: StateDisk,
+    host?: Pick<Host, "clock" | "warn">,
+  ) {
     super();
     this.path = path;
     this.#sizes = sizes;
@@ -35,7 +42,9 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
         open: (file, isNew) => new StateFile(file, isNew, sizes),
       },
       disk,
+      host,
     );
+    this.fullDisk = StateFiles.fullDiskOf(this.#files, (opened) => this.#use(opened));
     this.fileTransfer = this.#files.transfer({
       format: `queues ${format}`,
       verify: (opened) => opened.verify(),
@@ -83,7 +92,7 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   }
 
   store(changes: ReplicaChanges): void | Promise<void> {
-    const opened = this.#files.opened!;
+    const opened = this.#files.applying();
     opened.collections.sweep();
     if (!opened.collections.isCrowded) return this.#files.store(changes);
     return tidy(opened).then(() => this.#files.store(changes));
@@ -94,8 +103,7 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   }
 
   override snapshot(): Iterable<Uint8Array> {
-    this.#files.commit();
-    return super.snapshot();
+    return StateFiles.snapshotOf(this.#files, () => super.snapshot());
   }
 
   verify(): Iterable<number> {
@@ -118,8 +126,8 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
     this.#use(await this.#files.clear());
   }
 
-  async close(): Promise<void> {
-    this.#files.close();
+  close(): Promise<void> {
+    return StateFiles.closeAll(this.#files);
   }
 }
 

@@ -64,7 +64,7 @@ export async function openQueues(
   const machine =
     given ??
     (votes && folder
-      ? new DiskMachine(join(folder, `${group}.sqlite`), undefined, host.stateDisk)
+      ? new DiskMachine(join(folder, `${group}.sqlite`), undefined, host.stateDisk, host)
       : new Machine());
   // With two journal writes at a time, messages wait less while the disk is still writing earlier entries.
   const settings = { votes, group, voters, stateMachine: machine, timeoutMs, journalWritesMax: 2 };

@@ -1,8 +1,9 @@
-import type { StateDisk } from "@coterie/host";
+import type { Host, StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import { StateFiles } from "@coterie/service-kit/disk";
 import type {
   FileTransfer,
+  FullDiskSteps,
   LogPosition,
   OnDiskStateMachine,
   ReplicaChanges,
@@ -20,6 +21,7 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   readonly isOnDisk = true as const;
   readonly path: string;
   readonly fileTransfer: FileTransfer;
+  readonly fullDisk: FullDiskSteps;
   readonly #files: StateFiles<StateFile>;
   readonly #limits: StateLimits;
   readonly #group: number | undefined;
@@ -31,7 +33,13 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   #hasApplied = false;
   #commitsEachBatch = false;
 
-  constructor(path: string, limits: StateLimits, group?: number, disk?: StateDisk) {
+  constructor(
+    path: string,
+    limits: StateLimits,
+    group?: number,
+    disk?: StateDisk,
+    host?: Pick<Host, "clock" | "warn">,
+  ) {
     super(group);
     this.path = path;
     this.#files = new StateFiles(
@@ -42,7 +50,12 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
         migrate: (file, into) => readFirstFormat(file, into.state),
       },
       disk,
+      host,
     );
+    this.fullDisk = StateFiles.fullDiskOf(this.#files, (opened) => {
+      if (opened.state.revision >= this.#shown.revision) this.#show(opened.state);
+      return opened.takeRecords();
+    });
     this.fileTransfer = this.#files.transfer({
       format: `store ${format}`,
       verify: (opened) => opened.verify(),
@@ -94,8 +107,7 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   }
 
   override snapshot(): Iterable<Uint8Array> {
-    this.#files.commit();
-    return super.snapshot();
+    return StateFiles.snapshotOf(this.#files, () => super.snapshot());
   }
 
   sync(): Promise<void> {
@@ -125,8 +137,8 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
     if (!wasServed || state.revision >= this.#shown.revision) this.#show(state);
   }
 
-  async close(): Promise<void> {
-    this.#files.close();
+  close(): Promise<void> {
+    return StateFiles.closeAll(this.#files);
   }
 
   override destroy(destroyLog: () => Promise<void>): Promise<void> {

@@ -130,7 +130,7 @@ export async function openStore(
           host,
           openLog,
           options,
-          new DiskMachine(join(folder, `${options.group}.sqlite`), limits, undefined, host.stateDisk),
+          new DiskMachine(join(folder, `${options.group}.sqlite`), limits, undefined, host.stateDisk, host),
         )
       : openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine));
     return new StoreNode(host, new Group(host, parts, () => feed.onChange()), feed);
@@ -159,7 +159,7 @@ export async function openStore(
             host,
             openLog,
             { ...own, voters },
-            new DiskMachine(join(folder, `${name}.sqlite`), limits, i, host.stateDisk),
+            new DiskMachine(join(folder, `${name}.sqlite`), limits, i, host.stateDisk, host),
           );
     const open = async (): Promise<GroupParts> => {
       if (!first.includes(host.id)) return openWith([]);

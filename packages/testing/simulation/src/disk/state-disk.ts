@@ -1,6 +1,6 @@
 import type { Clock, Random, StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/host";
 import { SimulatedDatabase } from "./database.ts";
-import type { SimulatedDisk } from "./disk.ts";
+import { ioError, type SimulatedDisk } from "./disk.ts";
 import type { Inode, Platter } from "./platter.ts";
 
 /** With small thresholds, a short run has many commits and checkpoints. */
@@ -107,6 +107,11 @@ export class SimulatedStateDisk implements StateDisk {
   rename(from: string, to: string): Promise<void> {
     return this.#disk.rename(onPlatter(from), onPlatter(to));
   }
+
+  readonly renameNow?: NonNullable<StateDisk["renameNow"]> = (from, to) => {
+    if (this.#disk.step("rename", onPlatter(to)) === "fails") throw ioError("rename", to);
+    if (this.#disk.alive) this.#platter.rename(onPlatter(from), onPlatter(to));
+  };
 
   remove(path: string): Promise<void> {
     return this.stat(path) ? this.#disk.remove(onPlatter(path)) : this.pause();

@@ -110,7 +110,6 @@ export class DiskCollections implements Collections {
   #staleIds: Set<number> = new Set();
   /** Such entries from the file, until their index is made. */
   readonly #stale: Map<string, readonly Message[]>;
-  readonly #readers: Set<SqliteFile> = new Set();
 
   constructor(file: SqliteFile, root: CollectionsRoot | undefined, sizes: CacheSizes) {
     this.#shelf = { ranges: new Ranges(file, root?.ranges), unwritten: new Set(), count: 0 };
@@ -182,20 +181,11 @@ export class DiskCollections implements Collections {
     const file = ranges.file.reader();
     const connection = { file, index: new KeyIndex(file, ranges.index.flush(), indexCacheBytes) };
     const onDisk = <Key, Value>(collection: Sorted<Key, Value>) => collection as DiskSorted<Key, Value>;
-    this.#readers.add(file);
     return {
       entriesOf: (collection) => onDisk(collection).storedEntries(connection),
       lookupOf: (collection) => onDisk(collection).storedValue(connection),
-      close: () => {
-        this.#readers.delete(file);
-        file.close();
-      },
+      close: () => file.close(),
     };
-  }
-
-  closeReaders(): void {
-    for (const reader of this.#readers) reader.close();
-    this.#readers.clear();
   }
 
   #hasMoreEntries(factor: number): boolean {
@@ -237,6 +227,10 @@ export class DiskCollections implements Collections {
         done = 0;
         yield;
       }
+  }
+
+  get hasDiscarded(): boolean {
+    return this.#shelf.ranges.hasDiscarded;
   }
 
   /** Deletes a few discarded entries. */

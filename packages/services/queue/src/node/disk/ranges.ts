@@ -62,6 +62,10 @@ export class Ranges {
     if (size > 0) this.#discarded.push(prefix);
   }
 
+  get hasDiscarded(): boolean {
+    return this.#discarded.length > 0;
+  }
+
   /** Deletes up to `count` entries of a discarded range. */
   sweep(count: number): void {
     const prefix = this.#discarded.at(-1);

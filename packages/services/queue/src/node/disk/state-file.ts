@@ -5,7 +5,7 @@ import {
   type OpenState,
   Parts,
   partsSchema,
-  type SqliteFile,
+  SqliteFile,
 } from "@coterie/service-kit/disk";
 import { type ReplicaChanges, type ReplicaRecords, values } from "@coterie/state-machine";
 import { hasKeyLimits } from "../../core/key-limits.ts";
@@ -126,8 +126,17 @@ export class StateFile implements OpenState {
     this.file.exec("COMMIT; BEGIN");
   }
 
+  get hasDiscarded(): boolean {
+    return this.collections.hasDiscarded;
+  }
+
+  deleteDiscarded(): boolean {
+    this.collections.sweep();
+    return this.hasDiscarded;
+  }
+
   closeReaders(): void {
-    this.collections.closeReaders();
+    for (const reader of SqliteFile.readersOf(this.file)) reader.close();
   }
 
   /** Reads the whole state from the disk, in steps. Yields the number of bytes of each step. */

@@ -49,7 +49,6 @@ export class DiskVersionStore implements VersionStore {
   readonly #cache: RowCache<StoredVersion> = new RowCache<StoredVersion>(cachedBytesMax, sizeOf);
   readonly #index: KeyIndex;
   readonly #salt: number;
-  readonly #readers: Set<SqliteFile> = new Set();
   length: number;
   #oldest: RevisionRow | undefined;
   #newest: number;
@@ -313,18 +312,10 @@ export class DiskVersionStore implements VersionStore {
   /** Returns the state of the last commit. */
   snapshot(): PiecewiseSnapshot {
     const reader = this.#file.reader();
-    this.#readers.add(reader);
-    const close = (): void => {
-      this.#readers.delete(reader);
-      reader.close();
+    return {
+      compacted: this.#flushedCompacted,
+      ...readVersions(reader, this.#flushed, () => reader.close()),
     };
-    return { compacted: this.#flushedCompacted, ...readVersions(reader, this.#flushed, close) };
-  }
-
-  /** Ends the snapshots that are still being read. */
-  closeReaders(): void {
-    for (const reader of this.#readers) reader.close();
-    this.#readers.clear();
   }
 
   /** Reads the index, the latest versions and the history from the file. Commands may be applied between two steps. */

@@ -1,6 +1,6 @@
 import { NewerDataError } from "@coterie/host";
-import type { FileErrors, OpenState, SqliteFile } from "@coterie/service-kit/disk";
-import { keyIndexSchema, Parts, partsSchema } from "@coterie/service-kit/disk";
+import type { FileErrors, OpenState } from "@coterie/service-kit/disk";
+import { keyIndexSchema, Parts, partsSchema, SqliteFile } from "@coterie/service-kit/disk";
 import type { ByteCodec, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/codec.ts";
 import type { Bytes } from "../../core/key-range.ts";
@@ -166,7 +166,7 @@ export class StateFile implements OpenState {
   }
 
   closeReaders(): void {
-    this.versions.closeReaders();
+    for (const reader of SqliteFile.readersOf(this.file)) reader.close();
   }
 
   /** Reads the whole state from the disk, in steps. Yields the number of bytes of each step. */
