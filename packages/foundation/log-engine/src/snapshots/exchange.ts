@@ -1,5 +1,6 @@
-import { type Cancel, type Channel, emitWarning, type NodeId } from "@coterie/host";
-import { DiskFullError, FileNotFoundError, isDamage } from "@coterie/storage";
+import { BusyError, type Cancel, type Channel, emitWarning, errorText, type NodeId } from "@coterie/host";
+import { FileNotFoundError, isDamage } from "@coterie/storage";
+import { isDiskFull } from "@coterie/storage/errors";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StoppedError } from "../errors.ts";
 import { type MachineWord, SnapshotMessage, type SnapshotMeta } from "../gen/log.ts";
@@ -249,13 +250,13 @@ export class Snapshots {
       if (this.#fileFormat !== undefined) await this.#formats.learn(() => this.#unserved());
       isServed = this.#unserved().length === 0 || (await this.#writeCopy());
     } catch (error) {
-      if (error instanceof DiskFullError) {
+      if (isDiskFull(error)) {
         // Otherwise one follower would stop each leader in turn.
         pauseMs = pauseMsMax;
         this.#host.warn?.(
-          `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again in a minute. ${error.message}`,
+          `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again in a minute. ${errorText(error)}`,
         );
-      } else if (!this.#closed) this.#parts.failed(error as Error);
+      } else if (!this.#closed && !(error instanceof BusyError)) this.#parts.failed(error as Error);
     }
     this.#copying = null;
     if (this.#unusable && this.#unusable !== this.#store.latest) {
