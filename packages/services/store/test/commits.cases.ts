@@ -126,7 +126,7 @@ test("a server's snapshot of the keys has all finished batches", async (t) => {
 });
 
 test.serial(
-  "a full disk stops the node with a clear error, and the next start has all acknowledged writes",
+  "a node reports a full disk and can be closed, and the next start has all acknowledged writes",
   async (t) => {
     const directory = await folderFor(t);
     const options = { log: createRaft, voters: ["a"], folder: join(directory, "state"), timeoutMs: 60_000 };
@@ -141,11 +141,13 @@ test.serial(
       };
       await using host = await createHost(hostOptions);
       await using store = await createStore(host, options);
+      const full = new AbortController();
+      host.health.onProblem(() => full.abort());
       await t.throwsAsync(async () => {
-        for (; count < 20; count++) await store.put(`${count}`, "x".repeat(500_000));
+        for (; count < 20; count++) await store.put(`${count}`, "x".repeat(500_000), { signal: full.signal });
       });
-      t.like(host.failed.reason, { name: "DiskFullError" });
-      t.regex(host.failed.reason.message, /store\.sqlite.*Free some space/);
+      t.false(host.failed.aborted);
+      t.regex(host.health.problems[0], /store\.sqlite.*Free some space/);
     } finally {
       SqliteFile.open = open;
     }

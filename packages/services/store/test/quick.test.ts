@@ -11,6 +11,7 @@ import "./duties.cases.ts";
 import "./etcd.cases.ts";
 import "./file-transfer.cases.ts";
 import "./files.cases.ts";
+import "./full-disk.cases.ts";
 import "./model.cases.ts";
 import "./owned-ranges.cases.ts";
 import "./placement.cases.ts";
