@@ -93,7 +93,7 @@ export class Uploader implements Disposable {
       tell: (text) => parts.tell(text, true),
       // The next leader must read the last segment.
       compresses: () =>
-        parts.record.status().voters.every((id) => readsCompressedBackup(parts.membership.get(id))),
+        parts.record.status().voters.every((id) => readsCompressedBackup(parts.membership.member(id))),
     });
     this.#ownership = new Ownership(parts, writer, this.#root);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
