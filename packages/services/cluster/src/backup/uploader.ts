@@ -15,6 +15,7 @@ import { type Base, type BranchStart, baseName, type Link, type Run, type Segmen
 import { News } from "./news.ts";
 import { type Fork, Ownership } from "./ownership.ts";
 import { timeText } from "./points.ts";
+import { progressTo } from "./progress.ts";
 import type { Segment } from "./segment.ts";
 import type { BackupSettings } from "./settings.ts";
 import type { BranchClock, Moment } from "./times.ts";
