@@ -109,7 +109,7 @@ export class Feed<Command, Result, Query, Answer> {
   #diskMethods(
     inner: OnDiskStateMachine<Command, Result, Query, Answer>,
   ): Omit<typeof inner, keyof Common<Command, Result, Query, Answer>> {
-    const files = inner.fileTransfer;
+    const { fileTransfer: files, fullDisk } = inner;
     const stored = (): void => {
       this.#isStored = true;
       this.#answerCopies();
@@ -137,6 +137,13 @@ export class Feed<Command, Result, Query, Answer> {
           format: files.format,
           copy: () => files.copy(),
           install: (chunks, signal) => this.#replace(() => files.install(chunks, signal)),
+        },
+      }),
+      ...(fullDisk && {
+        fullDisk: {
+          bytes: () => fullDisk.bytes(),
+          reopen: () => this.#replace(() => fullDisk.reopen()),
+          discard: () => this.#replace(() => fullDisk.discard()),
         },
       }),
       close: () => {

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { errorText, type Host, withoutContext } from "@coterie/host";
 import { frameBytesMax } from "@coterie/service-kit/remote";
+import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { releaseFormerProcess } from "./former-process.ts";
 import { serveForwarded } from "./forwarding.ts";
@@ -12,6 +13,7 @@ import { after } from "./timers.ts";
 /** How long a connection waits for a node that is starting. The client then connects again. */
 const waitMs = 2_000;
 const failedCloseMs = 1_000;
+const fullDiskMs = 1_000;
 
 /** Passes the connections from this machine to the node, which may still be starting. */
 export class LocalClients implements AsyncDisposable {
@@ -23,6 +25,7 @@ export class LocalClients implements AsyncDisposable {
   /** A process that closes removes its notice. So this one is from a process that has died with the folder's lock. */
   #former: Notice | undefined;
   #node: ClusterNode | undefined;
+  #writing: Promise<void> = Promise.resolve();
   #hasClients = false;
   #closed: Promise<void> | undefined;
 
@@ -41,7 +44,16 @@ export class LocalClients implements AsyncDisposable {
   async announce(directory: string, notice: Notice): Promise<void> {
     this.#former = await readNotice(directory);
     this.#directory = directory;
-    await writeNotice(directory, notice).catch(this.#warn);
+    const write = (isFirst: boolean): void => {
+      if (this.#closed) return;
+      this.#writing = writeNotice(directory, notice).catch((error: unknown) => {
+        if (isFirst) this.#warn(error);
+        // An operator needs the notice to delete data.
+        if (isDiskFull(error)) after(fullDiskMs, () => write(false));
+      });
+    };
+    write(true);
+    await this.#writing;
   }
 
   readonly #warn = (error: unknown): undefined =>
@@ -78,7 +90,7 @@ export class LocalClients implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endpoint?.[Symbol.dispose]();
     for (const socket of this.#waiting.keys()) socket.destroy();
-    if (this.#directory !== undefined) this.#closed ??= removeNotice(this.#directory);
+    if (this.#directory !== undefined) this.#closed ??= this.#writing.then(() => removeNotice(this.#directory!));
     await this.#closed;
   }
 }
