@@ -32,7 +32,10 @@ test("a restore reaches each point within a merged object", async (t) => {
     await nodes.world.runFor(250);
     times.push(wallOf(nodes));
   }
+  let downloads = 0;
+  bucket.before = (step) => (downloads += Number(step.startsWith("read log")));
   await nodes.world.runFor(70_000);
+  t.is(downloads, 0);
   t.deepEqual([bucket.names("merged/").length, bucket.names("log/").length], [1, 32]);
   for (const i of [20, 21, 69]) t.is(await greetingIn(bucket, { at: times[i] }), String(i));
   t.deepEqual(await problemsOf(bucket), []);
@@ -41,6 +44,7 @@ test("a restore reaches each point within a merged object", async (t) => {
 for (const at of ["read log/000000000/010", "create merged", "remove log/000000000/010"])
   test(`an uploader that pauses at "${at}" and its successor lose no segment`, async (t) => {
     const kept = await write();
+    kept.restart();
     const [paused, resumed] = [Promise.withResolvers(), Promise.withResolvers()];
     kept.bucket.before = (step) => {
       if (!step.startsWith(at)) return undefined;
@@ -121,6 +125,7 @@ test("a lost merged object and a damaged segment each cause one new base", async
   t.regex(kept.upkeep.problem, /has lost objects.*segments 2 to 39/);
   await write(70, kept);
   objects.set("log/000000000/075", data);
+  kept.restart();
   for (let i = 0; i < 4; i++) await kept.round(10 * minuteMs);
   t.regex(kept.lines.at(-1), /075.*damaged/);
   t.deepEqual([kept.bucket.names("bases/").length, kept.upkeep.problem], [3, undefined]);
@@ -221,6 +226,17 @@ test("pruning keeps the base that another branch needs", async (t) => {
   t.is(kept.bucket.names("bases/").length, 2);
 });
 
+test("a branch keeps the segments before its first base for the retention", async (t) => {
+  const kept = await write(1);
+  const hasFirstAfter = async (ms) => {
+    kept.now += ms;
+    const last = { ...kept.last, header: { ...kept.last.header, branch: {} } };
+    await kept.upkeep.start(kept.archive, last, kept.base, kept.needed);
+    return kept.bucket.objects.has("log/000000000/001");
+  };
+  t.deepEqual([await hasFirstAfter(7 * dayMs), await hasFirstAfter(dayMs)], [true, false]);
+});
+
 test("retention keeps the base before its start, and a base is due in proportion to the changes", (t) => {
   const bases = [10, 20, 30].map((time) => ({ time }));
   t.deepEqual(
@@ -228,7 +244,7 @@ test("retention keeps the base before its start, and a base is due in proportion
     [undefined, 10, 20, 30, 30],
   );
   t.is(oldestNeeded(bases, { time: 26, steadyTime: 99 }, 7), bases[0], "both clocks must agree");
-  const isDue = (baseBytes, bytes, days, room?) =>
+  const isDue = (baseBytes, bytes, days, room = 1e12) =>
     isBaseDue({ bytes: baseBytes, time: 0 }, { bytes, time: days * dayMs }, 7 * dayMs, room);
   t.deepEqual(
     [isDue(1e10, 9e9, 4), isDue(1e10, 1e10, 0), isDue(1e10, 1, 5), isDue(1e10, 0, 99)],

@@ -1,8 +1,8 @@
-// Runs the real rules for merging, pruning and full copies on every segment of two weeks. The segments are made up, and the
-// bucket skips compression and encryption, which do not change the number of objects.
 import test from "ava";
 import { listSpans } from "../src/backup/stored-segments.ts";
-import { dayMs, KeptBackup } from "./kept-backup.ts";
+import { backupTo, problemsOf, put, rangesOf, restored, TestBucket, wallOf } from "./backups.ts";
+import { dayMs, KeptBackup, minuteMs } from "./kept-backup.ts";
+import { began, founders, greeting } from "./nodes.ts";
 
 /** Replaces an archive's requests, and counts them. Keeps only the contents that the upkeep reads. */
 function countRequests(archive) {
@@ -40,6 +40,8 @@ function countRequests(archive) {
   return { requests, most };
 }
 
+// These run the real rules for merging, pruning and full copies on every segment of two weeks. The segments are made up, and the
+// bucket skips compression and encryption, which do not change the number of objects.
 for (const [state, stateBytes, writeBytes] of [
   ["1 MB", 1e6, 1_000],
   ["10 GB", 1e10, 300],
@@ -67,3 +69,34 @@ for (const [state, stateBytes, writeBytes] of [
       t.deepEqual(kept.lines, []);
     },
   );
+
+test.serial(
+  "three nodes merge while their uploader crashes, and drop old data once they are idle",
+  async (t) => {
+    t.timeout(900_000);
+    const bucket = new TestBucket();
+    const nodes = await began("upkeep", founders, backupTo(bucket, { retentionMs: 10 * minuteMs }));
+    const { world } = nodes;
+    const times: number[] = [];
+    for (let i = 0; i < 300; i++) {
+      await put(nodes, String(i));
+      await world.runFor(1_000);
+      times.push(wallOf(nodes));
+      if (i % 70 < 69) continue;
+      const { leader } = world.node("a").status().groups.cluster;
+      world.crash(leader);
+      await world.runFor(3_000);
+      await nodes.start(leader, nodes.settings.get(leader));
+      await nodes.up(...founders);
+    }
+    t.true(bucket.names("merged/").length > 1);
+    t.deepEqual(await problemsOf(bucket), []);
+    for (const i of [30, 100, 170, 299])
+      t.is(await (await restored(bucket, { at: times[i] })).ask("a", greeting), String(i));
+    await world.runFor(25 * minuteMs);
+    const [{ from, to }] = await rangesOf(bucket);
+    t.true(from > times.at(-1) && to >= wallOf(nodes) - 10 * minuteMs);
+    t.deepEqual([bucket.names("parts/").length, bucket.names("merged/")], [1, []]);
+    t.is(await (await restored(bucket)).ask("a", greeting), "299");
+  },
+);

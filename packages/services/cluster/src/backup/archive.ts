@@ -14,6 +14,7 @@ import {
   segmentName,
 } from "./layout.ts";
 import { type ArchiveSettings, Objects, type ObjectsOptions } from "./objects.ts";
+import { RecentSegments } from "./recent-segments.ts";
 import { decodeSegment, encodeSegment, type Segment } from "./segment.ts";
 import { findLast, listSpans, readSegments } from "./stored-segments.ts";
 
@@ -35,6 +36,7 @@ const within = (bucket: Bucket, path: string): Bucket => ({
  */
 export class Archive extends Objects {
   readonly branch: (id: number) => Archive;
+  readonly recent: RecentSegments = new RecentSegments();
 
   constructor(settings: ArchiveSettings, clock: Clock, signal: AbortSignal, options?: ObjectsOptions) {
     super(settings, clock, signal, options);
@@ -87,8 +89,11 @@ export class Archive extends Objects {
   }
 
   /** Resolves with false if another writer has appended a segment with this number. */
-  append(segment: Segment): Promise<boolean> {
-    return this.create(segmentName(segment.number), encodeSegment(segment));
+  async append(segment: Segment): Promise<boolean> {
+    const chunks = encodeSegment(segment);
+    const isAppended = await this.create(segmentName(segment.number), chunks);
+    if (isAppended) this.recent.add(segment.number, chunks);
+    return isAppended;
   }
 
   async segment(number: number): Promise<Segment> {

@@ -64,7 +64,7 @@ export function isBaseDue(
   base: Dated & Pick<Base, "bytes">,
   last: Dated & Pick<SegmentHeader, "bytes">,
   retentionMs: number,
-  roomBytes: number = replayBytesMax,
+  roomBytes: number,
 ): boolean {
   const age = (steadyTimeOf(last) - steadyTimeOf(base)) / (periodShare * retentionMs);
   if (age >= 1) return last.bytes > 0;
