@@ -70,6 +70,27 @@ class Member {
 
 const all = (text: string): string => Array.from({ length: count }, (_, i) => `${text}${i}`).join();
 
+for (const isInterrupted of [false, true])
+  test(`the file shrinks although its last pages are in use${isInterrupted ? ", also after a crash" : ""}`, async (t) => {
+    const disk = memoryDisk();
+    let member = await Member.start(disk);
+    await using file = await disk.open("broker/waiting");
+    for (let i = 0; i < 10; i++) member.put(`${i}-`);
+    await member.keep(1);
+    const before = await file.size();
+    for (let i = 0; i < 9; i++) member.take();
+    await member.keep(2);
+    t.is(await file.size(), before);
+    if (isInterrupted) {
+      t.true(await member.overflow.compact());
+      member = await Member.start(disk);
+      await member.machine.store(new Map());
+    }
+    await member.machine.tidy();
+    t.true((await file.size()) < before / 5);
+    t.is((await Member.start(disk)).take(), all("9-"));
+  });
+
 test("a restarted node has its last checkpoint, whatever happened after it", async (t) => {
   const disk = memoryDisk();
   const first = await Member.start(disk);

@@ -13,7 +13,7 @@ import type { ClientOutput } from "../core/model.ts";
 import { writeCheckpoint } from "../core/snapshot.ts";
 import { readSnapshot } from "../core/snapshot-reader.ts";
 import { State } from "../core/state.ts";
-import type { DiskOverflow } from "./disk-overflow.ts";
+import { type DiskOverflow, isDiskFull } from "./disk-overflow.ts";
 
 /** While more bytes than this are being written, no further entries are applied. */
 const inFlightMax = 67_108_864;
@@ -39,6 +39,7 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
   /** Whether the records describe the state, so that a checkpoint can be taken. */
   #isStored = false;
   #hasFailedToOpen = false;
+  #tidying: Promise<void> | undefined;
   /** Tells the log about damage that was found outside its calls. */
   onDamage: (error: Error) => void = () => {};
 
@@ -99,6 +100,26 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
       await writer.commit();
     });
     return this.#syncing;
+  }
+
+  /** Called regularly. Repeats the writes that did not fit on the disk, and gives unused space back. */
+  tidy(): Promise<void> {
+    this.#tidying ??= this.#tidy().finally(() => {
+      this.#tidying = undefined;
+    });
+    return this.#tidying;
+  }
+
+  async #tidy(): Promise<void> {
+    const overflow = this.#overflow;
+    if (overflow.isFull) await overflow.retry();
+    if (!this.#isStored || !overflow.isMostlyUnused) return;
+    try {
+      if ((await overflow.compact()) && this.#isStored) await this.sync();
+    } catch (error) {
+      if (isDamage(error)) this.onDamage(error as Error);
+      else if (!isDiskFull(error)) throw error;
+    }
   }
 
   /** Checks the checkpoint and all queued messages on the disk. Throws `BrokerCorruptError` and `SnapshotCorruptError`. */
@@ -166,6 +187,7 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
   /** Saves nothing: the log replays later entries after a restart. */
   async close(): Promise<void> {
     this.#isStored = false;
+    await this.#tidying?.catch(() => {});
     await this.#syncing.catch(() => {});
   }
 }

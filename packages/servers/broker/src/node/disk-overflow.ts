@@ -13,9 +13,13 @@ type ReadableFile = File & Required<Pick<File, "readNow">>;
 
 const folder = "broker";
 const pageBytes = 4_096;
+/** The file keeps room for this many more segments. */
+const spareSegments = 16;
+/** One call of `compact` moves about this many pages: 64 MiB. */
+const movedPagesMax = 16_384;
 
 /** Checks the error's code instead of its class, because the disk may come from another installed copy of the package. */
-function isDiskFull(error: unknown): boolean {
+export function isDiskFull(error: unknown): boolean {
   return (error as { readonly code?: unknown } | null)?.code === "DISK_FULL";
 }
 
@@ -42,7 +46,7 @@ function readsBack(file: File, bytes: Uint8Array): boolean {
 
 class StoredSegment implements Segment {
   /** The segment's first page in the file. */
-  readonly page: number;
+  page: number;
   readonly length: number;
   readonly sum: number;
   /** The contents, until they are written to the disk. */
@@ -75,7 +79,10 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
   #pages: PageAllocator;
   /** Length of the file in pages. */
   #length: number;
-  #released: StoredSegment[] = [];
+  #released: Pick<StoredSegment, "page" | "pages">[] = [];
+  /** The segments in use, and the number of their pages. */
+  readonly #used: Set<StoredSegment> = new Set();
+  #usedPages = 0;
   readonly #writing: Set<Promise<void>> = new Set();
   /** Bytes that are being written and are still in memory. */
   bytesInFlight = 0;
@@ -110,7 +117,50 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
     const segment = new StoredSegment(page, bytes.length, crc32(bytes), bytes);
     this.#length = Math.max(this.#length, page + segment.pages);
     void this.#write(segment, bytes);
+    return this.#use(segment);
+  }
+
+  #use(segment: StoredSegment): StoredSegment {
+    this.#used.add(segment);
+    this.#usedPages += segment.pages;
     return segment;
+  }
+
+  get isMostlyUnused(): boolean {
+    return this.#length > 2 * this.#usedPages + (spareSegments * this.segmentBytes) / pageBytes;
+  }
+
+  /**
+   * Moves the last segments into gaps, and truncates the file. Resolves with whether a checkpoint would free more pages. Throws
+   * `BrokerCorruptError`.
+   */
+  async compact(): Promise<boolean> {
+    let moved = 0;
+    const last = [...this.#used].filter(({ page }) => page >= this.#usedPages);
+    for (const segment of last.sort((a, b) => b.page - a.page)) {
+      if (segment.references === 0) continue;
+      if (moved >= movedPagesMax || segment.bytes !== undefined || !(await this.#move(segment))) break;
+      moved += segment.pages;
+    }
+    await this.#truncate();
+    return this.#released.length > 0;
+  }
+
+  /** Resolves with false if there is no gap before the segment. */
+  async #move(segment: StoredSegment): Promise<boolean> {
+    const { pages } = segment;
+    const page = this.#pages.allocate(pages);
+    try {
+      if (page > segment.page) return false;
+      await this.#file.write(page * pageBytes, [this.read(segment)]);
+      if (segment.references === 0) return true;
+      this.#freePagesOf(segment);
+      segment.page = page;
+      segment.isInCheckpoint = false;
+      return true;
+    } finally {
+      if (segment.page !== page) this.#pages.release(page, pages);
+    }
   }
 
   #write(segment: StoredSegment, bytes: Uint8Array): Promise<void> {
@@ -170,8 +220,13 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
     const stored = segment as StoredSegment;
     if (--stored.references > 0) return;
     this.#unwritten.delete(stored);
-    if (stored.isInCheckpoint) this.#released.push(stored);
-    else this.#pages.release(stored.page, stored.pages);
+    if (this.#used.delete(stored)) this.#usedPages -= stored.pages;
+    this.#freePagesOf(stored);
+  }
+
+  #freePagesOf({ page, pages, isInCheckpoint }: StoredSegment): void {
+    if (isInCheckpoint) this.#released.push({ page, pages });
+    else this.#pages.release(page, pages);
   }
 
   writeLocation(writer: Writer, segment: Segment): void {
@@ -187,7 +242,7 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
     const segment = new StoredSegment(reader.u32(), reader.u32(), reader.u32());
     segment.isInCheckpoint = true;
     this.#pages.claim(segment.page, segment.pages);
-    return segment;
+    return this.#use(segment);
   }
 
   /** Frees the pages that no segment of the latest checkpoint uses. Call this after the checkpoint was read. */
@@ -200,6 +255,8 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
     this.#pages = new PageAllocator(0);
     this.#released = [];
     this.#unwritten.clear();
+    this.#used.clear();
+    this.#usedPages = 0;
   }
 
   /** Resolves once all segments are written. */

@@ -52,8 +52,8 @@ const tickMs = 250;
 const farewellMs = 1_000;
 /** How long the first requests to a new cluster wait for the latest rules, which need an answer from every member. */
 const rulesMs = 2_000;
-/** How often the server retries writing to a full disk. */
-const retryDiskMs = 1_000;
+/** How often the server retries writing to a full disk, and gives unused space back. */
+const tidyDiskMs = 1_000;
 /** A checkpoint is saved after this many bytes of log. A restart can replay them within a second. */
 const logBytes = 33_554_432;
 
@@ -87,7 +87,7 @@ export class Server implements BrokerHandle, ClientOutput {
   /** Called when the last connection has closed. */
   #onAllClosed: () => void = () => {};
   #isOverLimit = false;
-  #retriedAt = 0;
+  #tidiedAt = 0;
   #isRaising = false;
   /** When this node's first entry was applied. */
   #joinedAt: number = Number.POSITIVE_INFINITY;
@@ -286,11 +286,11 @@ export class Server implements BrokerHandle, ClientOutput {
     return this.#isOverLimit || (this.#overflow instanceof DiskOverflow && this.#overflow.isFull);
   }
 
-  #retryDisk(): void {
+  #tidyDisk(): void {
     const now = this.clock.now();
-    if (!(this.#overflow instanceof DiskOverflow) || now - this.#retriedAt < retryDiskMs) return;
-    this.#retriedAt = now;
-    this.#overflow.retry().catch((error) => this.#host.fail(error));
+    if (!(this.machine instanceof DiskMachine) || now - this.#tidiedAt < tidyDiskMs) return;
+    this.#tidiedAt = now;
+    this.machine.tidy().catch((error) => this.#host.fail(error));
   }
 
   #measure(): void {
@@ -298,7 +298,8 @@ export class Server implements BrokerHandle, ClientOutput {
     for (const { queues } of this.machine.state.vhosts.values())
       for (const queue of queues.values()) bytes += queue.bytes;
     this.#isOverLimit = bytes > this.settings.bytesMax;
-    if (this.isFull) return this.#retryDisk();
+    this.#tidyDisk();
+    if (this.isFull) return;
     for (const connection of this.#blocked) {
       connection.notifyBlocked(false);
       if (!this.#paused.has(connection)) connection.resume();
