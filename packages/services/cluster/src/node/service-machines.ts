@@ -32,7 +32,7 @@ export async function machinesOf(
     else if (service === "store") {
       const { folder } = withFolder(service, store, stateFolder);
       const layout = counts
-        ? { groups: counts.shards, members: () => common.voters }
+        ? { groups: counts.shards, members: () => [] }
         : { servesCopies: store?.folder === undefined };
       await createStore(host, { ...(folder !== undefined && { folder }), ...layout, ...common });
     }
