@@ -7,6 +7,7 @@ import "./closing.cases.ts";
 import "./cluster-node.cases.ts";
 import "./commits.cases.ts";
 import "./backup-upkeep.cases.ts";
+import "./backup-branches.cases.ts";
 import "./continuous-backup.cases.ts";
 import "./damage.cases.ts";
 import "./damaged-logs.cases.ts";

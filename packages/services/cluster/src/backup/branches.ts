@@ -4,8 +4,9 @@ import { type Base, type BaseName, baseName, type Link, segmentName } from "./la
 import { isDamage } from "./objects.ts";
 
 export { isDamage };
-import { listMerged } from "./stored-segments.ts";
+
 import { WrongKeyError } from "./encryption.ts";
+import { listMerged } from "./stored-segments.ts";
 
 /** If this many segments in a row have another key, the whole branch has. */
 const wrongKeysMax = 8;

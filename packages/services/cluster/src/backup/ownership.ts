@@ -1,5 +1,5 @@
-import { ClusterBackupError } from "../errors.ts";
 import type { ClusterRecord } from "../core/record.ts";
+import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
 import { type Branch, isDamage, openBranches } from "./branches.ts";
 import { type BranchStart, branchFolder, type Link, type Rival } from "./layout.ts";
