@@ -205,7 +205,8 @@ async function tryRestore(
       time = takenAt;
     };
     const log = (line: string): void => {
-      if (time === 0) options.log(line);
+      // The trial node's own start and stop do not concern the caller.
+      if (time === 0 && !line.includes(directory)) options.log(line);
     };
     await using node = await openNode(
       { ...options, ...alone, directory, backup: false, exclusive: true, log },
