@@ -2,3 +2,11 @@
 export function withoutContext<Result>(act: () => Result): Result {
   return act();
 }
+
+export function asRunningWork<Result>(act: () => Result, _share?: number): Result {
+  return act();
+}
+
+export function reserveShare(): number {
+  return 0;
+}

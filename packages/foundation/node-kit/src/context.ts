@@ -36,3 +36,22 @@ export function withoutContext<Result>(act: () => Result): Result {
     ? empty.runInAsyncScope(inOwnResource<Result>, undefined, act)
     : empty.runInAsyncScope(act);
 }
+
+/** A handler and the service that it calls may come from different copies of this package. */
+const shared = globalThis as Record<symbol, AsyncLocalStorage<number> | undefined>;
+const sharesKey = Symbol.for("coterie.reserveShare");
+const shares = shared[sharesKey] ?? new AsyncLocalStorage<number>();
+shared[sharesKey] = shares;
+
+/**
+ * Like `withoutContext`, for running work, such as the handler of a job. If a service is full, the writes of `act` may fill this
+ * share of its reserve.
+ */
+export function asRunningWork<Result>(act: () => Result, share: number = 0.5): Result {
+  return withoutContext(share === 0 ? act : () => shares.run(share, act));
+}
+
+/** The share of a full service's reserve that the calling code may fill. It is 0 outside of `asRunningWork`. */
+export function reserveShare(): number {
+  return shares.getStore() ?? 0;
+}

@@ -1,6 +1,6 @@
 export * from "@coterie/options";
 export * from "@coterie/ports";
-export { withoutContext } from "#context";
+export { asRunningWork, reserveShare, withoutContext } from "#context";
 export { bytesCodec } from "./bytes-codec.ts";
 export type { Core, Effect, Persist, Send } from "./core.ts";
 export { type Driver, type DriverParts, type DrivingHost, drive } from "./driver.ts";

@@ -3,6 +3,7 @@ export { decodeCommand, encodeCommand, type LoggedCommand } from "./command.ts";
 export * from "./errors.ts";
 export type * from "./on-disk.ts";
 export { type AnyStateMachine, type Outcome, Replica } from "./replica.ts";
+export { reserveOf, reserveStartOf } from "./reserve.ts";
 export { mergeChanges } from "./session-records.ts";
 export type { SessionOptions } from "./sessions.ts";
 export { type SimpleStateMachine, stateMachine } from "./simple.ts";

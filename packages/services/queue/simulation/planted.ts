@@ -68,8 +68,8 @@ export const planted: readonly PlantedBug[] = [
     "A message is removed from its queue, and then is not there to be copied to the dead letters.",
     "core/state.ts",
     {
-      find: "this.add(message, { ...message, ...fresh, queue:",
-      replace: "this.change(message, undefined), void ({ ...message, ...fresh, queue:",
+      find: "this.add(message, { ...message, ...fresh, queue,",
+      replace: "this.change(message, undefined), void ({ ...message, ...fresh, queue,",
     },
     5,
   ),

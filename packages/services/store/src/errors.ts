@@ -112,6 +112,14 @@ export class StoreCorruptError extends Error {
   }
 }
 
+const fullText = "The store is full";
+
+/** Whether the store has refused a write because of its total size. */
+export function isFullError(error: unknown): boolean {
+  const { code, message } = (error ?? {}) as Partial<StoreLimitError>;
+  return code === "STORE_LIMIT" && message!.startsWith(fullText);
+}
+
 /** Throws if the store refused the command. */
 export function done<Value extends Pick<Done, "refused"> = Done>(result: Value | Refusal): Value {
   if (result.refused === undefined) return result as Value;
@@ -128,7 +136,7 @@ function errorOf(refusal: Refusal): Error {
       return new FutureRevisionError(refusal.revision, refusal.current);
     case "full":
       return new StoreLimitError(
-        `The store is full: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. Delete some keys, or raise the limit (with openCluster: COTERIE_QUOTA).`,
+        `${fullText}: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. Delete some keys or objects, cancel runs, or raise the limit (with openCluster, status().quotas says how).`,
       );
     case "changes":
       return new StoreLimitError(

@@ -36,6 +36,7 @@ export { Machine } from "./core/machine.ts";
 export { placeReplicas } from "./core/placement.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
 export type { KeyspaceSnapshot, KeyValue, Version } from "./core/versions.ts";
+export { isFullError } from "./errors.ts";
 export type { Base, Position } from "./node/base.ts";
 export { type HeldGroup, heldGroupsOf, nextChangeOf } from "./node/held-groups.ts";
 export { hasLeftShard, noteLeftShard } from "./node/left-shards.ts";
@@ -79,6 +80,11 @@ export interface ServerApi extends StoreApi {
 
 /** @deprecated Use `StoreApi`. */
 export type Face = StoreApi;
+
+/** The size of a store's data as a share of its limit; null if that is not known, as with a gateway of an earlier release. */
+export async function fullnessOf(store: Store, wait: Wait): Promise<number | null> {
+  return (store as { readonly base?: Base }).base?.fullness?.(wait).catch(() => null) ?? null;
+}
 
 /** Sets the maximum size of a store. Throws `StoreOptionError` for a store with several groups. */
 export function setLimit(store: Store, bytesMax: number, wait?: Wait): Promise<Result> {

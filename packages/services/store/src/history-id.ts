@@ -1,4 +1,4 @@
-import type { Host, Wait } from "@coterie/host";
+import { asRunningWork, type Host, type Wait } from "@coterie/host";
 import { publicMarkOf } from "@coterie/service-kit/remote";
 import { StoreOptionError } from "./errors.ts";
 import { given } from "./options.ts";
@@ -33,13 +33,18 @@ export async function historyId(source: HistorySource, options?: Wait): Promise<
   }
   const random = host.random.fork(`store/history/${host.clock.wall()}/${host.clock.now()}`);
   const drawn = `${random.uint32().toString(36)}-${random.uint32().toString(36)}`;
-  const { succeeded, results } = await store.txn(
-    {
-      if: [[key, "revision", "=", entry?.revision ?? 0]],
-      do: [{ put: key, value: [drawn, ...founders].join("\n") }],
-      else: [{ get: key }],
-    },
-    wait,
+  // Readers need the id even if the store is full.
+  const { succeeded, results } = await asRunningWork(
+    () =>
+      store.txn(
+        {
+          if: [[key, "revision", "=", entry?.revision ?? 0]],
+          do: [{ put: key, value: [drawn, ...founders].join("\n") }],
+          else: [{ get: key }],
+        },
+        wait,
+      ),
+    1,
   );
   if (succeeded) return drawn;
   // Another caller was faster.

@@ -1,4 +1,5 @@
 import {
+  asRunningWork,
   type Clock,
   chooseOptions,
   endsWithin,
@@ -7,7 +8,6 @@ import {
   StoppedError,
   sleep,
   type Wait,
-  withoutContext,
 } from "@coterie/host";
 import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
 import { occupySlot } from "@coterie/queue/remote";
@@ -157,12 +157,12 @@ export class AssignedWorker<Body> implements Consumer {
     if (this.#isInterrupted) return void message.requeue().catch(() => {});
     this.#started.add(message);
     try {
-      const result = await withoutContext(() => this.#handler(message));
+      const result = await asRunningWork(() => this.#handler(message));
       message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
       // A promise of `onError` that rejects must not end the process.
-      withoutContext(async () => this.#onError?.(error, message)).catch((thrown) =>
+      asRunningWork(async () => this.#onError?.(error, message)).catch((thrown) =>
         guarded("onError", () => {
           throw thrown;
         }),

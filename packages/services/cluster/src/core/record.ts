@@ -65,7 +65,7 @@ type Writable = {
   sharding?: Sharding;
 };
 
-export const recordVersion = 3;
+export const recordVersion = 4;
 const writersMax = 32;
 
 const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
@@ -81,6 +81,8 @@ export function founding(
 }
 
 function versionOf(command: RecordCommand): number {
+  // Version 4 has no command of its own. It proves the versions of the services.
+  if ("version" in command) return command.version as number;
   if (command.type === "jump" || command.type === "jumped") return 3;
   if (command.type === "backup" || command.type === "place" || (command.type === "found" && command.counts))
     return 2;

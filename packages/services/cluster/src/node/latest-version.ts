@@ -2,23 +2,21 @@ import { withoutContext } from "@coterie/host";
 import type { Group } from "@coterie/service-kit/node";
 import type { RecordLog } from "../core/record.ts";
 
-/** The versions of the services in the first release with version 3 of the record. Later versions need a later record. */
-const versionsWithRecord3: Readonly<Record<string, number>> = {
-  coordination: 5,
-  store: 2,
-  shard: 3,
-  queues: 8,
+/** The versions of the services in the first release with each version of the record. Later versions need a later record. */
+const versionsByRecord: Readonly<Record<number, Readonly<Record<string, number>>>> = {
+  3: { coordination: 5, store: 2, shard: 3, queues: 8 },
+  4: { coordination: 5, store: 4, shard: 5, queues: 9 },
 };
 
 /** The version of a service that every node has, because it could not apply the cluster's record otherwise. */
 export function provenVersion(record: RecordLog, kind: string): number {
   const { requiredVersion = 0 } = record.status();
-  return requiredVersion >= 3 ? (versionsWithRecord3[kind] ?? 0) : 0;
+  return versionsByRecord[requiredVersion]?.[kind] ?? 0;
 }
 
 /** Commands that need the latest version of their state machine, and change nothing. The queues upgrade themselves. */
 const emptyCommands = {
-  record: (): object => ({ type: "jumped", group: "" }),
+  record: (version: number): object => ({ type: "jumped", group: "", version }),
   coordination: (): object => ({ type: "advance", revision: 0 }),
   store: (version: number): object => ({ type: "tick", version }),
 } as const;

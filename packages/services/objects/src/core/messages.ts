@@ -25,6 +25,8 @@ export interface Request extends CallId {
   readonly timeoutMs: number;
   /** For a call from a method: the call is rejected if it cannot begin within this time. */
   readonly startMs?: number | undefined;
+  /** Whether the call comes from running work. Earlier releases ignore it. */
+  readonly usesReserve?: boolean | undefined;
   /** The caller's span. Earlier releases ignore it. */
   readonly trace?: TraceContext | undefined;
 }

@@ -1,4 +1,5 @@
 import {
+  asRunningWork,
   type Cancel,
   describeError,
   endsWithin,
@@ -17,18 +18,19 @@ import type { Request, Verdict } from "../core/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../core/outcome.ts";
 import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
 import { awaitsEnd, type Runtime } from "../core/runtime.ts";
+import { shareOf } from "../core/shares.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { endWithOutcome } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
 import { refusableUntil, verdictOf } from "./commit-failures.ts";
-import type { Committer } from "./committer.ts";
 import { EndWaiters } from "./end-waiters.ts";
 import type { Handover } from "./handover.ts";
 import type { Parts } from "./parts.ts";
 import type { Quarantine } from "./quarantine.ts";
 import type { Ownership } from "./registry.ts";
 import type { Removals } from "./removals.ts";
+import type { Room } from "./room.ts";
 import { StoredObject, startsRun } from "./stored-object.ts";
 import { Turn, type TurnParts } from "./turn.ts";
 import { Works } from "./works.ts";
@@ -50,7 +52,7 @@ export interface Job {
 export interface ActivationParts extends Parts {
   readonly caller: Caller;
   readonly registry: Ownership;
-  readonly committer: Committer;
+  readonly room: Room;
   readonly removals: Removals;
   readonly handover: Handover;
   readonly quarantine: Quarantine;
@@ -268,7 +270,7 @@ export class Activation {
     const turn = new Turn(this.#turnParts, stored.draft, request);
     let ending: Ending;
     try {
-      const value = withoutContext(() => turn.run(job.lostAttempts));
+      const value = asRunningWork(() => turn.run(job.lostAttempts), shareOf(request, this.keys.name, false));
       if (typeof (value as PromiseLike<unknown> | null)?.then === "function")
         return this.#await(job, turn, Promise.resolve(value));
       ending = { value };
@@ -387,21 +389,18 @@ export class Activation {
 
   /** Stores the finished jobs, and responds to them. Returns whether that succeeded. Otherwise `running` is queued again. */
   async #commit(running?: Job): Promise<boolean> {
-    const { host, committer, counters, onDue } = this.#parts;
+    const { host, room, counters, onDue } = this.#parts;
     const finished = this.#finished;
     if (finished.length === 0) return true;
     this.#finished = [];
     const stored = this.#stored!;
-    const { txn, record, makesRoom } = stored.draft.commit(
-      this.#now,
-      this.#type.workflow !== undefined,
-      this.#sweeps,
-    );
+    const commit = stored.draft.commit(this.#now, this.#type.workflow !== undefined, this.#sweeps);
+    const { txn, record } = commit;
     const again: Job[] = [];
     const deadline = refusableUntil(finished, this.#type.workflow !== undefined);
     try {
       if (txn.do.length > 0) host.reach("objects:before-commit");
-      const committed = await committer.commit(txn, makesRoom, deadline);
+      const committed = await room.commit(this.keys, commit, finished, deadline);
       if (committed !== undefined) {
         if (txn.do.length > 0) host.reach("objects:after-commit");
         const revision = txn.do.length > 0 ? committed : stored.draft.revision;

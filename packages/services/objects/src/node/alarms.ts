@@ -2,6 +2,7 @@ import type { Cancel } from "@coterie/host";
 import { ChangeWaiter, type ClockJumps } from "@coterie/service-kit";
 import { StoreLimitError } from "@coterie/store";
 import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/keys.ts";
+import { shares } from "../core/shares.ts";
 import type { Activations } from "./activations.ts";
 import type { Committer } from "./committer.ts";
 import type { Parts } from "./parts.ts";
@@ -158,7 +159,7 @@ export class Alarms {
       const count = (from: number, count: number): Promise<number | undefined> =>
         committer.commit(
           { if: [[key, "revision", "=", from]], do: [{ put: key, value: dueValue(version, count) }] },
-          false,
+          shares.end,
         );
       const counted = await count(revision, lostAttempts + 1);
       if (counted === undefined) return false;

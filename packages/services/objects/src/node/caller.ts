@@ -1,4 +1,4 @@
-import { BusyError, type Cancel, StoppedError, TimeoutError, Waiting } from "@coterie/host";
+import { BusyError, type Cancel, reserveShare, StoppedError, TimeoutError, Waiting } from "@coterie/host";
 import { demandSize, encode } from "../core/json.ts";
 import { demandName } from "../core/keys.ts";
 import { messageBytesMax, waitingLengthMax } from "../core/limits.ts";
@@ -31,10 +31,9 @@ export interface Origin {
 type Target = Pick<Member, "id" | "session">;
 
 interface Call
-  extends Pick<
-    Request,
-    "number" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain" | "trace"
-  > {
+  extends Pick<Request, "number" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain"> {
+  /** What the request takes from the caller's context. */
+  readonly context: Pick<Request, "trace" | "usesReserve">;
   readonly object: string;
   /** The length of the arguments. */
   readonly length: number;
@@ -181,7 +180,7 @@ export class Caller {
       version,
       id: options.id ?? origin?.idOf(JSON.stringify([object, method, values])),
       ageMs: options.ageMs,
-      trace: traced?.context,
+      context: { trace: traced?.context, usesReserve: reserveShare() > 0 || undefined },
       since: this.#since,
       restarts: 0,
       standInAt: mayStandIn ? host.clock.now() + Math.min(workerPatienceMs, timeoutMs / 2) : undefined,
@@ -276,7 +275,7 @@ export class Caller {
       isRetry,
       timeoutMs,
       startMs: call.startBy === undefined ? undefined : Math.floor(call.startBy - now),
-      trace: call.trace,
+      ...call.context,
     });
   }
 

@@ -1,6 +1,7 @@
-import { BusyError, type Wait } from "@coterie/host";
+import { asRunningWork, BusyError, type Wait } from "@coterie/host";
 import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-kit";
 import type { Commit } from "../core/draft.ts";
+import { shares } from "../core/shares.ts";
 import type { Parts } from "./parts.ts";
 import { withReserve } from "./reserve.ts";
 
@@ -8,7 +9,7 @@ type Txn = Commit["txn"];
 
 interface Waiting extends BatchSize {
   readonly txn: Txn;
-  readonly makesRoom: boolean;
+  readonly share: number;
   readonly resolve: (revision: number | undefined | Promise<number | undefined>) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -42,17 +43,16 @@ export class Committer {
 
   /**
    * Resolves with the revision, or with undefined if the condition did not hold. Throws the store's errors. A commit with a
-   * `deadline` is new work, and gets `BusyError` if it would be too late. Other commits go first.
+   * `deadline` is new work, and gets `BusyError` if it would be too late. Other commits go first. `share` is one of `shares`, or 0.
    */
-  commit(txn: Txn, makesRoom: boolean, deadline?: number): Promise<number | undefined> {
+  commit(txn: Txn, share: number, deadline?: number): Promise<number | undefined> {
     const batcher = this.#batcher;
-    if (batcher === undefined || txn.do.length === 0)
-      return this.#send(txn, makesRoom, deadline !== undefined);
+    if (batcher === undefined || txn.do.length === 0) return this.#send(txn, share, deadline !== undefined);
     let bytes = 0;
     for (const step of txn.do) bytes += "put" in step ? step.put.length + step.value.length : 1_024;
     const add = (): Promise<number | undefined> =>
       new Promise((resolve, reject) =>
-        batcher.add({ txn, makesRoom, resolve, reject, count: txn.do.length, bytes }),
+        batcher.add({ txn, share, resolve, reject, count: txn.do.length, bytes }),
       );
     if (deadline === undefined) return add();
     // A large commit fills only one batch.
@@ -60,11 +60,13 @@ export class Committer {
     return this.#admission.run(add, size, { timeoutMs: deadline - this.#parts.host.clock.now() });
   }
 
-  async #send(txn: Txn, makesRoom = false, mayRefuse = false): Promise<number | undefined> {
+  async #send(txn: Txn, share: number, mayRefuse = false): Promise<number | undefined> {
     const { store, counters, stopped } = this.#parts;
     stopped.throwIfAborted();
     const write = (wait: Wait): ReturnType<typeof withReserve> =>
-      makesRoom ? withReserve(this.#parts, txn, wait) : store.txn(txn, wait);
+      share === shares.whole
+        ? withReserve(this.#parts, txn, wait)
+        : asRunningWork(() => store.txn(txn, wait), share);
     const { succeeded, revision } = await (mayRefuse ? write({}) : insist(write));
     if (succeeded && txn.do.length > 0) counters.commits++;
     return succeeded ? revision : undefined;
@@ -75,7 +77,7 @@ export class Committer {
     let revision: number | undefined;
     try {
       const shared = { if: batch.flatMap(({ txn }) => txn.if), do: batch.flatMap(({ txn }) => txn.do) };
-      revision = await this.#send(shared, batch.length === 1 && batch[0]!.makesRoom);
+      revision = await this.#send(shared, Math.min(...batch.map(({ share }) => share)));
     } catch (error) {
       const hadNoEffect = (error as { mayCommit?: boolean }).mayCommit === false;
       if (batch.length === 1 || !hadNoEffect) {
@@ -83,7 +85,7 @@ export class Committer {
         return;
       }
     }
-    for (const { txn, makesRoom, resolve } of batch)
-      resolve(revision ?? (batch.length > 1 ? this.#send(txn, makesRoom) : undefined));
+    for (const { txn, share, resolve } of batch)
+      resolve(revision ?? (batch.length > 1 ? this.#send(txn, share) : undefined));
   }
 }

@@ -1,5 +1,5 @@
 // Earlier releases store and change runs without their index. One worker of each type repairs it once none of them is left.
-import { errorText } from "@coterie/host";
+import { asRunningWork, errorText } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { StoreLimitError } from "@coterie/store";
 import { runsPrefix } from "../core/keys.ts";
@@ -15,7 +15,8 @@ export async function keepIndex(parts: Parts, registry: Registry, type: string):
   const { host, types, stopped, warn } = parts;
   while (!stopped.aborted) {
     if (registry.isHome(type, "", types.get(type)!.version))
-      await check(parts, registry, type).catch((error: unknown) => {
+      // A full store needs the index to find its finished runs.
+      await asRunningWork(() => check(parts, registry, type)).catch((error: unknown) => {
         // Other errors pass, and a later check tries again.
         if (error instanceof StoreLimitError)
           warn(

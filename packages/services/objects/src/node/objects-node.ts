@@ -37,12 +37,14 @@ import { Caller } from "./caller.ts";
 import { checkWait, demandLimit, whole } from "./checks.ts";
 import { Committer } from "./committer.ts";
 import { endLostConnections } from "./disconnects.ts";
+import { FinishedRuns } from "./finished-runs.ts";
 import { keepIndex } from "./index-repair.ts";
 import { sweepLeftovers } from "./leftovers.ts";
 import type { Parts } from "./parts.ts";
 import { Quarantine } from "./quarantine.ts";
 import { Registry } from "./registry.ts";
 import { Removals } from "./removals.ts";
+import { Room } from "./room.ts";
 import { AnyWorkflow, standInAddress, standInOwnership, standInType } from "./stand-in.ts";
 import { checkEveryMs, StrandedAlarms } from "./stranded.ts";
 import { stubOf } from "./stub.ts";
@@ -93,6 +95,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   readonly #subscriptions: Subscriptions;
   readonly #stranded: StrandedAlarms;
   readonly #removals: Removals;
+  readonly #finishedRuns: FinishedRuns;
   readonly #onFailed = (): void => this.stop(this.host.failed.reason);
   #release: Cancel | undefined;
   #unmeasure: (() => void) | undefined;
@@ -139,6 +142,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
         void withoutContext(() => endLostConnections(node.#parts, node.#registry, type));
     for (const [type, { workflow }] of types)
       if (workflow) void withoutContext(() => keepIndex(node.#parts, node.#registry, type));
+    void withoutContext(() => node.#finishedRuns.watch());
     if (!isClient(wiring.address)) void withoutContext(() => node.#keepStore());
     return node;
   }
@@ -189,6 +193,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.#stranded = new StrandedAlarms(parts, registry);
     const quarantine = new Quarantine(parts, { hasDelays: !testObjects });
     const shared = { ...parts, registry, committer: new Committer(parts), quarantine };
+    this.#finishedRuns = new FinishedRuns({ ...shared, removals: this.#removals });
     this.activations = new Activations({
       ...shared,
       ...(!options.runs && {
@@ -196,6 +201,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
         types: new AnyWorkflow((type) => standInType(type, types.get(type))),
       }),
       caller,
+      room: new Room(shared, this.#finishedRuns),
       removals: this.#removals,
       onDue: (type, at) => this.#alarms.get(type)?.wakeBy(at),
     });

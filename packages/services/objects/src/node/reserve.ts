@@ -1,8 +1,9 @@
-// A full store rejects a transaction whose puts make it larger, however much the transaction deletes. So the objects keep a
+// The store has no reserve while a member or the gateway runs an earlier release. So the objects also keep a
 // value in reserve. A transaction that must succeed shortens that value, and is then no larger on balance.
-import type { Wait } from "@coterie/host";
+import { asRunningWork, type Wait } from "@coterie/host";
 import { type Step, type Store, StoreLimitError, type Txn, type TxnResult } from "@coterie/store";
 import { reserveKey } from "../core/keys.ts";
+import { shares } from "../core/shares.ts";
 
 interface Parts {
   readonly store: Store;
@@ -30,7 +31,7 @@ export async function withReserve(
 ): Promise<TxnResult<Steps, Steps>> {
   const { store, options } = parts;
   try {
-    return await store.txn(txn, wait);
+    return await asRunningWork(() => store.txn(txn, wait), shares.whole);
   } catch (error) {
     if (!(error instanceof StoreLimitError)) throw error;
   }

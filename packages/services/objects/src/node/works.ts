@@ -1,4 +1,4 @@
-import { describeError, messagesOf, type StoppedError, withoutContext } from "@coterie/host";
+import { asRunningWork, describeError, messagesOf, type StoppedError, withoutContext } from "@coterie/host";
 import type { ObjectKeys } from "../core/keys.ts";
 import type { ObjectContext } from "../definition.ts";
 import type { Parts } from "./parts.ts";
@@ -29,7 +29,7 @@ export class Works {
     this.#running.add(controller);
     counters.works++;
     try {
-      await withoutContext(() => work(controller.signal, objects));
+      await asRunningWork(() => work(controller.signal, objects));
     } catch (error) {
       if (!controller.signal.aborted) {
         counters.work_failures++;

@@ -87,6 +87,7 @@ const messageFields: Readonly<Record<Message["kind"], Fields>> = {
     chain: listOf(text(1_024), 32),
     isRetry: flag,
     timeoutMs: duration,
+    usesReserve: optional(flag),
     startMs: optional(duration),
     trace: (_, value) => validTraceContext(value),
   },

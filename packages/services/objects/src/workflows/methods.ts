@@ -227,7 +227,7 @@ export function existing({ type, name, state }: RunObject): RunState {
 
 export function notFound(type: string, id: string): WorkflowNotFoundError {
   return new WorkflowNotFoundError(
-    `${type} has no run "${id}". It was not started, or was deleted after keepMs.`,
+    `${type} has no run "${id}". It was not started, or was deleted after keepMs or in a full store.`,
   );
 }
 

@@ -20,6 +20,7 @@ export const listOf = (prefix: string, type: string, status: RunStatus, tag: str
 
 /** The end of an entry's key. The newest run is first. */
 export const placeOf = (startedAt: number, id: string): string => `${padded(timeMax - startedAt)}${id}`;
+export const startAt = (place: string): number => timeMax - Number(place.slice(0, padded(0).length));
 export const idAt = (place: string): string => place.slice(padded(0).length);
 
 export function entriesOf(
@@ -83,9 +84,12 @@ export interface ReadRun {
   readonly record: ObjectRecord;
 }
 
+export const runIn = ({ state }: ObjectRecord): RunState | null | undefined =>
+  state === null ? null : (decode(state) as StoredRun | null)?.run;
+
 function parse(id: string, text: string): ReadRun | undefined {
   const record = decodeRecord(text);
-  const run = record.state === null ? null : (decode(record.state) as StoredRun | null)?.run;
+  const run = runIn(record);
   return run ? { id, run, record } : undefined;
 }
 

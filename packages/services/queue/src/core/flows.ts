@@ -15,7 +15,12 @@ export interface FlowPut extends Put {
 }
 
 /** Puts all flows or none. Skips a flow if its queue knows the id of its root. Returns the numbers of all messages. */
-export function putFlows(state: State, flows: readonly (readonly FlowPut[])[], at: number): Result {
+export function putFlows(
+  state: State,
+  flows: readonly (readonly FlowPut[])[],
+  at: number,
+  isRunningWork = false,
+): Result {
   const added = new Map<Queue, FlowPut[]>();
   for (const flow of flows) {
     const isKnown =
@@ -29,7 +34,9 @@ export function putFlows(state: State, flows: readonly (readonly FlowPut[])[], a
       if (!isKnown) added.get(queue)!.push(put);
     }
   }
-  return refusalOf(state, added) ?? { values: flows.flatMap((flow) => addFlow(state, flow, at)) };
+  return (
+    refusalOf(state, added, isRunningWork) ?? { values: flows.flatMap((flow) => addFlow(state, flow, at)) }
+  );
 }
 
 /** The messages of a flow have consecutive numbers. */

@@ -31,8 +31,8 @@ import { urgencyOf } from "./urgency.ts";
 export class QueuesMachine {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 8: `Addition`. */
-  readonly version = 8;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 9: `Addition`. */
+  readonly version = 9;
   readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */

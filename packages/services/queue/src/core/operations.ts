@@ -1,3 +1,4 @@
+import { reserveStartOf } from "@coterie/state-machine";
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
 import { release } from "./dispatch.ts";
@@ -7,6 +8,7 @@ import { closeSession } from "./leases.ts";
 import { cancelledReason, type Message } from "./message.ts";
 import { moveMessage } from "./moves.ts";
 import type { Queue } from "./queue.ts";
+import { usesReserve } from "./reserve.ts";
 import type { State } from "./state.ts";
 
 /**
@@ -69,7 +71,9 @@ export type Addition =
   /** Only records that all members support this version. `put`, `publish`, `put-flows` and `open-queue` may also have it. */
   | { readonly type: "upgrade"; readonly version: 7 }
   /** Includes version 5, and replaces its rules for the messages of lost sessions. */
-  | { readonly type: "upgrade"; readonly version: 8 };
+  | { readonly type: "upgrade"; readonly version: 8 }
+  /** Includes version 8. Adds the reserve for running work, and lets dead letters expire. */
+  | { readonly type: "upgrade"; readonly version: 9 };
 
 const additions = new Set<string>([
   "upgrade",
@@ -93,6 +97,8 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
     case "upgrade":
       if (command.version === 5) allowManyJudges(state);
       if (command.version === 8) dismissJudges(state);
+      if (command.version === 9 && !state.isVersion8) dismissJudges(state);
+      if (command.version === 9) placeReserve(state);
       if (command.version === 6) state.followsQuota = true;
       return { values: [] };
     case "forget-ids":
@@ -111,9 +117,10 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       return { values: [] };
     case "limit":
       state.quota = command.bytesMax;
+      if (state.reserveStart !== undefined) placeReserve(state);
       return { values: [] };
     case "put-flows":
-      return putFlows(state, command.flows, command.at);
+      return putFlows(state, command.flows, command.at, usesReserve(command));
     case "shorten-delays":
       for (const [id, availableAt, leftMs, dueWall = 0] of command.delays) {
         const message = state.messages.get(id);
@@ -135,6 +142,10 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       });
     }
   }
+}
+
+function placeReserve(state: State): void {
+  state.reserveStart = reserveStartOf(state.bytesMax, state.usedBytes, state.reserveStart);
 }
 
 function jump(state: State, to: number): Result {

@@ -7,14 +7,15 @@ import { type Message, unrelated } from "./message.ts";
 import { moveMessage } from "./moves.ts";
 import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
-import { bytesMaxOf, reserveOf } from "./quota.ts";
+import { bytesMaxOf, replyReserveOf } from "./quota.ts";
+import { fitsOwnReserve, fitsQueueReserve, fitsSharedReserve, usesReserve } from "./reserve.ts";
 import { fresh, type State } from "./state.ts";
 
 /** Puts all messages or none. Returns their numbers. If an id was used before, returns the number of the earlier message. */
 export function put(state: State, queue: Queue, command: CommandOf<"put">): Result {
   const { messages, at } = command;
   return (
-    refusalOf(state, [[queue, messages]]) ?? {
+    refusalOf(state, [[queue, messages]], usesReserve(command)) ?? {
       values: messages.map((put) => add(state, queue, put, at, fieldsOf(put, command))),
     }
   );
@@ -33,6 +34,7 @@ export function publish(state: State, command: CommandOf<"publish">): Result {
     refusalOf(
       state,
       queues.map((queue) => [queue, [message]]),
+      usesReserve(command),
     ) ?? { values: queues.map((queue) => add(state, queue, message, at, fieldsOf(message, command))) }
   );
 }
@@ -41,9 +43,12 @@ export function publish(state: State, command: CommandOf<"publish">): Result {
 export function refusalOf(
   state: State,
   puts: Iterable<readonly [Queue, readonly Put[]]>,
+  isRunningWork: boolean,
 ): Refusal | undefined {
   let sum = 0;
   let areReplies = true;
+  /** A queue whose own reserve is too small. */
+  let crowded: string | undefined;
   for (const [queue, messages] of puts) {
     let bytes = 0;
     for (const { id, body, replace, attemptsMax, tags } of messages) {
@@ -55,14 +60,17 @@ export function refusalOf(
       if (id !== undefined && state.quota !== undefined) sum += idBytes(id);
     }
     const limit = bytesMaxOf(state, queue);
-    if (bytes > 0 && queue.bytes + bytes > limit)
+    if (bytes > 0 && queue.bytes + bytes > limit && !(isRunningWork && fitsQueueReserve(state, queue, bytes)))
       return { refused: "full", what: "queue", limit, queue: queue.name };
     areReplies &&= state.forReplies.has(queue);
+    if (isRunningWork && bytes > 0 && !fitsOwnReserve(state, queue, bytes)) crowded = queue.name;
     sum += bytes;
   }
   const isFull = sum > 0 && state.usedBytes + sum > state.bytesMax;
-  if (!isFull || (areReplies && replyBytes(state) + sum <= reserveOf(state))) return undefined;
-  return { refused: "full", what: "group", limit: state.bytesMax };
+  if (!isFull || (areReplies && replyBytes(state) + sum <= replyReserveOf(state))) return undefined;
+  const refusal = { refused: "full", what: "group", limit: state.bytesMax } as const;
+  if (!isRunningWork || state.reserveStart === undefined) return refusal;
+  return crowded === undefined || fitsSharedReserve(state, sum) ? undefined : { ...refusal, queue: crowded };
 }
 
 function replyBytes({ forReplies }: State): number {

@@ -19,14 +19,17 @@ export function isForReplies(queue: string): boolean {
 }
 
 /** How large the messages of all queues for replies may become, even if the group is full. */
-export function reserveOf({ followsQuota, bytesMax }: Quota): number {
+export function replyReserveOf({ followsQuota, bytesMax }: Quota): number {
   return followsQuota ? Math.max(limits.reserveBytesMin, Math.floor(bytesMax / 16)) : 0;
+}
+
+export function hasChosenLimit({ bytesMax, isBytesMaxChosen }: QueueSettings): boolean {
+  return bytesMax !== limits.queueBytesMax || Boolean(isBytesMaxChosen);
 }
 
 /** The limit of a queue. Unless a program has chosen one, a queue may take half of a large group. */
 export function bytesMaxOf({ followsQuota, bytesMax }: Quota, { name, settings }: Named): number {
-  const isDefault = settings.bytesMax === limits.queueBytesMax && !settings.isBytesMaxChosen;
-  if (!followsQuota || !isDefault || isForReplies(name)) return settings.bytesMax;
+  if (!followsQuota || hasChosenLimit(settings) || isForReplies(name)) return settings.bytesMax;
   return Math.max(settings.bytesMax, Math.floor(bytesMax / 2));
 }
 

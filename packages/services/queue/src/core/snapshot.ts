@@ -32,6 +32,7 @@ interface Head {
   readonly lost?: number;
   readonly shapesAfter?: number;
   readonly quota?: number;
+  readonly reserveStart?: number;
   readonly shift?: Shift;
   readonly history?: ArchiveHead & { readonly clock: HistoryClock };
 }
@@ -92,6 +93,7 @@ export function headsOf(state: State): StoredRecord[] {
     ...(isUpgraded && { isUpgraded }),
     ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
     ...(quota !== undefined && { quota }),
+    ...(state.reserveStart !== undefined && { reserveStart: state.reserveStart }),
     ...(state.followsQuota && { followsQuota: state.followsQuota }),
     ...(state.isVersion8 && { isVersion8: state.isVersion8, solvedAt: state.solvedAt }),
     ...(state.isVersion7 && {
@@ -246,6 +248,7 @@ function takeHead(state: State, head: Head): void {
   state.isVersion8 = head.isVersion8 ?? false;
   state.solvedAt = head.solvedAt ?? 0;
   state.quota = head.quota;
+  state.reserveStart = head.reserveStart;
   if (head.history) state.history.archive.head = head.history;
   Object.assign(state.history.clock, head.history?.clock);
   state.timers.shift = head.shift ?? noShift;

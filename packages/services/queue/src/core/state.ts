@@ -58,6 +58,8 @@ export class State {
   idBytes = 0;
   /** The value of the latest `limit` command; undefined before the first. */
   quota: number | undefined;
+  /** The size at which the reserve for running work begins; undefined before the `upgrade` to version 9. */
+  reserveStart: number | undefined;
   /** The number of suspects in all queues. */
   suspects = 0;
   /** Whether the current command has lost messages that it has not offered to the consumers yet. */
@@ -359,8 +361,10 @@ export class State {
       this.history.onEnd({ ...message, death, error, life }, "failed", death.reason);
       return this.change(message, undefined);
     }
-    this.queue(settings.deadLetters, forDeadLetters(settings));
-    this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death, error, life, parent: 0 });
+    const queue = settings.deadLetters;
+    const { ttlMs } = this.queue(queue, forDeadLetters(settings)).settings;
+    const expiresAt = this.reserveStart !== undefined && Number.isFinite(ttlMs) ? this.time + ttlMs : 0;
+    this.add(message, { ...message, ...fresh, queue, expiresAt, death, error, life, parent: 0 });
   }
 
   #copyFailed(
@@ -412,7 +416,7 @@ export const fresh: Pick<
   shiftedAt: 0,
 };
 
-/** The settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */
+/** The first settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */
 function forDeadLetters(settings: QueueSettings): QueueSettings {
   const inherited = Object.entries(settings).filter(
     ([name]) => !(name in unlimited || name in version7Settings || name === "ageingSince"),

@@ -2,6 +2,7 @@ import type { Clock, Wait } from "@coterie/host";
 import { ifAvailable, isUnavailable } from "@coterie/service-kit/disk";
 import type { QueuesMachine } from "../core/machine.ts";
 import { bytesMaxOf } from "../core/quota.ts";
+import { usesReserve } from "../core/reserve.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import { rethrowAfter } from "../errors.ts";
 import type { QueuesLog } from "../options.ts";
@@ -38,7 +39,7 @@ export class LocalView implements ProducerView, InboxView {
   }
 
   lackFor(command: PutCommand): Lack | undefined {
-    return this.room.lackForDeadLetters(this.queuesOf(command));
+    return this.room.lackForDeadLetters(this.queuesOf(command), usesReserve(command));
   }
 
   hasRoom(name: string, bytes: number): boolean {

@@ -1,4 +1,4 @@
-import { type Clock, TimeoutError, type Wait } from "@coterie/host";
+import { type Clock, reserveShare, TimeoutError, type Wait } from "@coterie/host";
 import type { ReplicatedLog, Session } from "@coterie/log-engine";
 import { Admission, ChangeWaiter } from "@coterie/service-kit";
 import { SessionExpiredError } from "@coterie/state-machine";
@@ -39,6 +39,8 @@ interface Call {
   readonly name: string;
   readonly command: PutCommand;
   readonly messages: readonly (Put & { readonly queue?: string })[];
+  /** Whether the call comes from running work. */
+  readonly usesReserve: boolean;
 }
 
 /**
@@ -89,10 +91,11 @@ export class Producer {
     const at = this.#wall();
     const messages = putsOf(all, options, this.#trusted(at));
     const bytes = bytesOf(messages);
+    const usesReserve = reserveShare() > 0;
     if (!this.#mayBatch(queue, messages, bytes, options))
-      return this.#send(putCall(queue, messages, at), options);
+      return this.#send(putCall(queue, messages, at, usesReserve), options);
     this.#batched++;
-    return this.#batcher.add(queue, messages[0]!, bytes, options);
+    return this.#batcher.add(queue, messages[0]!, bytes, options, usesReserve);
   }
 
   /**
@@ -115,13 +118,16 @@ export class Producer {
     const messages = puts.map(({ message }) => message);
     try {
       const { timeoutMs } = puts[0]!.options;
-      const numbers = await this.#send(putCall(queue, messages, at), { timeoutMs, whenFull: "refuse" });
+      const numbers = await this.#send(putCall(queue, messages, at, false), {
+        timeoutMs,
+        whenFull: "refuse",
+      });
       for (const [i, { resolve }] of puts.entries()) resolve([numbers[i]!]);
     } catch (error) {
       const mayFitAlone = error instanceof QueueFullError || isTooLarge(error);
-      for (const { message, options, resolve, reject } of puts)
+      for (const { message, options, usesReserve, resolve, reject } of puts)
         if (mayFitAlone)
-          resolve(this.#send(putCall(queue, [message], at), this.#after(since, options), since));
+          resolve(this.#send(putCall(queue, [message], at, usesReserve), this.#after(since, options), since));
         else reject(error);
     }
     this.#batched -= puts.length;
@@ -139,7 +145,10 @@ export class Producer {
     const at = this.#wall();
     const message = { ...putsOf([body], options, this.#trusted(at))[0]!, subject };
     const command = { type: "publish", message, at } as const;
-    return this.#send({ name: subject, command, messages: [message] }, options);
+    return this.#send(
+      { name: subject, command, messages: [message], usesReserve: reserveShare() > 0 },
+      options,
+    );
   }
 
   /** `nameHere` returns the name that a queue has in this cluster. */
@@ -158,7 +167,8 @@ export class Producer {
     const { signal, timeoutMs = this.#timeoutMs } = options;
     const deadline = this.#clock.now() + timeoutMs;
     this.#view.checkBeforePut?.(flows);
-    const numbers = await this.#send({ name: messages[0]!.queue, command, messages }, options);
+    const call = { name: messages[0]!.queue, command, messages, usesReserve: reserveShare() > 0 };
+    const numbers = await this.#send(call, options);
     await this.#view.checkAfterPut?.(flows, numbers, {
       signal,
       timeoutMs: Math.max(0, deadline - this.#clock.now()),
@@ -191,14 +201,15 @@ export class Producer {
 
   async #whenThereIsRoom(call: Call, options: PutOptions, since: number): Promise<readonly number[]> {
     const { signal, timeoutMs = this.#timeoutMs, whenFull } = options;
-    const { name, messages } = call;
+    const { name, messages, usesReserve } = call;
+    const command = usesReserve ? { ...call.command, usesReserve } : call.command;
     let deadline = this.#clock.now() + timeoutMs;
     const left = (): LeftWait => ({ signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) });
     const attempt = async (until: number): Promise<Result | Lack> => {
       deadline = until;
       return (
-        this.#view.lackFor?.(call.command) ??
-        this.#propose(this.#commandOf(call, this.#clock.now() - since), left)
+        this.#view.lackFor?.(command) ??
+        this.#propose(this.#commandOf(command, messages, this.#clock.now() - since), left)
       );
     };
     this.#prepare(messages);
@@ -211,7 +222,7 @@ export class Producer {
       const lack = "lacks" in result ? result : lackOf(result, call);
       if (lack === undefined) return valuesOf(result as Result, name);
       if (whenFull === "refuse") throw new QueueFullError(lack.queue, lack.lacks, lack.limit);
-      await this.#view.room.wait(lack, left());
+      await this.#view.room.wait({ ...lack, usesReserve }, left());
     }
   }
 
@@ -223,7 +234,7 @@ export class Producer {
     void attempt.then(() => --this.#upgrading === 0 && this.#admission.resume());
   }
 
-  #commandOf({ command: original, messages }: Call, waitedMs: number): Command {
+  #commandOf(original: PutCommand, messages: readonly Put[], waitedMs: number): Command {
     const command = waitedMs >= 1 ? afterWait(original, Math.floor(waitedMs)) : original;
     return versioned(command, messages, this.#view.upgrade.isDone);
   }
@@ -273,8 +284,8 @@ export class Producer {
   }
 }
 
-function putCall(queue: string, messages: readonly Put[], at: number): Call {
-  return { name: queue, command: { type: "put", queue, messages, at }, messages };
+function putCall(queue: string, messages: readonly Put[], at: number, usesReserve: boolean): Call {
+  return { name: queue, command: { type: "put", queue, messages, at }, messages, usesReserve };
 }
 
 function bytesOf(messages: readonly Put[]): number {
@@ -285,12 +296,13 @@ function bytesOf(messages: readonly Put[]): number {
 }
 
 /** Undefined unless the call was refused for lack of room, and would fit into an empty queue. */
-function lackOf(result: Result, { name, messages }: Call): Lack | undefined {
+function lackOf(result: Result, { name, messages, usesReserve }: Call): Lack | undefined {
   if (result.refused !== "full" || (result.what !== "queue" && result.what !== "group")) return undefined;
   const { what, limit, queue = name } = result;
   let bytes = bytesOf(messages.filter((put) => what === "group" || (put.queue ?? queue) === queue));
   if (what === "group") for (const { id } of messages) bytes += id === undefined ? 0 : idBytes(id);
-  return bytes <= limit ? { lacks: what, queue, limit, bytes } : undefined;
+  const mayFit = bytes <= limit || (usesReserve && what === "group");
+  return mayFit ? { lacks: what, queue, limit, bytes } : undefined;
 }
 
 /** Replaces the advice in a log error, which is about commands, not messages. The error keeps its class and its code. */

@@ -5,6 +5,7 @@ import type { PutOptions } from "../options.ts";
 export interface SinglePut {
   readonly message: Put;
   readonly options: PutOptions;
+  readonly usesReserve: boolean;
   readonly resolve: (numbers: readonly number[] | Promise<readonly number[]>) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -30,13 +31,21 @@ export class PutBatcher {
     this.#send = send;
   }
 
-  add(queue: string, message: Put, bytes: number, options: PutOptions): Promise<readonly number[]> {
+  add(
+    queue: string,
+    message: Put,
+    bytes: number,
+    options: PutOptions,
+    usesReserve: boolean,
+  ): Promise<readonly number[]> {
     if (this.#batch && !fits(this.#batch, queue, bytes, options)) this.flush();
     if (this.#batch === undefined) void Promise.resolve().then(() => this.flush());
     this.#batch ??= { queue, puts: [], bytes: 0 };
     const batch = this.#batch;
     batch.bytes += bytes;
-    return new Promise((resolve, reject) => batch.puts.push({ message, options, resolve, reject }));
+    return new Promise((resolve, reject) =>
+      batch.puts.push({ message, options, usesReserve, resolve, reject }),
+    );
   }
 
   /** Must be called before any other put is sent, so that puts stay in order. */

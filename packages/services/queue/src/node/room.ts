@@ -1,6 +1,9 @@
 import { type Clock, type Wait, Waiting } from "@coterie/host";
+import { reserveOf } from "@coterie/state-machine";
 import type { QueuesMachine } from "../core/machine.ts";
-import { bytesMaxOf } from "../core/quota.ts";
+import type { Queue } from "../core/queue.ts";
+import { bytesMaxOf, hasChosenLimit } from "../core/quota.ts";
+import { fitsOwnReserve, fitsQueueReserve, fitsSharedReserve } from "../core/reserve.ts";
 import type { State } from "../core/state.ts";
 import { QueueFullError } from "../errors.ts";
 
@@ -11,26 +14,31 @@ export interface Lack {
   readonly queue: string;
   readonly limit: number;
   readonly bytes: number;
+  /** Whether the put comes from running work. */
+  readonly usesReserve?: boolean | undefined;
 }
 
 /** A dead-letter queue inherits `bytesMax`. A small queue must not stop because of a few dead letters. */
 const deadLettersShare = 1 / 4;
 
+function deadLettersLimitOf({ bytesMax }: State, dead: Queue | undefined): number {
+  const chosen = dead && hasChosenLimit(dead.settings) ? dead.settings.bytesMax : 0;
+  return Math.max(Math.ceil(bytesMax * deadLettersShare), chosen);
+}
+
 /** The size of the fullest queue, as a fraction of the size at which puts begin to wait. */
 export function fullestRatio(state: State): number {
-  const { queues, bytesMax } = state;
+  const { queues } = state;
   const deadLetters = new Set(Array.from(queues.values(), ({ settings }) => settings.deadLetters));
   let ratio = 0;
   for (const queue of queues.values()) {
-    const limit = deadLetters.has(queue.name)
-      ? Math.max(queue.settings.bytesMax, bytesMax * deadLettersShare)
-      : bytesMaxOf(state, queue);
+    const limit = deadLetters.has(queue.name) ? deadLettersLimitOf(state, queue) : bytesMaxOf(state, queue);
     ratio = Math.max(ratio, queue.bytes / limit);
   }
   return ratio;
 }
 
-/** Lets puts wait for room, first come, first served. */
+/** Lets puts wait for room, first come, first served. Running work never waits behind new work. */
 export class Room {
   readonly #machine: QueuesMachine;
   readonly #callers: Waiting<void>;
@@ -48,9 +56,9 @@ export class Room {
    * The group never refuses a dead letter, because that would lose it. So a queue takes no more messages while its dead-letter
    * queue is full. Otherwise, the dead letters of one queue would take the room of all queues.
    */
-  lackForDeadLetters(queues: Iterable<string>): Lack | undefined {
+  lackForDeadLetters(queues: Iterable<string>, usesReserve = false): Lack | undefined {
     for (const queue of queues) {
-      const { bytes, limit } = this.#deadLettersOf(queue);
+      const { bytes, limit } = this.#deadLettersOf(queue, usesReserve);
       if (bytes >= limit) return { lacks: "dead-letters", queue, limit, bytes: 1 };
     }
     return undefined;
@@ -62,31 +70,42 @@ export class Room {
     if (lack !== undefined) throw new QueueFullError(queue, lack.lacks, lack.limit);
   }
 
-  #deadLettersOf(queue: string): { readonly bytes: number; readonly limit: number } {
-    const { queues, bytesMax } = this.#machine.state;
+  #deadLettersOf(queue: string, usesReserve = false): { readonly bytes: number; readonly limit: number } {
+    const { state } = this.#machine;
+    const { queues, bytesMax, reserveStart = bytesMax } = state;
     const dead = queues.get(queues.get(queue)?.settings.deadLetters ?? "");
     return {
       bytes: dead?.bytes ?? 0,
-      limit: Math.max(Math.ceil(bytesMax * deadLettersShare), dead?.settings.bytesMax ?? 0),
+      limit: deadLettersLimitOf(state, dead) + (usesReserve ? reserveOf(reserveStart) : 0),
     };
   }
 
-  #freeBytes({ lacks, queue: name }: Lack): number {
+  #freeBytes({ lacks, queue: name, usesReserve }: Lack): number {
     const { state } = this.#machine;
     if (lacks === "group") return state.bytesMax - state.usedBytes;
     if (lacks === "dead-letters") {
-      const { bytes, limit } = this.#deadLettersOf(name);
+      const { bytes, limit } = this.#deadLettersOf(name, usesReserve);
       return limit - bytes;
     }
     const queue = state.queues.get(name);
     return queue === undefined ? Number.POSITIVE_INFINITY : bytesMaxOf(state, queue) - queue.bytes;
   }
 
+  /** Whether the reserve has room for a put, and for the puts before it in its line. `bytes` is their sum. */
+  #fitsReserve(lack: Lack, bytes: number): boolean {
+    const { state } = this.#machine;
+    const queue = state.queues.get(lack.queue);
+    if (!lack.usesReserve || lack.lacks === "dead-letters") return false;
+    if (lack.lacks === "queue") return queue !== undefined && fitsQueueReserve(state, queue, bytes);
+    return fitsSharedReserve(state, bytes) || (queue !== undefined && fitsOwnReserve(state, queue, bytes));
+  }
+
   /** Resolves when there may be room. Throws `QueueFullError` after the timeout. */
   async wait(lack: Lack, wait: Wait & { readonly timeoutMs: number }): Promise<void> {
     if (this.#closed) throw this.#closed();
     const number = ++this.#last;
-    const name = lack.lacks === "group" ? "" : `${lack.lacks} ${lack.queue}`;
+    const { lacks, queue, usesReserve = false } = lack;
+    const name = lacks === "group" && !usesReserve ? "" : `${usesReserve} ${lacks} ${queue}`;
     const line = this.#lines.get(name) ?? new Map<number, Lack>();
     this.#lines.set(name, line.set(number, lack));
     const timedOut = (): Error => new QueueFullError(lack.queue, lack.lacks, lack.limit);
@@ -104,10 +123,10 @@ export class Room {
   /** Must be called whenever the state has changed. */
   onChange(): void {
     for (const [name, line] of this.#lines) {
-      let free: number | undefined;
+      let bytes = 0;
       for (const [number, lack] of line) {
-        free = (free ?? this.#freeBytes(lack)) - lack.bytes;
-        if (free < 0) break;
+        bytes += lack.bytes;
+        if (bytes > this.#freeBytes(lack) && !this.#fitsReserve(lack, bytes)) break;
         line.delete(number);
         this.#callers.answer(number, undefined);
       }

@@ -43,6 +43,7 @@ export class Watchdog {
   #cancel: Cancel;
   #isClosed = false;
   #hasOldMembers = false;
+  #hasWarnedOfHistory = false;
   /** The upgrade that `onChange` has tried last, and when it may try that upgrade again. */
   #looked = { version: 0, until: 0 };
 
@@ -103,6 +104,19 @@ export class Watchdog {
       Object.values(memories).some(([ids, forMs]) => ids.areOutdated(time, forMs));
     if (queues.some(isOutdated)) void this.#propose({ type: "forget-ids", version: 4 });
     this.#upgrade();
+    this.#checkHistory();
+  }
+
+  /** The history shrinks by whole blocks, so a full one is somewhat below its limit. */
+  #checkHistory(): void {
+    const { blobs, bytesMax } = this.#machine.state.history.archive;
+    if (blobs.bytes < 0.5 * bytesMax) this.#hasWarnedOfHistory = false;
+    if (blobs.bytes <= 0.8 * bytesMax || this.#hasWarnedOfHistory) return;
+    if (this.#log.status().leader !== this.#host.id) return;
+    this.#hasWarnedOfHistory = true;
+    this.#host.warn?.(
+      `Finished jobs have almost filled their ${bytesMax} bytes. Beyond that size, the oldest are deleted before their keepMs ends. To choose which jobs stay, lower keepMs or keepMax of the others.`,
+    );
   }
 
   /** Must be called whenever the state has changed. A new group must not meet its first crash with the rules of an old version. */
@@ -117,20 +131,21 @@ export class Watchdog {
     queueMicrotask(() => this.#upgrade());
   }
 
-  /** Version 8 includes 5 and 7, which a group needs by themselves only while a member runs an earlier release. */
-  get #missingVersions(): (5 | 6 | 7 | 8)[] {
-    const { hasManyJudges, quota, followsQuota, isVersion7, isVersion8 } = this.#machine.state;
+  /** Version 9 includes 5, 7 and 8, which a group needs by themselves only while a member runs an earlier release. */
+  get #missingVersions(): (5 | 6 | 7 | 8 | 9)[] {
+    const { hasManyJudges, quota, followsQuota, isVersion7, isVersion8, reserveStart } = this.#machine.state;
     const missing: (5 | 6 | 7 | 8)[] = quota === undefined || followsQuota ? [] : [6];
-    if (isVersion8) return missing;
+    if (reserveStart !== undefined) return missing;
     if (this.#hasOldMembers && !hasManyJudges) missing.push(5);
     if (this.#hasOldMembers && !isVersion7) missing.push(7);
-    return [...missing, 8];
+    if (this.#hasOldMembers && !isVersion8) missing.push(8);
+    return [...missing, 9];
   }
 
   #upgrade(): void {
     for (const version of this.#missingVersions)
       void this.#propose({ type: "upgrade", version }).then(() => {
-        if (version === 8) this.#hasOldMembers = !this.#machine.state.isVersion8;
+        if (version === 9) this.#hasOldMembers = this.#machine.state.reserveStart === undefined;
       });
   }
 

@@ -1,4 +1,5 @@
 import {
+  asRunningWork,
   type Cancel,
   chooseOptions,
   endsWithin,
@@ -6,7 +7,6 @@ import {
   OptionError,
   StoppedError,
   type Wait,
-  withoutContext,
 } from "@coterie/host";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
@@ -171,7 +171,7 @@ export class Worker<Body> implements Consumer {
     if (message.isCancelled) return void message.requeue().catch(() => {});
     if (this.#inbox.rejectIfLostTooOften(message)) return;
     try {
-      const result = await withoutContext(() => this.#handler(message));
+      const result = await asRunningWork(() => this.#handler(message));
       if (!message.isSettled) message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
@@ -184,7 +184,7 @@ export class Worker<Body> implements Consumer {
     const onError = this.#onError;
     // A promise of `onError` that rejects must not end the process.
     if (onError !== undefined)
-      return void withoutContext(async () => onError(error, message)).catch((thrown) =>
+      return void asRunningWork(async () => onError(error, message)).catch((thrown) =>
         guarded("onError", () => {
           throw thrown;
         }),

@@ -125,6 +125,7 @@ const ending = record({
 
 /** `chooseQueueOptions` checks the values. */
 const settings = record(Object.fromEntries(Object.keys(queueTable).map((name) => [name, checked(() => {})])));
+const usesReserve = optional(flag);
 const ids = listOf(whole, limits.stepMax);
 const { min: leaseMsMin, max: leaseMsMax } = queuesTable.leaseMs as {
   readonly min: number;
@@ -134,9 +135,9 @@ const { min: leaseMsMin, max: leaseMsMax } = queuesTable.leaseMs as {
 export const commandFields: Readonly<Record<string, Fields>> = {
   "open-queue": { queue, settings },
   "remove-queue": { queue },
-  put: { queue, messages: listOf(record(put), limits.putMax) },
-  publish: { message: record({ ...put, subject: checked(checkSubject) }) },
-  "put-flows": { flows },
+  put: { queue, messages: listOf(record(put), limits.putMax), usesReserve },
+  publish: { message: record({ ...put, subject: checked(checkSubject) }), usesReserve },
+  "put-flows": { flows, usesReserve },
   purge: { queue },
   move: { queue, to: queue },
   pause: { queue, isPaused: flag },
@@ -208,5 +209,6 @@ export const lackFields: Fields = {
   queue,
   limit: between(0, never),
   bytes: between(0, limits.bytesMax),
+  usesReserve,
   seen: whole,
 };

@@ -66,7 +66,12 @@ export interface Guarded {
 export type Command = Guarded & OwnCommand;
 
 type OwnCommand =
-  | ({ readonly type: "transaction"; readonly after?: number } & Transaction)
+  | ({
+      readonly type: "transaction";
+      readonly after?: number;
+      /** The share of the reserve that the transaction may fill. All releases ignore it before the first command of version 4. */
+      readonly reserveShare?: number;
+    } & Transaction)
   | { readonly type: "grant"; readonly ttlMs: number; readonly lease?: number; readonly exactLease?: bigint }
   | ({ readonly type: "renew" | "revoke" } & Leased)
   /** Advances log time. Like every command, a tick also ends expired leases. */
@@ -88,10 +93,14 @@ export type ServerCommand = Guarded &
     | { readonly type: "load"; readonly revision: number; readonly entries: readonly KeyValue[] }
   );
 
+/** The first command with at least this version gives the store a reserve for running work. */
+export const reserveVersion = 4;
+
 export function isOfVersion2(command: Command | ServerCommand): boolean {
   const { type, version } = command;
   return (
     version === 2 ||
+    version === reserveVersion ||
     type === "limit" ||
     type === "load" ||
     (type === "grant" && command.exactLease !== undefined)

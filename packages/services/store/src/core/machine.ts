@@ -8,9 +8,9 @@ import type { KeyValue } from "./versions.ts";
 
 /**
  * The versions of members. An odd version means that the member was opened with shards, and an even version that it was not.
- * Members of earlier releases have version 0 or 1.
+ * Members of earlier releases have versions 0 to 3.
  */
-export const versions = { plain: 2, sharded: 3 } as const;
+export const versions = { plain: 4, sharded: 5 } as const;
 
 /** The store's state machine, with its state in memory or on disk. */
 export abstract class StoreMachine {

@@ -37,7 +37,8 @@ export const commands: ByteCodec<Command> = {
 /** Encodes a put of an ASCII key and value without a lease; undefined for other commands. */
 function written(command: Command): Uint8Array | undefined {
   if (command.type !== "transaction" || command.version !== undefined) return undefined;
-  const { if: conditions, do: steps, else: others, after, guard } = command;
+  const { if: conditions, do: steps, else: others, after, guard, reserveShare } = command;
+  if (reserveShare !== undefined) return undefined;
   const [step] = steps;
   if (conditions.length > 0 || others.length > 0 || steps.length !== 1) return undefined;
   if (step!.type !== "put" || step!.lease !== 0) return undefined;

@@ -23,6 +23,7 @@ export interface Head {
   readonly ofMany?: ShardHead;
   readonly kept?: Kept;
   readonly quota?: number;
+  readonly reserveStart?: number;
   /** The changes that revision `compacted` has made. Earlier releases ignore this field. */
   readonly atCompacted?: readonly StoredKey[];
 }
@@ -160,7 +161,8 @@ export function headOf(state: State): Head {
   const ofMany = state.isSharded ? { format: 2 as const, ofMany: shardHead(state) } : {};
   const kept = state.kept.changes > 0 ? { format: 3 as const, kept: state.kept } : {};
   const quota = state.quota === undefined ? {} : { quota: state.quota };
-  const latest = state.needsVersion2 ? { format: 4 as const, ...quota } : {};
+  const reserve = state.reserveStart === undefined ? {} : { reserveStart: state.reserveStart };
+  const latest = state.needsVersion2 ? { format: 4 as const, ...quota, ...reserve } : reserve;
   return { format: 1, time, compacted, digest, ...ofMany, ...kept, ...latest };
 }
 
@@ -256,6 +258,7 @@ export function begin(head: Head, state: State): void {
   if (atCompacted) state.keyspace.atCompacted = atCompacted.map(keyValue);
   if (kept) state.kept = kept;
   state.quota = quota;
+  state.reserveStart = head.reserveStart;
   state.needsVersion2 = format >= 4;
   if (!ofMany) return;
   state.enableSharding();

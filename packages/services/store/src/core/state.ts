@@ -1,4 +1,4 @@
-import type { LogPosition } from "@coterie/state-machine";
+import { type LogPosition, reserveStartOf } from "@coterie/state-machine";
 import {
   type Command,
   type Done,
@@ -7,6 +7,7 @@ import {
   type Query,
   type Refusal,
   type Result,
+  reserveVersion,
   type ServerCommand,
   type Transaction,
 } from "./commands.ts";
@@ -15,6 +16,7 @@ import { Keyspace } from "./keyspace.ts";
 import { type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Lease, Leases } from "./leases.ts";
 import { OwnedRanges } from "./owned-ranges.ts";
+import { lackOfRoom } from "./room.ts";
 import type { ShardSummary } from "./shard-summary.ts";
 import type { StateLimits } from "./state-limits.ts";
 import { finish, StepCounter, type Steps, workOf } from "./steps.ts";
@@ -70,6 +72,8 @@ export class State implements ShardSummary {
   kept: Kept = { changes: 0, text: "" };
   /** The maximum size that the command `limit` has set. It replaces `limits.bytesMax`. */
   quota: number | undefined;
+  /** The size at which the reserve for running work begins; undefined before the first command of version 4. */
+  reserveStart: number | undefined;
   /** Whether a command of version 2 was applied. Earlier releases must then not open the state. */
   needsVersion2 = false;
   #isSharded = false;
@@ -160,13 +164,15 @@ export class State implements ShardSummary {
     if ((command.guard ?? this.kept.changes) !== this.kept.changes) return { refused: "guard" };
     const isVersion2 = isOfVersion2(command);
     this.needsVersion2 ||= isVersion2;
+    if ((command.version ?? 0) >= reserveVersion)
+      this.reserveStart ??= reserveStartOf(this.bytesMax, this.bytes);
     switch (command.type) {
       case "transaction": {
         if (!this.#has(command)) return { refused: "elsewhere" };
         if (command.after !== undefined && command.after > 0) this.#advance(command.after);
         const changesMax = isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax;
         const answers = this.#putAlone(command);
-        if (answers === undefined) return yield* this.#transact(command, changesMax);
+        if (answers === undefined) return yield* this.#transact(command, changesMax, command.reserveShare);
         yield* this.keyspace.commitInSteps();
         return this.#done({ answers });
       }
@@ -191,6 +197,8 @@ export class State implements ShardSummary {
         return this.#done();
       case "limit":
         this.quota = command.bytesMax;
+        if (this.reserveStart !== undefined)
+          this.reserveStart = reserveStartOf(this.quota, this.bytes, this.reserveStart);
         return this.#done();
       case "load":
         return yield* this.#load(command);
@@ -229,14 +237,15 @@ export class State implements ShardSummary {
     return [{ previous: before ? plain(before) : null }];
   }
 
-  *#transact(transaction: Transaction, changesMax: number): Steps<Result> {
+  *#transact(transaction: Transaction, changesMax: number, reserveShare?: number): Steps<Result> {
     const { keyspace } = this;
     const plan = yield* planOf(keyspace, transaction);
     const operations = operationsOf(plan);
     // All checks run before the first change, so a refused transaction changes nothing.
     if (yield* changesMoreThan(keyspace, operations, changesMax))
       return { refused: "changes", limit: changesMax };
-    const refusal = this.#refusal(operations, changesMax) ?? (yield* this.#lacksRoom(operations));
+    const refusal =
+      this.#refusal(operations, changesMax) ?? (yield* lackOfRoom(this, operations, reserveShare));
     if (refusal) return refusal;
     const answers = yield* execute(keyspace, plan, this.#moveLease);
     yield* keyspace.commitInSteps();
@@ -272,22 +281,6 @@ export class State implements ShardSummary {
       if (refusal) return refusal;
     }
     return undefined;
-  }
-
-  *#lacksRoom(operations: readonly Operation[]): Steps<Refusal | undefined> {
-    const { bytesMax } = this;
-    let bytes = 0;
-    for (const operation of operations) if (operation.type === "put") bytes += sizeOf(operation);
-    if (this.keyspace.bytes + bytes <= bytesMax) return undefined;
-    for (const operation of operations) {
-      const before = operation.type === "put" ? this.keyspace.get(operation.key) : undefined;
-      if (before) bytes -= sizeOf(before);
-      if (this.keyspace.step.ends(before ? workOf(before) : 1)) yield;
-    }
-    // Transactions that do not make the store larger are allowed even if the store is full.
-    return bytes > 0 && this.keyspace.bytes + bytes > bytesMax
-      ? { refused: "full", limit: bytesMax }
-      : undefined;
   }
 
   /** The first unused lease id, starting at `from`. Some ids may be in use because clients can choose ids themselves. */
@@ -342,7 +335,10 @@ export class State implements ShardSummary {
     if (this.#isSharded) return { refused: "elsewhere" };
     // The lease of an entry may have ended during a long import. Its keys would have been deleted with it.
     const alive = entries.filter((entry) => entry.lease === 0 || leases.get(leaseOf(entry)));
-    const refusal = yield* this.#lacksRoom(alive.map((entry) => ({ ...entry, type: "put" })));
+    const refusal = yield* lackOfRoom(
+      this,
+      alive.map((entry) => ({ ...entry, type: "put" })),
+    );
     if (refusal) return refusal;
     // Readers must see the new revision and its entries at the same moment, so the long part comes first.
     yield* keyspace.compactInSteps(

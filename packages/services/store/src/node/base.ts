@@ -14,6 +14,8 @@ export interface Base extends AsyncDisposable {
   readonly revision: number;
   status(): LogStatus;
   metrics(): Readonly<Record<string, number>>;
+  /** The size of the data as a share of its limit; null if this node holds no data. */
+  fullness?(wait: Wait): Promise<number | null>;
   /** Whether every call goes over a network. */
   readonly isRemote?: boolean;
   /** Puts one key, if that is cheaper than a transaction whose result contains the previous entry. */

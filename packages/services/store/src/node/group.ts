@@ -3,7 +3,7 @@ import type { FollowedLog, FollowedMember, LogStatus, ReadOptions } from "@coter
 import { LogClock } from "@coterie/service-kit";
 import { isUnavailable } from "@coterie/service-kit/disk";
 import type { LogPosition } from "@coterie/state-machine";
-import type { Command, Query, Result } from "../core/commands.ts";
+import { type Command, type Query, type Result, reserveVersion } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
 import type { StoreMachine } from "../core/machine.ts";
 import type { State } from "../core/state.ts";
@@ -15,6 +15,8 @@ import { SleepingWatches } from "./sleeping-watches.ts";
 import { type Changeable, isChangeable } from "./voters.ts";
 
 export type StoreLog = FollowedLog<Command, Result, Query, Result>;
+
+const upgradeEveryMs = 10_000;
 
 export interface GroupParts {
   readonly machine: StoreMachine;
@@ -29,6 +31,7 @@ export class Group implements Base {
   readonly log: StoreLog;
   readonly #followers: GroupParts["followers"];
   #isDraining = false;
+  #upgradeAt = 0;
   readonly #logClock: LogClock<Command>;
   readonly sleeping: SleepingWatches = new SleepingWatches(() => this.state.keyspace);
   readonly recent: RecentRevisions;
@@ -47,8 +50,25 @@ export class Group implements Base {
       this.#logClock.onChange();
       this.recent.add(this.revision);
       this.sleeping.onChange(at === undefined);
+      this.#ensureReserve(host);
       onChange(at);
     };
+  }
+
+  /** The leader gives a half-full store its reserve. That fails while a member runs an earlier release, so it tries again. */
+  #ensureReserve({ id, clock }: Host): void {
+    const { reserveStart, bytes, bytesMax } = this.state;
+    if (reserveStart !== undefined || 2 * bytes < bytesMax || clock.now() < this.#upgradeAt) return;
+    if ((this.log.status().leader ?? id) !== id) return;
+    this.#upgradeAt = clock.now() + upgradeEveryMs;
+    // A command is being applied.
+    Promise.resolve()
+      .then(() => this.log.propose({ type: "tick", version: reserveVersion }))
+      .catch(() => {});
+  }
+
+  async fullness(): Promise<number> {
+    return this.state.bytes / this.state.bytesMax;
   }
 
   /** The group's state. A restored snapshot replaces this object. */

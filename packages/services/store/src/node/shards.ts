@@ -93,6 +93,13 @@ export class Shards implements Base {
     return this.#map.revision;
   }
 
+  /** The shards that this node holds stand for all. */
+  async fullness(): Promise<number | null> {
+    const states = this.all.flatMap(({ held }) => held ?? []);
+    const sum = (what: "bytes" | "bytesMax"): number => states.reduce((all, state) => all + state[what], 0);
+    return states.length === 0 ? null : sum("bytes") / sum("bytesMax");
+  }
+
   propose(command: Command, wait: Wait = {}): Promise<Result> {
     switch (command.type) {
       case "transaction":

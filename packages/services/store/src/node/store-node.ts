@@ -1,4 +1,4 @@
-import { type Host, StoppedError, sleep, type Wait } from "@coterie/host";
+import { type Host, reserveShare, StoppedError, sleep, type Wait } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import { type Data, type Keys, keyOf, rangeOf } from "../bytes.ts";
 import { fromLatin1 } from "../core/codec.ts";
@@ -58,7 +58,8 @@ export class StoreNode implements Store {
   }
 
   async #propose(command: Command, wait: Wait = {}): Promise<Done> {
-    return done(await this.base.propose(command, wait));
+    const share = command.type === "transaction" && reserveShare();
+    return done(await this.base.propose(share ? { ...command, reserveShare: share } : command, wait));
   }
 
   async #page(
@@ -82,7 +83,7 @@ export class StoreNode implements Store {
   async put(key: Data, value: Data, options?: PutOptions & Wait): Promise<number> {
     const { lease, ...wait } = given("put", options);
     const put = putOf(key, value, { lease });
-    if (this.base.put) return done<Written>(await this.base.put(put, wait)).revision;
+    if (this.base.put && reserveShare() === 0) return done<Written>(await this.base.put(put, wait)).revision;
     const { revision } = await this.#propose({ type: "transaction", if: [], do: [put], else: [] }, wait);
     return revision;
   }

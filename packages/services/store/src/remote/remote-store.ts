@@ -133,6 +133,10 @@ class RemoteBase implements Base {
     return { ...first, answers: [{ entries: [...page.entries, ...entries], more }] };
   }
 
+  fullness(wait: Wait): Promise<number | null> {
+    return this.#log.call("fullness", null, wait);
+  }
+
   follow(keys: KeyRange, after?: number): Position {
     return new RemotePosition(this.#parts, keys, after ?? this.revision, after === undefined);
   }

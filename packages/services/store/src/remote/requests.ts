@@ -35,6 +35,11 @@ const integer: Check<number> = (name, value: number) => {
   throw new StoreOptionError(`${name} must be a whole number.`);
 };
 
+const share: Check<number> = (name, value: unknown) => {
+  if (typeof value === "number" && value >= 0 && value <= 1) return value;
+  throw new StoreOptionError(`${name} must be a number from 0 to 1.`);
+};
+
 const rangeFields = {
   from: bytes,
   to: (name: string, value: never) => (value === null ? null : bytes(name, value)),
@@ -67,7 +72,7 @@ function transactionFields(known: typeof reads): Record<keyof Transaction, Check
 const signedLease = { lease: whole, signatures: listOf(text(64), 32) };
 /** The other commands are for nodes only. */
 const commands = {
-  transaction: transactionFields(operations),
+  transaction: { ...transactionFields(operations), reserveShare: optional(share) },
   put: operations.put,
   grant: { ttlMs: (name: string, value: never) => demandTtl(whole(name, value)) },
   renew: signedLease,

@@ -86,6 +86,12 @@ export function storeMethods(
         return logReply(log, backend.recent(whole("after", after as number), call));
       },
     },
+    fullness: {
+      async run(_, { caller }) {
+        rightsOf(caller).demandAny("read");
+        return logReply(log, await (store as StoreNode).base.fullness!({}));
+      },
+    },
     changes: {
       isPoll: true,
       run(argument, call) {

@@ -1,4 +1,5 @@
 import type { Clock, Deadline } from "@coterie/host";
+import { asRunningWork } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { dayMs } from "./plain-pattern.ts";
 import { RecordQueue } from "./record-queue.ts";
@@ -63,7 +64,7 @@ export class ScheduleRecords {
       rememberMs: 36_500 * dayMs,
       deadLetters: null,
     });
-    const first = await this.#queues.inspect(await queue.put(proposed, { id: slot }));
+    const first = await this.#queues.inspect(await asRunningWork(() => queue.put(proposed, { id: slot })));
     return first?.body as string | undefined;
   }
 
@@ -89,7 +90,8 @@ export class ScheduleRecords {
   }
 
   async #record(record: LastRun, label: string): Promise<void> {
-    await (await this.#lastRuns.open()).put(record, { id: `${record.schedule} ${label}` });
+    const queue = await this.#lastRuns.open();
+    await asRunningWork(() => queue.put(record, { id: `${record.schedule} ${label}` }));
   }
 
   /** Deletes the records of a schedule that was removed, so that it does not catch up on this time if it returns. */

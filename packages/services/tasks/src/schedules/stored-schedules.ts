@@ -1,4 +1,4 @@
-import { type Clock, type Deadline, OptionError } from "@coterie/host";
+import { asRunningWork, type Clock, type Deadline, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { Turns } from "../turns.ts";
 import { compact, type Declaration, identityOf, identityOfId, versionOf, zoneOf } from "./declaration.ts";
@@ -245,8 +245,11 @@ export class StoredSchedules {
   async put(bodies: readonly Body[], time: Deadline): Promise<void> {
     if (bodies.length === 0) return;
     const queue = await this.records.open(time.left);
+    // A worker declares its schedules when it starts, and full queues need that worker.
     for (let i = 0; i < bodies.length; i += putMax)
-      await queue.putAll(bodies.slice(i, i + putMax), { ...time.left, whenFull: "refuse" });
+      await asRunningWork(() =>
+        queue.putAll(bodies.slice(i, i + putMax), { ...time.left, whenFull: "refuse" }),
+      );
     await this.records.update();
   }
 

@@ -143,6 +143,7 @@ export class StateFile implements OpenState {
       state.isSharded,
       state.reach,
       state.quota,
+      state.reserveStart,
       state.needsVersion2,
     ];
     if (head.some((part, i) => part !== this.#head[i])) parts.set(kinds.head, heads.encode(headOf(state)));

@@ -1,0 +1,104 @@
+import { endsWithin, sleep } from "@coterie/host";
+import { isFullError } from "@coterie/store/face";
+import type { Commit } from "../core/draft.ts";
+import type { ObjectKeys } from "../core/keys.ts";
+import type { Request } from "../core/messages.ts";
+import { shareOf, shares } from "../core/shares.ts";
+import { runIn } from "../workflows/run-index.ts";
+import { hasEnded } from "../workflows/state.ts";
+import type { Committer } from "./committer.ts";
+import type { FinishedRuns } from "./finished-runs.ts";
+import type { Parts } from "./parts.ts";
+import { isReading } from "./stand-in.ts";
+
+type OwnParts = Parts & { readonly committer: Committer };
+type Calls = readonly {
+  readonly job: { readonly request: Request | undefined; readonly deadline: number };
+}[];
+
+/** How long a commit waits for finished runs to give way. */
+const patienceMs = 5_000;
+const retryMs = 500;
+const favouredMax = 64;
+/** A run that commits nothing for this long leaves its place to another. */
+const favouredMs = 30_000;
+
+/** Finds room for the commits of calls in a full store: in its reserve, or in place of finished runs. */
+export class Room {
+  readonly #parts: OwnParts;
+  readonly #finishedRuns: FinishedRuns;
+  /** The runs that have found their share full, in that order, by the keys of their records. */
+  readonly #favoured: Map<string, { readonly line: string; readonly until: number }> = new Map();
+
+  constructor(parts: OwnParts, finishedRuns: FinishedRuns) {
+    this.#parts = parts;
+    this.#finishedRuns = finishedRuns;
+  }
+
+  /** Like `Committer.commit`. */
+  async commit(
+    keys: ObjectKeys,
+    commit: Commit,
+    calls: Calls,
+    deadline: number | undefined,
+  ): Promise<number | undefined> {
+    const { host, types, committer, stopped } = this.#parts;
+    const { clock } = host;
+    const isRun = types.get(keys.type)?.workflow !== undefined;
+    const began = clock.now();
+    let share: number = commit.makesRoom ? shares.whole : 0;
+    let until = began + patienceMs;
+    for (const { job } of calls) {
+      const { request } = job;
+      // A read must not lend its share to a start.
+      if (!isRun || !isReading(request?.method ?? "") || request?.isRetry)
+        share = Math.max(share, shareOf(request, keys.name, isRun));
+      // The caller should learn that the store is full before its time is up.
+      until = Math.min(until, (began + job.deadline) / 2);
+      if (isRun && request?.method === "_summary" && request.values[1] === "true")
+        this.#finishedRuns.onAsked(keys, request.session, goesOn(commit));
+    }
+    if (this.#favoured.has(keys.record) && !goesOn(commit)) this.#favoured.delete(keys.record);
+    const mayBeFavoured = share >= shares.run && share < shares.end;
+    for (;;) {
+      try {
+        return await committer.commit(commit.txn, share, deadline);
+      } catch (error) {
+        if (!isFullError(error)) throw error;
+        const before = share;
+        if (mayBeFavoured) share = Math.max(share, goesOn(commit) ? this.#favour(keys, commit) : shares.end);
+        if (share > before) continue;
+        if (clock.now() >= until) throw error;
+        const pass = this.#finishedRuns.giveWay();
+        // A long pass makes room before it ends.
+        const relief = (await endsWithin(clock, pass, { timeoutMs: retryMs })) && (await pass);
+        if (relief === "none") throw error;
+        if (relief === "soon")
+          await sleep(clock, Math.max(0, Math.min(retryMs, until - clock.now())), stopped);
+      }
+    }
+  }
+
+  /**
+   * Returns the share of a run that has not ended. If all runs grew together, they could fill the reserve before any has ended. So
+   * they form a line, in which each gets more than the next. Children have their own lines, because their parents wait for them.
+   */
+  #favour({ type, record: key }: ObjectKeys, { record }: Commit): number {
+    const now = this.#parts.host.clock.now();
+    const line = `${type} ${runIn(record!)!.parent?.type ?? ""}`;
+    let place = 1;
+    for (const [otherKey, other] of this.#favoured) {
+      if (otherKey === key) break;
+      if (other.until <= now) this.#favoured.delete(otherKey);
+      else if (other.line === line) place++;
+    }
+    if (place > favouredMax) return shares.run;
+    this.#favoured.set(key, { line, until: now + favouredMs });
+    return shares.run + (shares.favoured - shares.run) / place;
+  }
+}
+
+function goesOn({ record }: Commit): boolean {
+  const run = record && runIn(record);
+  return run ? !hasEnded(run) : false;
+}
