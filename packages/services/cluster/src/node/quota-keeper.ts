@@ -208,9 +208,9 @@ export class QuotaKeeper implements Disposable {
     for (const [i, limit] of limits.entries())
       if (limit && this.#leads(all[i]!)) void this.#set(name, i, limit, {});
     if (name === "store") this.#planStore(survey, limits);
-    const status = statusOf(name, survey, limits);
-    if (all[0] && this.#leads(all[0])) this.#warn(status);
-    if (status.warning === undefined && this.#behind.size === 0) this.#warnIfSmall(name, survey);
+    if (all[0] && this.#leads(all[0])) this.#warn(statusOf(name, survey, limits));
+    const hasMajorityRoom = limits.every((limit) => limit && limit.share < warningShare);
+    if (hasMajorityRoom && this.#behind.size === 0) this.#warnIfSmall(name, survey);
     return limits;
   }
 
