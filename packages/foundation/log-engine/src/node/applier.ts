@@ -103,7 +103,9 @@ export class Applier {
     }
     this.#slice = [];
     this.#count = 0;
-    if (storing) this.#await(storing);
+    // The state machine has reported a fault while it stored.
+    if (this.#restoring) this.#restoring = Promise.allSettled([this.#restoring, storing]);
+    else if (storing) this.#await(storing);
     else this.#sliceDone();
   }
 
