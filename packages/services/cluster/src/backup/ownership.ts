@@ -134,7 +134,7 @@ export class Ownership {
     return false;
   }
 
-  /** Reports a branch that restores pass over, and branches that nobody prunes. */
+  /** Reports a branch that restores pass over, and branches that no cluster prunes. */
   #judge(own: Branch): void {
     const { host, settings, tell, cluster } = this.#parts;
     const [{ url }, before] = [this.#root, defaultBranch(this.#branches)!];
