@@ -10,7 +10,8 @@ import { moveLeader } from "../node/leaders.ts";
 import { Archive, BucketError } from "./archive.ts";
 import type { SegmentHeader } from "./layout.ts";
 import { type Age, BranchClock } from "./times.ts";
-import { Uploader, type UploaderParts, type Writer } from "./uploader.ts";
+import { Uploader } from "./uploader.ts";
+import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
 /** What the leader tells the other nodes. */
 interface Progress {

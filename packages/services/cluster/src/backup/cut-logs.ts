@@ -7,7 +7,7 @@ import { entries as entriesCall } from "./cut-server.ts";
 import type { RemoteLog } from "./distributed-cut.ts";
 import type { GroupEnd, SegmentHeader } from "./layout.ts";
 import { type Segment, sizeOfEntries } from "./segment.ts";
-import type { UploaderParts } from "./uploader.ts";
+import type { UploaderParts } from "./uploader-parts.ts";
 
 type Ends = SegmentHeader["ends"];
 

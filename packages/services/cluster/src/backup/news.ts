@@ -1,7 +1,7 @@
 import type { Deadline } from "@coterie/host";
 import type { SegmentHeader } from "./layout.ts";
 import { endOfRenewals } from "./renewals.ts";
-import type { UploaderParts } from "./uploader.ts";
+import type { UploaderParts } from "./uploader-parts.ts";
 
 /** How long entries may wait that only renew sessions. */
 const renewalsMs = 300_000;

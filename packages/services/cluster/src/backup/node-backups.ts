@@ -8,7 +8,7 @@ import { CutServer } from "./cut-server.ts";
 import { DistributedCut } from "./distributed-cut.ts";
 import type { BackupSettings } from "./settings.ts";
 import { takeBackup } from "./take-backup.ts";
-import type { UploaderParts } from "./uploader.ts";
+import type { UploaderParts } from "./uploader-parts.ts";
 
 export interface NodeBackupsParts extends Omit<UploaderParts, "distributed" | "settings" | "takeBase"> {
   readonly membership: Membership;

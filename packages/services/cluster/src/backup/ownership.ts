@@ -5,7 +5,7 @@ import { type Branch, isDamage, openBranches } from "./branches.ts";
 import { type BranchStart, branchFolder, type Link, type Rival } from "./layout.ts";
 import { routesTo, timeText } from "./points.ts";
 import { defaultBranch, isOwn, lookEveryMs, placeOf, roleIn, withoutRival } from "./policy.ts";
-import type { UploaderParts, Writer } from "./uploader.ts";
+import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
 /** How a cluster begins a branch. */
 export interface Fork extends Pick<BranchStart, "parent" | "replaces"> {

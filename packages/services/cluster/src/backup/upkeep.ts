@@ -6,7 +6,7 @@ import type { Base, Link } from "./layout.ts";
 import { Merger } from "./merger.ts";
 import { prune } from "./pruning.ts";
 import { doubtMs, isBaseDue, oldestNeeded, SteadyClock, steadyTimeOf } from "./retention.ts";
-import type { UploaderParts } from "./uploader.ts";
+import type { UploaderParts } from "./uploader-parts.ts";
 
 type UpkeepParts = Pick<UploaderParts, "host" | "settings" | "tell" | "membership">;
 

@@ -1,51 +1,21 @@
-import type { DocumentServer } from "@coterie/crdt-sync";
-import type { Membership } from "@coterie/gossip";
-import { allowingForLinks, Deadline, type Host, type Wait } from "@coterie/host";
+import { allowingForLinks, Deadline } from "@coterie/host";
 import { publicMarkOf } from "@coterie/service-kit/remote";
-import type { ClusterRecord, RecordLog } from "../core/record.ts";
+import type { ClusterRecord } from "../core/record.ts";
 import { countsOf, groupsOf } from "../core/shard-nodes.ts";
 import { readsCompressedBackup } from "../node/metadata.ts";
 import { Archive } from "./archive.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
-import type { CutParts } from "./consistent-cut.ts";
 import { CutLogs, type Slice } from "./cut-logs.ts";
-import type { DistributedCut } from "./distributed-cut.ts";
 import { type Base, type BranchStart, baseName, type Link, type Run, type SegmentHeader } from "./layout.ts";
 import { News } from "./news.ts";
 import { type Fork, Ownership } from "./ownership.ts";
 import { timeText } from "./points.ts";
 import { progressTo } from "./progress.ts";
 import type { Segment } from "./segment.ts";
-import type { BackupSettings } from "./settings.ts";
-import type { BranchClock, Moment } from "./times.ts";
+import type { Moment } from "./times.ts";
 import { Upkeep } from "./upkeep.ts";
-
-export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
-  readonly host: Host;
-  readonly membership: Membership;
-  readonly distributed: DistributedCut;
-  readonly cluster: string;
-  readonly settings: BackupSettings;
-  readonly record: RecordLog;
-  /** The record as this node has last read it. */
-  readonly knownRecord: () => ClusterRecord;
-  /** Undefined unless the service is open. */
-  readonly documents: () => DocumentServer | undefined;
-  readonly takeBase: (wait: Wait) => AsyncIterable<Uint8Array>;
-  readonly tell: (text: string, isProblem?: boolean) => void;
-}
-
-/** What outlives the leadership of this process. */
-export interface Writer {
-  readonly id: string;
-  readonly newId: () => string;
-  readonly clock: BranchClock;
-  /** The expired branches that the log has named. */
-  readonly reportedBranches: Set<number>;
-  uploadedBytes: number;
-  gaps: number;
-}
+import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
 /** What all segments of a point have in common. */
 type PointHeader = Omit<SegmentHeader, "run" | "base" | keyof Slice>;

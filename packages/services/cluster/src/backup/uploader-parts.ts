@@ -1,0 +1,34 @@
+import type { DocumentServer } from "@coterie/crdt-sync";
+import type { Membership } from "@coterie/gossip";
+import type { Host, Wait } from "@coterie/host";
+import type { ClusterRecord, RecordLog } from "../core/record.ts";
+import type { CutParts } from "./consistent-cut.ts";
+import type { DistributedCut } from "./distributed-cut.ts";
+import type { BackupSettings } from "./settings.ts";
+import type { BranchClock } from "./times.ts";
+
+export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
+  readonly host: Host;
+  readonly membership: Membership;
+  readonly distributed: DistributedCut;
+  readonly cluster: string;
+  readonly settings: BackupSettings;
+  readonly record: RecordLog;
+  /** The record as this node has last read it. */
+  readonly knownRecord: () => ClusterRecord;
+  /** Undefined unless the service is open. */
+  readonly documents: () => DocumentServer | undefined;
+  readonly takeBase: (wait: Wait) => AsyncIterable<Uint8Array>;
+  readonly tell: (text: string, isProblem?: boolean) => void;
+}
+
+/** What outlives the leadership of this process. */
+export interface Writer {
+  readonly id: string;
+  readonly newId: () => string;
+  readonly clock: BranchClock;
+  /** The expired branches that the log has named. */
+  readonly reportedBranches: Set<number>;
+  uploadedBytes: number;
+  gaps: number;
+}
