@@ -178,3 +178,46 @@ test("full: runs that together outgrow the reserve end after a restart, with the
     t.deepEqual(await Promise.all(ids.map(end)), Array(15).fill(2));
   });
 });
+
+test("full: a lower rememberMs frees the room of remembered ids", async (t) => {
+  const { ask } = await small("ids");
+  await ask(async ({ node, queues }) => {
+    await queues.setLimit(2_000);
+    const queue = await queues.open("q");
+    const put = (i) => queue.put(0, { id: `${i}${text(0.2)}`, ...refuse }).then(() => queue.purge());
+    const count = await fill(put);
+    await queues.open("q", { rememberMs: 1_000 });
+    await sleep(node, 11_000);
+    t.is(await codeOf(put(count)), "done");
+  });
+});
+
+test("full: a finished child stays while its parent has no worker, and an alarm grows its object", async (t) => {
+  const { ask, restart } = await small("parent");
+  const child = defineWorkflow({ run: (run) => run.sleep("pause", 5_000).then(() => 7) });
+  const parent = defineWorkflow({ run: (run) => run.child("count", "child") });
+  const timer = {
+    initial: "",
+    methods: { set: (object) => object.setAlarm({ afterMs: 5_000 }), size: ({ state }) => state.length },
+    onAlarm: (object) => void Object.assign(object, { state: text(60) }),
+  };
+  await ask(async ({ node, store }) => {
+    const objects = await node.objects({ parent, child, timer });
+    await objects.get("parent", "p").start();
+    await objects.get("timer", "t").set();
+    await fill((i) => store.put(`${i}`, text(50)));
+  });
+  await restart();
+  await ask(async ({ node }) => {
+    const objects = await node.objects({ child, timer });
+    await sleep(node, 15_000);
+    t.is(await objects.get("timer", "t").size(), 60_000);
+  });
+  await restart();
+  t.is(
+    await ask(async ({ node }) =>
+      resultOf(await node.objects({ parent, child }), "parent", "p", { timeoutMs: 30_000 }),
+    ),
+    7,
+  );
+});

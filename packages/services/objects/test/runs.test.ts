@@ -1,3 +1,4 @@
+import "./oldest-runs.cases.ts";
 import "./repair.cases.ts";
 import "./search.cases.ts";
 import "./definitions.cases.ts";

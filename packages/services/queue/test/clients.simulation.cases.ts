@@ -334,3 +334,14 @@ test("a client cannot use the session of another, and its consumers end when its
   t.is(ended?.code, denied);
   t.true(message.signal.aborted);
 });
+
+test("a client's handler uses the reserve of a full group", async (t) => {
+  const { world, ask, codeOf, state } = await open("reserve");
+  await ask("a", async (queues) => (await queues.open("q")).put("first"));
+  await ask("a", (queues) => queues.open("next"));
+  state.bytes += limits.bytesMax;
+  const put = (queues) => queues.existing("next").put("x", { whenFull: "refuse" });
+  t.is(await codeOf("a", put), "QUEUE_FULL");
+  await ask("a", async (queues) => void queues.existing("q").notify(() => put(queues)));
+  t.true(await world.until(() => state.queues.get("next").totals.put === 1, 1_000));
+});

@@ -18,6 +18,7 @@ import "./placement.cases.ts";
 import "./planted.cases.ts";
 import "./power.cases.ts";
 import "./rebalancing.cases.ts";
+import "./reserve.cases.ts";
 import "./sharding.cases.ts";
 import "./sleeping.cases.ts";
 import "./state.cases.ts";

@@ -55,14 +55,14 @@ export class Room {
         share = Math.max(share, shareOf(request, keys.name, isRun));
       // The caller should learn that the store is full before its time is up.
       until = Math.min(until, (began + job.deadline) / 2);
-      if (isRun && request?.method === "_summary" && request.values[1] === "true")
-        this.#finishedRuns.onAsked(keys, request.session, goesOn(commit));
     }
     if (this.#favoured.has(keys.record) && !goesOn(commit)) this.#favoured.delete(keys.record);
     const mayBeFavoured = share >= shares.run && share < shares.end;
     for (;;) {
       try {
-        return await committer.commit(commit.txn, share, deadline);
+        const revision = await committer.commit(commit.txn, share, deadline);
+        if (isRun && revision !== undefined) this.#noteWaiters(keys, commit, calls);
+        return revision;
       } catch (error) {
         if (!isFullError(error)) throw error;
         const before = share;
@@ -77,6 +77,13 @@ export class Room {
           await sleep(clock, Math.max(0, Math.min(retryMs, until - clock.now())), stopped);
       }
     }
+  }
+
+  /** `resultOf` asks for a summary with the result. */
+  #noteWaiters(keys: ObjectKeys, commit: Commit, calls: Calls): void {
+    for (const { job } of calls)
+      if (job.request?.method === "_summary" && job.request.values[1] === "true")
+        this.#finishedRuns.onAsked(keys, job.request.session, goesOn(commit));
   }
 
   /**
