@@ -104,7 +104,10 @@ for (const isOld of [false, true]) {
       restart(world);
       t.true((await world.call("n1", checked)) >= synced);
       t.is(namesOf(world), "store store-wal");
-      world.onStep(({ text }) => (text === aim && world.crash("n1", "power"), 0));
+      world.onStep(({ text }) => {
+        if (text === aim) world.crash("n1", "power");
+        return 0;
+      });
       const least = synced + 20;
       await world.call("n1", (machine) => void load(machine));
       const isOver = () => (aim ? !world.isUp("n1") : synced > least && sizeOf(world) < before / 3);

@@ -1,6 +1,6 @@
 import { BusyError, type StateDisk, type StateWriter } from "@coterie/host";
-import { DiskFullError } from "@coterie/storage/errors";
 import { crc32 } from "@coterie/storage";
+import { DiskFullError } from "@coterie/storage/errors";
 import { freeBytesAt, logBytesMaxOf, SqliteFile } from "./sqlite-file.ts";
 
 type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
