@@ -22,6 +22,7 @@ import "./next-change.cases.ts";
 import "./operations.cases.ts";
 import "./operations-with-faults.cases.ts";
 import "./parts.cases.ts";
+import "./full.cases.ts";
 import "./quota.cases.ts";
 import "./readiness.cases.ts";
 import "./readiness-rules.cases.ts";
