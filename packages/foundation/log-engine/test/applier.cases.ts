@@ -218,6 +218,17 @@ class SlowlyStored implements OnDiskStateMachine<Uint8Array, Uint8Array, null, n
   async close(): Promise<void> {}
 }
 
+test("a state that reports a fault while it stores can be replaced", async (t) => {
+  const { applier, machine } = scene(new SlowlyStored());
+  machine.store = async () => {
+    applier.suspend();
+    throw new Error("The disk is full.");
+  };
+  applier.apply(commands(1, 1));
+  t.true(await applier.clear());
+  t.true(applier.isIdle);
+});
+
 test("a slice completes once it is stored, and waiting callers then receive the state", async (t) => {
   const { wakes, seen, applier, machine } = scene(new SlowlyStored());
   const taken: number[] = [];

@@ -52,9 +52,9 @@ export class JournalBound {
 
   async #shorten(): Promise<void> {
     const { store, host, save, isClosed } = this.#parts;
-    const until = store.journalEnd - 0.75 * this.#bytes;
+    const until = Math.max(store.journalEnd - 0.75 * this.#bytes, store.unsaved.oldest?.position ?? 0);
     this.#movedBytes = 0;
-    for (let { oldest } = store.unsaved; oldest && oldest.position < until; { oldest } = store.unsaved) {
+    for (let { oldest } = store.unsaved; oldest && oldest.position <= until; { oldest } = store.unsaved) {
       const { name } = oldest;
       if (isClosed()) return;
       await save(name).catch((error: unknown) =>
