@@ -1,11 +1,8 @@
 // Finds the branches of a continuous backup, and reads them around missing and damaged objects.
 import type { Archive } from "./archive.ts";
+import { WrongKeyError } from "./encryption.ts";
 import { type Base, type BaseName, baseName, type Link, segmentName } from "./layout.ts";
 import { isDamage } from "./objects.ts";
-
-export { isDamage };
-
-import { WrongKeyError } from "./encryption.ts";
 import { listMerged } from "./stored-segments.ts";
 
 /** If this many segments in a row have another key, the whole branch has. */

@@ -1,8 +1,9 @@
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
-import { type Branch, isDamage, openBranches } from "./branches.ts";
+import { type Branch, openBranches } from "./branches.ts";
 import { type BranchStart, branchFolder, type Link, type Rival } from "./layout.ts";
+import { isDamage } from "./objects.ts";
 import { routesTo, timeText } from "./points.ts";
 import { defaultBranch, isOwn, lookEveryMs, placeOf, roleIn, withoutRival } from "./policy.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
