@@ -97,8 +97,8 @@ export class Archive extends Objects {
   }
 
   async segment(number: number): Promise<Segment> {
-    const [segment] = await Array.fromAsync(this.segments(number, number));
-    return segment!;
+    for await (const segment of this.segments(number, number)) return segment;
+    throw this.missing(segmentName(number));
   }
 
   /** Reads the segments from `first` to `last`, a few at a time. */

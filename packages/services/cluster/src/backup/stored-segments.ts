@@ -115,6 +115,10 @@ function* sourcesOf(first: number, last: number, spans: readonly Span[]): Genera
   while (next <= last) yield { name: segmentName(next++) };
 }
 
+function* namesOf(sources: Iterable<Source>): Iterable<string> {
+  for (const { name } of sources) yield name;
+}
+
 /** The bytes of the segments from `first` to `last`. Reports damage only if no object has an intact copy of a segment. */
 export async function* readSegments(objects: Objects, first: number, last: number): AsyncIterable<Buffer> {
   const failed = new Set<string>();
@@ -125,7 +129,7 @@ export async function* readSegments(objects: Objects, first: number, last: numbe
     let source = sources.next().value!;
     if (failed.has(source.name)) throw damage;
     try {
-      for await (const bytes of objects.readAll(sourcesOf(next, last, spans).map(({ name }) => name))) {
+      for await (const bytes of objects.readAll(namesOf(sourcesOf(next, last, spans)))) {
         const { merged } = source;
         const segments = merged
           ? decodeMerged(bytes).slice(next - merged.first, last + 1 - merged.first)
