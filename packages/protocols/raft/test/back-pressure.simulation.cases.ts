@@ -1,8 +1,8 @@
-// A member's log stays bounded while its snapshot takes long.
+// A member's log stays bounded.
 import { sleep } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { createRaft } from "../src/index.ts";
+import { createRaft, createRaftGroups } from "../src/index.ts";
 
 const same = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 const command = new Uint8Array(2 ** 19);
@@ -45,3 +45,26 @@ for (const [role, slow] of [
     isSlow = false;
     t.true(await world.until(() => count === 24, 400), "no member waits for a timeout");
   });
+
+test("a shared journal frees large entries soon after their snapshot", async (t) => {
+  const stateMachine = {
+    commands: same,
+    results: same,
+    apply: () => new Uint8Array(),
+    query() {},
+    async *snapshot() {},
+    async restore() {},
+  };
+  using world = new World({
+    seed: 1,
+    nodes: 1,
+    async start(host, voters) {
+      const groups = await createRaftGroups(host, { journalSegmentBytes: 1 });
+      return groups.open("g", { voters, stateMachine, snapshotBytes: 2 ** 20, trailingBytes: 0 });
+    },
+  });
+  t.true(await world.until(() => world.node("n1")?.status().leader === "n1", 10_000));
+  for (let i = 0; i < 48; i++) await world.call("n1", (member) => member.propose(command));
+  const { usedBytes } = world.platter("n1");
+  t.true(usedBytes < 22 * command.length, `${usedBytes} bytes`);
+});

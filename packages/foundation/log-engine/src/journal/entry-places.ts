@@ -21,9 +21,11 @@ export class EntryPlaces {
   #next = 0;
   /** Entries from this position on never share a place with earlier entries. */
   #split = 0;
+  /** The bytes that were written since the last place. The positions of a shared journal count writes, not bytes. */
+  #bytes = 0;
 
   /** Notes that the entries from `index` to `last` were written at or after `position`. Their earlier positions are void. */
-  note(index: number, last: number, position: number): void {
+  note(index: number, last: number, position: number, bytes: number): void {
     const follows = index === this.#next;
     this.#next = last + 1;
     if (!follows) this.#rewrite(index);
@@ -32,7 +34,8 @@ export class EntryPlaces {
       before !== undefined &&
       (before.position >= this.#split || position < this.#split) &&
       index < before.index + entriesBetween &&
-      position < before.position + bytesBetween;
+      (this.#bytes < bytesBetween || position === before.position);
+    this.#bytes = (follows && near ? this.#bytes : 0) + bytes;
     if (!follows || !near) this.#places.push({ index, position });
   }
 

@@ -105,7 +105,7 @@ export class GroupJournal {
       replay: (bytes, position) => {
         const header = reader.header(bytes);
         if (header !== undefined) {
-          places.note(header.index, header.index, position);
+          places.note(header.index, header.index, position, bytes.length);
           return recovery.command(header, header.bytes);
         }
         const record = JournalRecord.decode(new Uint8Array(bytes));
@@ -114,7 +114,7 @@ export class GroupJournal {
         else if (record.record?.$case === "mark") found.mark = record;
         else if (record.record?.$case === "entry") {
           const { index } = record.record.value;
-          places.note(index, index, position);
+          places.note(index, index, position, bytes.length);
         }
         recovery.add(record);
       },
@@ -171,11 +171,12 @@ export class GroupJournal {
       if ("entries" in one) for (const entry of one.entries) bytes.push(this.#encodeEntry(entry));
       else bytes.push(this.#encode(one));
     const { base } = this.#lasting;
+    const length = bytes.reduce((sum, record) => sum + record.length, 0);
     const position = await this.#journal.append(bytes);
     this.#baseIndex = base?.index ?? 0;
     if (installed) this.#places.clear();
     if (installed || (firstEntry !== null && firstEntry < (this.#cursor?.index ?? 0))) this.#cursor = null;
-    if (firstEntry !== null) this.#places.note(firstEntry, lastEntry, position);
+    if (firstEntry !== null) this.#places.note(firstEntry, lastEntry, position, length);
     if (compactedTo !== null)
       this.#trim(Math.min(this.#places.forgetBefore(compactedTo + 1) ?? position, position));
     else if (installed) this.#trim(position);
