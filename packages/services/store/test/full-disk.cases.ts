@@ -24,7 +24,13 @@ async function started(nodes) {
         node.member = await groups.open(group, { voters, stateMachine, ...limits });
         return node.member;
       };
-      node.store = await createStore(host, { log, voters, folder: "state", servesCopies: true, timeoutMs: 200_000 });
+      node.store = await createStore(host, {
+        log,
+        voters,
+        folder: "state",
+        servesCopies: true,
+        timeoutMs: 200_000,
+      });
       return node;
     },
   });

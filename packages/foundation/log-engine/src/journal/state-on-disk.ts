@@ -59,8 +59,7 @@ export async function openOnDisk(
     found = (await replica.open()) ?? logStart;
   } catch (error) {
     // A new state needs room for its first files.
-    if (waitsForRoom && isDiskFull(error))
-      return { applied: recovered.snapshot, unusable: error as Error };
+    if (waitsForRoom && isDiskFull(error)) return { applied: recovered.snapshot, unusable: error as Error };
     if (!isDamage(error) || !replica.canClear) throw error;
     damage = error as Error;
   }

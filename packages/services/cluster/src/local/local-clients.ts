@@ -90,7 +90,8 @@ export class LocalClients implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endpoint?.[Symbol.dispose]();
     for (const socket of this.#waiting.keys()) socket.destroy();
-    if (this.#directory !== undefined) this.#closed ??= this.#writing.then(() => removeNotice(this.#directory!));
+    if (this.#directory !== undefined)
+      this.#closed ??= this.#writing.then(() => removeNotice(this.#directory!));
     await this.#closed;
   }
 }
