@@ -8,7 +8,7 @@ export const shares = {
   work: 0.5,
   /** Runs that have started. */
   run: 0.55,
-  /** Events, which nobody repeats if they are refused. */
+  /** Events. Unlike a step, a refused event is not repeated. */
   event: 0.75,
   /** The first in the line of runs whose share is full. */
   favoured: 0.85,

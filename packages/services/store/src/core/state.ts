@@ -197,8 +197,7 @@ export class State implements ShardSummary {
         return this.#done();
       case "limit":
         this.quota = command.bytesMax;
-        if (this.reserveStart !== undefined)
-          this.reserveStart = reserveStartOf(this.quota, this.bytes, this.reserveStart);
+        this.#placeReserve();
         return this.#done();
       case "load":
         return yield* this.#load(command);
@@ -210,10 +209,15 @@ export class State implements ShardSummary {
       case "give":
         return yield* this.#give(command);
       case "take":
-        return yield* this.#take(command);
+        return yield* this.#migrate(this.#take(command));
       case "forget":
-        return yield* this.#forget(command.until);
+        return yield* this.#migrate(this.#forget(command.until));
     }
+  }
+
+  #placeReserve(movedBytes = 0): void {
+    if (this.reserveStart === undefined) return;
+    this.reserveStart = reserveStartOf(this.bytesMax, this.bytes, this.reserveStart + movedBytes);
   }
 
   #done({ succeeded = true, answers = [], lease = 0 }: Partial<Done> = {}): Done {
@@ -378,6 +382,14 @@ export class State implements ShardSummary {
   #advance(revision: number): void {
     if (!this.#isSharded) this.enableSharding();
     this.keyspace.advance(revision);
+  }
+
+  /** Keys that migrate do not make the store larger, so they must not fill the reserve of their new shard. */
+  *#migrate(steps: Steps<Result>): Steps<Result> {
+    const { bytes } = this;
+    const result = yield* steps;
+    this.#placeReserve(this.bytes - bytes);
+    return result;
   }
 
   *#give({ keys, to, pieceBytes }: Extract<Command, { readonly type: "give" }>): Steps<Result> {
