@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { sleep } from "@coterie/host";
 import test from "ava";
+import { Archive } from "../src/backup/archive.ts";
 import { RefusedError, UnreachableError } from "../src/backup/bucket.ts";
 import { Objects } from "../src/backup/objects.ts";
 import { backupTo, key, problemOf, put, restoreFrom, single, TestBucket } from "./backups.ts";
@@ -26,6 +27,14 @@ async function longBackup() {
     }
   });
   await nodes.world.runFor(1_000);
+  // Divides the base into two parts.
+  const archive = new Archive({ bucket, key }, hasty, signal);
+  const base = await archive.base((await archive.bases())[0]);
+  const bytes = await archive.read(bucket.names("parts/")[0]);
+  for (const name of [...bucket.names("parts/"), ...bucket.names("bases/")]) bucket.objects.delete(name);
+  await archive.addPart(base, 0, [bytes.subarray(0, 50)]);
+  await archive.addPart(base, 1, [bytes.subarray(50)]);
+  await archive.addBase({ ...base, parts: 2 });
   return bucket;
 }
 let backup: Promise<TestBucket> | undefined;
@@ -101,6 +110,29 @@ for (const [where, settings] of Object.entries({ "in memory": {}, "on disk": { s
     t.regex(reads.join(), /\/021/);
     t.true(nodes.world.node("a").status().groups.queues.snapshotIndex > count);
   });
+
+test("a restore keeps the downloaded parts of the full copy across a crash", async (t) => {
+  let hangs = true;
+  const { nodes, reads, start, end } = await restoring(
+    t,
+    (step) => hangs && /parts.*1$/.test(step) && new Promise(() => {}),
+    { stateFolder: "state" },
+  );
+  await nodes.world.runFor(30_000);
+  const parts = () => reads.filter((step) => step.includes("parts/")).map((step) => step.at(-1));
+  t.deepEqual(parts(), ["0"]);
+  nodes.world.crash("a");
+  hangs = false;
+  await start();
+  await end();
+  t.deepEqual([parts(), await contentOf(nodes)], [["0", "1"], complete]);
+  const { disk, stateDisk } = nodes.world.node("a").host;
+  t.deepEqual(await nodes.ask("a", () => disk.list("cluster/restore/parts")), []);
+  t.deepEqual(
+    ["", ".old"].map((ending) => !!stateDisk.stat(`state/queues.sqlite${ending}`)),
+    [true, false],
+  );
+});
 
 test("a restore gives up soon if it is refused, or has never reached the bucket", async (t) => {
   for (const [Kind, least, most] of [

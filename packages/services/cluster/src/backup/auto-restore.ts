@@ -26,7 +26,7 @@ export async function isUnused(
   tell?: (text: string) => void,
 ): Promise<boolean> {
   const { bucket, at } = settings;
-  // Whoever asks for a time expects a backup.
+  // An operator who asks for a time expects a backup.
   if (at !== undefined) return false;
   if (bucket instanceof FolderBucket && !existsSync(bucket.url))
     throw new ClusterBackupError(

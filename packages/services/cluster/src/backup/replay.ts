@@ -13,25 +13,16 @@ import { groupsOf, restoredCounts, type ShardCounts } from "../core/shard-nodes.
 import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { isReserved } from "../gateway/reserved-queues.ts";
-import type { Origin } from "../node/origin.ts";
+import type { AfterReplay, Origin } from "../node/origin.ts";
 import { machinesOf } from "../node/service-machines.ts";
 import type { ServicesParts } from "../node/services.ts";
 import { checkShards } from "../options.ts";
 import { type BackupPart, readBackup } from "./backup-file.ts";
 import type { RestorePath } from "./paths.ts";
-import type { BackupRights } from "./policy.ts";
 import { progressTo } from "./progress.ts";
 import type { RestoreFolder } from "./restore-folder.ts";
 import { RestoredState } from "./restored-state.ts";
 import type { RestoreSettings } from "./settings.ts";
-
-/** What a node does after it has replayed a continuous backup, before any other node or client sees the data. */
-export interface AfterReplay {
-  /** The time of the restored point. */
-  readonly time: number;
-  readonly pausesQueues: boolean;
-  readonly restoredAfter: BackupRights["restoredAfter"];
-}
 
 export interface ReplayParts {
   readonly host: Host;

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { type Host, sleep } from "@coterie/host";
 import {
   type Entry,
@@ -10,6 +11,7 @@ import {
 } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { fillLog } from "@coterie/raft/leader";
+import { realStateDisk } from "@coterie/service-kit/disk";
 import { Replica } from "@coterie/state-machine";
 import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { ClusterBackupError } from "../errors.ts";
@@ -72,6 +74,11 @@ export class RestoredState implements AsyncDisposable {
   /** Deletes what is stored. Dispose of this object afterwards. */
   async clear(): Promise<void> {
     await (this.#snapshots ?? this.#replica).clear();
+    const [{ path }, { stateDisk = realStateDisk }] = [this, this.#host];
+    if (path === undefined) return;
+    // A cleared state stays for the operator, which helps only after a repair.
+    for (const ending of ["", "-wal", "-shm"]) await stateDisk.remove(`${path}.old${ending}`);
+    await stateDisk.syncFolder(dirname(path));
   }
 
   async restore(copy: StateCopy): Promise<void> {

@@ -6,10 +6,18 @@ import {
   openAtomicFile,
   openMirroredFile,
 } from "@coterie/storage";
-import type { AfterReplay } from "../backup/replay.ts";
+import type { BackupRights } from "../backup/policy.ts";
 import type { Charter } from "../core/founding.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
+
+/** What a node does after it has replayed a continuous backup, before any other node or client sees the data. */
+export interface AfterReplay {
+  /** The time of the restored point. */
+  readonly time: number;
+  readonly pausesQueues: boolean;
+  readonly restoredAfter: BackupRights["restoredAfter"];
+}
 
 interface Stored {
   readonly disk: string;
