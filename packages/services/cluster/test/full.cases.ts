@@ -221,3 +221,13 @@ test("full: a finished child stays while its parent has no worker, and an alarm 
     7,
   );
 });
+
+test("full: a read succeeds although the write that shares its commit is refused", async (t) => {
+  const { ask } = await small("read");
+  const methods = { grow: (object) => void object.state.push(text(200)), size: ({ state }) => state.length };
+  await ask(async ({ node, store }) => {
+    const list = (await node.objects({ list: { initial: [], methods } })).get("list", "l");
+    await fill((i) => store.put(`${i}`, text(100)));
+    t.deepEqual(await Promise.all([codeOf(list.grow()), list.size()]), ["OBJECTS_LIMIT", 0]);
+  });
+});

@@ -10,6 +10,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { StoreLimitError } from "@coterie/store";
+import { isFullError } from "@coterie/store/face";
 import { type Changes, type Commit, sweepMax } from "../core/draft.ts";
 import { encode } from "../core/json.ts";
 import type { ObjectKeys } from "../core/keys.ts";
@@ -71,6 +72,8 @@ interface Finished {
   readonly job: Job;
   readonly outcome: Outcome;
   readonly turn?: Turn | undefined;
+  /** Whether the call has added nothing to the commit. */
+  readonly isRead?: boolean;
 }
 
 /** Earlier calls wait this long for a method that has not ended, before they are committed without it. */
@@ -384,7 +387,8 @@ export class Activation {
       }
     } else if (changes || request.isRetry) draft.remember(request, outcome, this.#now);
     if (changes && request?.id !== undefined) stored.rememberId(request.id, outcome, this.#now);
-    this.#finished.push({ job, outcome, turn: isFailure(outcome) ? undefined : turn });
+    const isRead = !changes && request?.isRetry === false && !turn.calls;
+    this.#finished.push({ job, outcome, isRead, turn: isFailure(outcome) ? undefined : turn });
   }
 
   /** Stores the finished jobs, and responds to them. Returns whether that succeeded. Otherwise `running` is queued again. */
@@ -418,10 +422,10 @@ export class Activation {
       counters.conflicts++;
       again.push(...finished.map(({ job }) => job));
     } catch (error) {
-      if (this.#sweepsFewer(error, txn)) again.push(...finished.map(({ job }) => job));
-      else
-        for (const { job } of finished)
-          job.respond(verdictOf(error, job, txn.do.length > 0, deadline !== undefined));
+      const sweepsFewer = this.#sweepsFewer(error, txn);
+      for (const { job, isRead } of finished)
+        if (sweepsFewer || (isRead && isFullError(error))) again.push(job);
+        else job.respond(verdictOf(error, job, txn.do.length > 0, deadline !== undefined));
     }
     this.#stored = undefined;
     this.#queue = [...again, ...(running ? [running] : []), ...this.#queue];

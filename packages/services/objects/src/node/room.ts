@@ -50,9 +50,10 @@ export class Room {
     let until = began + patienceMs;
     for (const { job } of calls) {
       const { request } = job;
-      // A read must not lend its share to a start.
-      if (!isRun || !isReading(request?.method ?? "") || request?.isRetry)
+      // A read stores its outcome only in a retry. Otherwise it must not lend a share to a start.
+      if (!isRun || !isReading(request?.method ?? ""))
         share = Math.max(share, shareOf(request, keys.name, isRun));
+      else if (request!.isRetry) share = Math.max(share, shares.end);
       // The caller should learn that the store is full before its time is up.
       until = Math.min(until, (began + job.deadline) / 2);
     }
