@@ -78,8 +78,8 @@ test("removals: with shards, objects share no transaction, and only a deletion u
     counters: {},
     stopped: new AbortController().signal,
   });
-  const commits = [true, false, false, false].map((makesRoom) =>
-    committer.commit({ if: [], do: [{ delete: "a" }] }, makesRoom).catch(({ name }) => name),
+  const commits = [1, 0.5, 0, 0].map((share) =>
+    committer.commit({ if: [], do: [{ delete: "a" }] }, share).catch(({ name }) => name),
   );
   t.deepEqual(
     [await Promise.all(commits), sent],

@@ -1,4 +1,4 @@
-import { OptionError, TimeoutError, type Wait, withTimeLimit } from "@coterie/host";
+import { OptionError, sleep, TimeoutError, type Wait, withTimeLimit } from "@coterie/host";
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
 import { checkWait, demandLimit } from "../node/checks.ts";
@@ -15,6 +15,7 @@ export type ResultOf<Of extends Definitions[string]> =
 const batchSize = 50;
 /** How long `resultOf` looks for the cause of a timeout. */
 const diagnosisMs = 500;
+const busyPauseMs = 100;
 
 /**
  * Waits for the end of a run, on any node, and resolves with its result. By default, it waits without a time limit. Throws
@@ -80,7 +81,9 @@ async function endOf<Types extends Definitions>(
       if (ended?.startedAt === startedAt && hasEnded(ended)) return ended;
     } catch (error) {
       // The wait outlasts a failover, even if a single call does not.
-      if (signal.aborted || !isNamed(error, "TimeoutError", "BroadcastsLostError")) throw error;
+      if (signal.aborted || !isNamed(error, "TimeoutError", "BroadcastsLostError", "BusyError")) throw error;
+      // All callers ask at once when the run ends.
+      if (isNamed(error, "BusyError")) await sleep(objects.host.clock, busyPauseMs, signal);
     } finally {
       await messages[Symbol.asyncDispose]();
     }

@@ -1,7 +1,7 @@
 // The room that running work has beyond the limits. Without it, a job that adds a job would wait for its own end.
 import { reserveOf } from "@coterie/state-machine";
 import type { Queue } from "./queue.ts";
-import { bytesMaxOf } from "./quota.ts";
+import { bytesMaxOf, isForReplies } from "./quota.ts";
 import type { State } from "./state.ts";
 
 /** The part of the group's reserve that is divided among the queues. */
@@ -18,7 +18,8 @@ export function fitsQueueReserve(
   queue: Queue,
   bytes: number,
 ): boolean {
-  if (reserveStart === undefined) return false;
+  // Workers make room in a full queue for replies by themselves.
+  if (reserveStart === undefined || isForReplies(queue.name)) return false;
   const limit = bytesMaxOf({ followsQuota, bytesMax: reserveStart }, queue);
   return Math.max(queue.bytes, bytes) <= limit || queue.bytes + bytes <= 1.25 * limit;
 }
