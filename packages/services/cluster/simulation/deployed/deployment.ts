@@ -9,7 +9,7 @@ import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
-import { clients, type DeployedSettings } from "./settings.ts";
+import { backupKey as key, clients, type DeployedSettings, retentionMs } from "./settings.ts";
 
 /** Ends a world. */
 export class Violation extends Error {
@@ -73,6 +73,13 @@ export class Deployment implements Environment {
   survivor: NodeId | undefined;
   /** Whether the cluster has never had a second node. */
   hasBeenAlone: boolean;
+  /** A machine that restores the backup while the cluster runs. */
+  staging: NodeId | undefined;
+  /** The identity of the nodes' folders, in worlds that move them. */
+  mark: string | undefined;
+  retentionMs: number = retentionMs;
+  /** Whether an object has vanished from the bucket. */
+  hasLostObject = false;
   lastId = 200;
   /** Whether the faults have ended on all machines. */
   isCalm = false;
@@ -89,6 +96,17 @@ export class Deployment implements Environment {
     this.nodes = stage.world.ids.slice(0, nodes);
     this.hasBeenAlone = nodes === 1;
     this.founders = this.nodes.slice(0, 3);
+    if (settings.procedure === "move the folders") this.mark = "the first place";
+  }
+
+  /** The node that uploads the backup of a healthy cluster. */
+  get uploader(): NodeId {
+    return this.status(this.nodes[0]!)!.groups["cluster"]!.leader!;
+  }
+
+  /** The option with which a node restores the continuous backup. */
+  fromBucket(host: Host, at?: number): Pick<NodeStartOptions, "continuousRestore"> {
+    return { continuousRestore: { settings: () => ({ bucket: this.bucket.at(host), key, at }) } };
   }
 
   note(id: NodeId, text: string): void {
@@ -107,13 +125,14 @@ export class Deployment implements Environment {
     const { id } = host;
     const process: Process = { host };
     this.#setClock(host);
+    if (this.mark) host.founderMarks = () => [this.mark!];
     host.health!.watch((text) => {
       const { health_damage_found: found, health_repairs: repairs } = host.metrics!();
       if (found! + repairs! !== 0 && !this.damaged.has(id))
         this.stage.violate("repair without damage", `${id}: ${text}`);
     });
     this.#timers.set(process, watchTimers(host.clock));
-    if (this.keptDown.has(id) || ![...this.nodes, ...this.clients].includes(id))
+    if (this.keptDown.has(id) || ![...this.nodes, ...this.clients, this.staging].includes(id))
       this.world.crash(id, "process");
     else void this.#run(process);
     return process;
@@ -125,6 +144,8 @@ export class Deployment implements Environment {
     this.note(id, "starts");
     try {
       if (id === this.survivor) await recoverOn(host.disk, id, true);
+      if (id === this.staging)
+        return await startNode(process, this, { founders: [id], ...this.fromBucket(host) });
       if (id in clients) await startClient(process, this);
       else
         await startNode(process, this, {

@@ -9,7 +9,8 @@ import { drawCall } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { readChunks, takeFile } from "./incidents.ts";
-import { backedUpAt, backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
+import { backedUpAt, backupCatchesUp, callsSucceed, copyFollows, nodesHeal, write } from "./progress.ts";
+import { damageCopy, misleadClock, runStaging, throttle } from "./restore-hazards.ts";
 import { type DeployedSettings, backupKey as key, retentionMs } from "./settings.ts";
 
 /** Makes calls for a second, so that a backup is cut in the middle of work. */
@@ -34,14 +35,19 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
   );
   for (const text of problems) {
     const isGap = text.includes("has a gap");
+    if (deployment.hasLostObject && (isGap || text.includes("is missing"))) continue;
     if (isGap && settings.backlogBytesMax < 2 ** 20) continue;
     if (!isGap || deployment.hasBeenAlone) throw new Violation("backup", text);
     deployment.stage.except("gap-after-failover");
   }
   await deployment.until("retention", () => {
-    const times = bucket.names("bases/").map((name) => parseBaseName(name)!.time);
+    const { branch, bases } = bucket;
+    const times = bucket
+      .names(`${branch}bases/`)
+      .map((name) => parseBaseName(name.slice(branch.length))!.time);
+    const ever = bases.filter((name) => name.startsWith(`${branch}bases/`));
     const since = deployment.world.host("admin")!.clock.wall() - retentionMs;
-    if (times.length < bucket.bases && times[0]! > since)
+    if (times.length < ever.length && !deployment.hasLostObject && times[0]! > since)
       throw new Violation("retention", `the backup no longer has the time ${since}: ${times}`);
     return times[1]! < times.at(-1)! - retentionMs
       ? `the oldest full copy is not needed: ${times}`
@@ -98,9 +104,15 @@ export async function restore(
   id: NodeId,
   how: DeployedSettings["ending"],
 ): Promise<void> {
-  const { world, bucket, random } = deployment;
+  const { world, random } = deployment;
   await backupCatchesUp(deployment);
   await verifyBackup(deployment);
+  if (how === "beside staging") await runStaging(deployment, "r2");
+  // The copy before the newest one must not lie before a gap.
+  if (how === "damaged copy") await copyFollows(deployment);
+  const wrongClock =
+    how === "wrong clock" ? pick(random, ["before the point", "after the point"]) : undefined;
+  if (wrongClock === "before the point") await misleadClock(deployment);
   deployment.did("restore", id);
   const calls = makeCalls(deployment);
   await deployment.sleep(random.between(500, 1_200));
@@ -112,19 +124,33 @@ export async function restore(
     return continueOn(deployment, id, from, to);
   }
   let [from, to] = [backedUpAt(deployment), world.now + 2];
-  const at = how === "earlier point" ? world.host("admin")!.clock.wall() : undefined;
-  if (how === "earlier point") {
+  const at = how === "earlier point" || wrongClock ? world.host("admin")!.clock.wall() : undefined;
+  if (wrongClock === "after the point") await calls.then(() => misleadClock(deployment));
+  else if (at !== undefined) {
     await callsSucceed(deployment);
     await deployment.sleep(random.between(500, retentionMs / 2));
   } else if (how === "after closing") {
     await calls;
     from = world.now;
     // The node that uploads must close while it has a majority.
-    await deployment.stop(deployment.status(deployment.nodes[0]!)!.groups["cluster"]!.leader!, "close");
+    await deployment.stop(deployment.uploader, "close");
     to = world.now;
   }
-  deployment.restore = (host) => ({
-    continuousRestore: { settings: () => ({ bucket: bucket.at(host), key, at }) },
-  });
+  if (how === "damaged copy") damageCopy(deployment);
+  if (how === "throttled") throttle(deployment);
+  deployment.restore = (host) => deployment.fromBucket(host, at);
   await continueOn(deployment, id, from, to);
+}
+
+/** Loses the restored node too, before it has uploaded a full copy. Its writes are safe all the same. */
+export async function loseTwice(deployment: Deployment): Promise<void> {
+  const { world, bucket, random } = deployment;
+  bucket.fault = ({ from, method, name }) =>
+    from === "r2" && method === "create" && name.includes("parts/") ? "refused" : undefined;
+  await restore(deployment, "r2", pick(random, ["earlier point", "latest point"] as const));
+  await write(deployment);
+  await deployment.sleep(2_000);
+  deployment.did("lose a node without a full copy", "r2");
+  deployment.restore = (host) => deployment.fromBucket(host);
+  await continueOn(deployment, "r1", world.now - 1_500, world.now);
 }

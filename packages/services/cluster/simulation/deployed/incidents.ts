@@ -92,7 +92,8 @@ export const incidents = {
     deployment.world.resume(id);
   },
   async "fail the bucket"(deployment, _, random) {
-    deployment.bucket.fault = { kind: pick(random, bucketFaults), chance: pick(random, [0.3, 1]) };
+    const [kind, chance] = [pick(random, bucketFaults), pick(random, [0.3, 1])];
+    deployment.bucket.fault = (_, draw) => (draw() < chance ? kind : undefined);
     await deployment.sleep(random.between(500, 8_000));
     deployment.bucket.fault = undefined;
   },

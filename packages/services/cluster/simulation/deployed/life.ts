@@ -4,7 +4,7 @@ import type { ClusterStatus } from "../../src/index.ts";
 import { audit, auditNumbers } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { type Deployment, isTransient, Violation } from "./deployment.ts";
-import { recover, restore } from "./endings.ts";
+import { loseTwice, recover, restore } from "./endings.ts";
 import { type Incident, incidents, refusals } from "./incidents.ts";
 import { procedures } from "./procedures.ts";
 import {
@@ -92,7 +92,7 @@ export class Life {
       await this.#audit();
     }
     this.#begin(`restore (${ending})`);
-    await restore(deployment, "r1", ending);
+    await (ending === "second loss" ? loseTwice(deployment) : restore(deployment, "r1", ending));
     await this.#audit();
     await backupCatchesUp(deployment);
     this.#begin("shutdown");
@@ -201,7 +201,7 @@ export class Life {
     const snapshotsOf = (group: string): number =>
       Math.max(0, ...[...this.#snapshots].map(([name, { size }]) => (name.includes(group) ? size : 0)));
     return deployment.until("no generations", async () => {
-      const counts = [snapshotsOf("store"), snapshotsOf("queues"), deployment.bucket.bases];
+      const counts = [snapshotsOf("store"), snapshotsOf("queues"), deployment.bucket.bases.length];
       if (Math.min(counts[0]!, counts[1]!) < generations) await callsSucceed(deployment);
       return Math.min(...counts) >= generations
         ? undefined

@@ -1,9 +1,11 @@
 // What an operator does with a healthy cluster. Each procedure must succeed.
 import { pick } from "@coterie/simulation";
+import { denyDeletes, loseObject, moveFolders, stayIdle } from "./backup-procedures.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { addNodes, loseData } from "./incidents.ts";
 import { callsSucceed, nodesHeal } from "./progress.ts";
 import { type DeployedSettings, quotaBytes, spares } from "./settings.ts";
+import { crowdDisk, finishRuns, overwrite, workOffBacklog } from "./space-procedures.ts";
 import { useToken } from "./tokens.ts";
 
 async function restartInTurn(deployment: Deployment): Promise<void> {
@@ -107,4 +109,12 @@ export const procedures: Record<DeployedSettings["procedure"], (deployment: Depl
     },
     "fill the quota": fillQuota,
     "forget a worker": forgetWorker,
+    "crowd a disk": crowdDisk,
+    overwrite,
+    "work off a backlog": workOffBacklog,
+    "finish many runs": finishRuns,
+    "move the folders": moveFolders,
+    "lose an object": loseObject,
+    "deny deletes": denyDeletes,
+    "stay idle": stayIdle,
   };

@@ -13,7 +13,7 @@ import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
 import { type Application, openApplication } from "../workload/application.ts";
 import type { SimulatedBucket } from "./bucket.ts";
 import { linkTo, serveClients } from "./connections.ts";
-import { backupKey, clients, type DeployedSettings, quotaBytes, retentionMs } from "./settings.ts";
+import { backupKey, clients, type DeployedSettings, quotaBytes } from "./settings.ts";
 
 /** A process has its members as far as it has started. */
 export interface Process {
@@ -34,6 +34,8 @@ export interface Environment {
   readonly bucket: SimulatedBucket;
   readonly nodes: readonly NodeId[];
   readonly isCalm: boolean;
+  readonly retentionMs: number;
+  readonly staging: NodeId | undefined;
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
   note(id: NodeId, text: string): void;
@@ -51,12 +53,14 @@ export async function startNode(
   const host = inStep(Object.assign(process.host, { warn: log }));
   serveClients(process.host, () => process.node?.gateway);
   const membership = createMembership(host, {
-    seeds: nodes.map(simulatedAddress),
+    seeds: (host.id === environment.staging ? [] : nodes).map(simulatedAddress),
     seedsAtOnce: 4,
     settings: { probeIntervalMs: 2_000 },
   });
   const options: NodeStartOptions = {
-    ...{ ...own, voters, replaceAfterMs, quotaBytes, log },
+    ...{ ...own, voters, replaceAfterMs, log },
+    // Without this option, the quota follows the disks.
+    ...(settings.procedure !== "crowd a disk" && { quotaBytes }),
     steadyMs: 1_000,
     stateFolder: "state",
     measure: () => measureMachine({ data: ".", store: "state", queues: "state" }, host),
@@ -67,7 +71,9 @@ export async function startNode(
     continuousBackup: {
       bucket: bucket.at(process.host),
       key: backupKey,
-      retentionMs,
+      get retentionMs() {
+        return environment.retentionMs;
+      },
       intervalMs: 500,
       // With a tiny backlog, even a healthy backup has gaps.
       get backlogBytesMax() {

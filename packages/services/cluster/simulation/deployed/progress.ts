@@ -20,6 +20,13 @@ export async function callsSucceed(
   await Promise.all([...callKinds, "edit" as const].map(succeed));
 }
 
+/** One write succeeds, which the audit can tell from all others. */
+export function write(deployment: Deployment): Promise<void> {
+  return deployment.until("no progress", () =>
+    deployment.call(deployment.nodes[0]!, { op: "pair", id: ++deployment.lastId }),
+  );
+}
+
 /** All work that was accepted ends. */
 export function workEnds(deployment: Deployment, id: NodeId): Promise<void> {
   return deployment.until("no end of work", async () => {
@@ -80,6 +87,15 @@ export function backupCatchesUp(
         : `it is from ${backedUpAt(deployment)} ms, at ${world.now} ms`)
     );
   });
+}
+
+/** The backup completes another full copy. */
+export function copyFollows(deployment: Deployment): Promise<void> {
+  const { bases } = deployment.bucket;
+  const before = bases.length;
+  return deployment.until("no full copy", () =>
+    bases.length > before ? undefined : `the newest is still ${bases.at(-1)}`,
+  );
 }
 
 /** The time up to which the nodes claim that the backup has all writes. */

@@ -4,6 +4,11 @@ const briefProcedures = [
   "replace a node",
   "lose a disk",
   "fill the quota",
+  "crowd a disk",
+  "work off a backlog",
+  "move the folders",
+  "lose an object",
+  "stay idle",
 ] as const;
 
 /** Each seed draws one value of each setting. Shrinking tries the first. */
@@ -23,9 +28,28 @@ export const choices = {
   /** What the nodes outside the healthy majority do. */
   minority: ["down", "paused", "cut off", "deaf", "mute", "unchanged"],
   /** What the operator does once the cluster has healed. */
-  procedure: [...briefProcedures, ...briefProcedures, "forget a worker"],
+  procedure: [
+    ...briefProcedures,
+    ...briefProcedures,
+    "forget a worker",
+    "overwrite",
+    "finish many runs",
+    "deny deletes",
+  ],
   /** How the data gets into the last cluster. */
-  ending: ["latest point", "after closing", "earlier point", "file", "twice", "after recovery"],
+  ending: [
+    "latest point",
+    "after closing",
+    "earlier point",
+    "file",
+    "twice",
+    "after recovery",
+    "beside staging",
+    "second loss",
+    "wrong clock",
+    "damaged copy",
+    "throttled",
+  ],
 } as const;
 
 export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
@@ -33,6 +57,8 @@ export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeo
 export const quotaBytes: number = 2 ** 19;
 /** The backup takes a full copy after half of this time. */
 export const retentionMs = 16_000;
+/** With this retention, no full copy is due in a world. */
+export const longRetentionMs: number = 7 * 86_400_000;
 export const backupKey = "the key of a simulated backup, 40 letters";
 
 /** The machines of the clients, with their tokens. The nodes declare these tokens. */

@@ -1,0 +1,68 @@
+// What the backup of a running cluster must withstand.
+import { pick } from "@coterie/simulation";
+import { type Deployment, Violation } from "./deployment.ts";
+import { backedUpAt, backupCatchesUp, callsSucceed, copyFollows, nodesHeal, write } from "./progress.ts";
+import { longRetentionMs, retentionMs } from "./settings.ts";
+
+/** Folders that have moved to other disks have a new identity. Their backup goes on. */
+export async function moveFolders(deployment: Deployment): Promise<void> {
+  const { world, random, nodes, clients } = deployment;
+  const how = pick(random, ["close", "power"] as const);
+  await write(deployment);
+  await Promise.all(clients.map((id) => deployment.stop(id, "close")));
+  await Promise.all(nodes.map((id) => deployment.stop(id, how)));
+  deployment.mark = "the second place";
+  await deployment.sleep(500);
+  for (const id of [...nodes, ...clients]) world.start(id);
+  await nodesHeal(deployment);
+  await callsSucceed(deployment);
+  await backupCatchesUp(deployment);
+  deployment.did("back up moved folders");
+}
+
+/** An object that a restore needs vanishes. The cluster uploads a full copy, although none is due. */
+export async function loseObject(deployment: Deployment): Promise<void> {
+  const { bucket, random } = deployment;
+  await copyFollows(deployment);
+  deployment.retentionMs = longRetentionMs;
+  for (let i = 0; i < 2; i++) await write(deployment).then(() => backupCatchesUp(deployment));
+  const name = pick(random, [...bucket.newestCopy(), ...bucket.names(`${bucket.branch}log/`).slice(-2)]);
+  deployment.note("bucket", `loses ${name}`);
+  bucket.objects.delete(name);
+  deployment.hasLostObject = true;
+  // A node looks for missing objects when it begins to upload, and then only every few minutes.
+  await Promise.all([copyFollows(deployment), deployment.restart(deployment.uploader, "close", 200)]);
+  deployment.retentionMs = retentionMs;
+  deployment.did("replace a lost object");
+}
+
+/** A backup that cannot delete is still complete. The nodes say what is wrong, and keep uploading. */
+export async function denyDeletes(deployment: Deployment): Promise<void> {
+  const { bucket, world } = deployment;
+  await backupCatchesUp(deployment);
+  bucket.fault = ({ method }) => (method === "remove" ? "denied" : undefined);
+  await deployment.until("no report of denied deletes", async () => {
+    await write(deployment);
+    const { problem = "no problem" } = deployment.status(deployment.uploader)!.backup!;
+    if (problem.includes("is failing") || backedUpAt(deployment) < world.now - 3_000)
+      throw new Violation("backup", `denied deletes count as a failure: ${problem}`);
+    return problem.includes("Access Denied") ? undefined : problem;
+  });
+  await copyFollows(deployment);
+  bucket.fault = undefined;
+  deployment.did("back up without deletes");
+}
+
+/** Between two runs of the application's schedule, the cluster only renews its sessions. It uploads nothing. */
+export async function stayIdle(deployment: Deployment): Promise<void> {
+  const { bucket, world, settings } = deployment;
+  deployment.retentionMs = longRetentionMs;
+  await deployment.until("idle uploads", async () => {
+    await deployment.sleep(10_000 - ((world.host("admin")!.clock.wall() - 2_500) % 10_000));
+    const before = bucket.served.length;
+    await deployment.sleep(7_000);
+    return bucket.served.slice(before).find(({ method }) => method === "create")?.name;
+  });
+  deployment.retentionMs = retentionMs;
+  deployment.did(settings.shards > 1 ? "upload nothing with shards" : "upload nothing");
+}

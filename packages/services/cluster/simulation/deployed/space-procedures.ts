@@ -1,0 +1,112 @@
+// What a cluster must do when its disks or its quota are full.
+import type { NodeId } from "@coterie/host";
+import { resultOf } from "@coterie/objects/workflows";
+import { pick } from "@coterie/simulation";
+import { defineWorkflow } from "../../src/index.ts";
+import { type Deployment, progressMs, Violation } from "./deployment.ts";
+import { backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
+import { quotaBytes } from "./settings.ts";
+
+const filler: string = "x".repeat(40_000);
+
+const putFiller = (deployment: Deployment, id: NodeId, number: number): Promise<unknown> =>
+  deployment.on(id, async ({ cluster }) => (await cluster.store()).put(`filler/${number}`, filler));
+
+const deleteFillers = (deployment: Deployment): Promise<unknown> =>
+  deployment.on("admin", async ({ cluster }) => (await cluster.store()).delete({ prefix: "filler/" }));
+
+/** Another program fills the disk of one node. The others go on, and that node catches up once it has room. */
+export async function crowdDisk(deployment: Deployment): Promise<void> {
+  const { world, random, nodes } = deployment;
+  const id = pick(random, nodes);
+  const others = nodes.filter((one) => one !== id);
+  for (let i = 0; i < 10; i++) await putFiller(deployment, id, i);
+  const platter = world.platter(id);
+  const { sizeBytes } = platter;
+  platter.sizeBytes = platter.usedBytes + pick(random, [0, 50_000, 800_000]);
+  deployment.note(id, `has ${platter.freeBytes} free bytes`);
+  // A node measures its disk every ten seconds.
+  await deployment.sleep(13_000);
+  if (others.length > 0) {
+    if (random.float() < 0.3) await deployment.stop(id, "process");
+    await callsSucceed(deployment, others);
+    await putFiller(deployment, others[0]!, 10);
+    await backupCatchesUp(deployment, others);
+    deployment.did("serve beside a full disk");
+  }
+  platter.sizeBytes = sizeBytes;
+  world.start(id);
+  await nodesHeal(deployment);
+  await deleteFillers(deployment);
+}
+
+/** Writes many times the quota over a few keys, while the bucket is slow. The files stay within a bound. */
+export async function overwrite(deployment: Deployment): Promise<void> {
+  const { world, bucket, nodes } = deployment;
+  const before = new Map(nodes.map((id) => [id, world.platter(id).usedBytes]));
+  bucket.fault = () => "slow";
+  for (let i = 0; i * filler.length < 16 * quotaBytes; i++) {
+    await Promise.all([putFiller(deployment, nodes[0]!, 0), deployment.sleep(60)]);
+    for (const id of nodes) {
+      const platter = world.platter(id);
+      if (platter.usedBytes <= before.get(id)! + 12 * quotaBytes) continue;
+      const files = [...platter.copy().files].flatMap(([path, { length }]) =>
+        length > 65_536 ? `${path} ${length}` : [],
+      );
+      throw new Violation(
+        "disk use",
+        `${id} uses ${platter.usedBytes} bytes after ${i} writes: ${files.join(", ")}`,
+      );
+    }
+  }
+  bucket.fault = undefined;
+  await deleteFillers(deployment);
+  deployment.did("stay within the disk");
+}
+
+/** Jobs fill the quota, and each adds a larger job when it runs. All of them end. */
+export async function workOffBacklog(deployment: Deployment): Promise<void> {
+  const id = pick(deployment.random, ["admin", ...deployment.nodes]);
+  const tasks = await deployment.on(id, ({ cluster }) => cluster.tasks());
+  const text = filler.slice(0, 6_000);
+  const mailed = new Set<number>();
+  let orders = 0;
+  try {
+    for (; orders * text.length <= quotaBytes; orders++)
+      await deployment.on(id, () => tasks.add("order", `${orders} ${text}`, { whenFull: "refuse" }));
+    throw new Violation("quota", `the queues took ${orders * text.length} bytes`);
+  } catch (error) {
+    if (!/Limit|Full/.test((error as Error).name) || orders === 0) throw error;
+  }
+  await deployment.on(id, () =>
+    Promise.all([
+      tasks.work<string, unknown>("order", ({ input }) => tasks.add("mail", `${input}, with thanks`), {
+        concurrency: 4,
+      }),
+      tasks.work<string, void>("mail", ({ input }) => void mailed.add(Number.parseInt(input, 10))),
+    ]),
+  );
+  await deployment.until("no end of work", () =>
+    mailed.size === orders ? undefined : `${mailed.size} of ${orders} jobs in full queues have ended`,
+  );
+  deployment.did("empty full queues");
+  await deployment.restart(id, "close", 0);
+}
+
+/** The results of finished runs add up to more than the quota. They give way to new runs. */
+export async function finishRuns(deployment: Deployment): Promise<void> {
+  const text = filler.slice(0, 12_000);
+  const report = defineWorkflow({ run: async (run) => (await run.step("fetch", () => text)).length });
+  const objects = await deployment.on("admin", ({ cluster }) => cluster.objects({ report }, { runs: true }));
+  for (let i = 0; i * text.length < 1.2 * quotaBytes; i++)
+    await deployment
+      .on("admin", async () => {
+        await objects.call("report", `${i}`, "start", []);
+        await resultOf(objects, "report", `${i}`, { timeoutMs: progressMs });
+      })
+      .catch((error: unknown) => {
+        throw new Violation("no end of work", `after ${i} finished runs: ${error}`);
+      });
+  deployment.did("drop finished runs");
+  await deployment.restart("admin", "close", 0);
+}
