@@ -3,7 +3,7 @@ import { Deployment, progressMs } from "./deployed/deployment.ts";
 import { type Incident, incidents } from "./deployed/incidents.ts";
 import { Life } from "./deployed/life.ts";
 import type { Process } from "./deployed/processes.ts";
-import { choices, type DeployedSettings, otherMachines } from "./deployed/settings.ts";
+import { choices, type DeployedSettings, otherMachines, smallDiskBytes } from "./deployed/settings.ts";
 import { type Call, drawCall } from "./workload/calls.ts";
 
 const incidentKinds = Object.keys(incidents) as Incident["op"][];
@@ -20,8 +20,6 @@ export const suite: Suite<Process, Call | Incident> = {
   exceptions: {
     "damage-before-founding":
       "A node that has not joined a cluster yet refuses its damaged journal, which no other node vouches for. The operator empties its folder.",
-    "gap-after-failover":
-      "A node that has caught up from a snapshot lacks entries that the backup needs. It reports a gap, and uploads a full copy.",
   },
   livenessMs: progressMs,
   node: (host) => ({ host }),
@@ -33,7 +31,7 @@ export const suite: Suite<Process, Call | Incident> = {
   },
   script(plan) {
     const settings = plan.settings as DeployedSettings;
-    const { commitBytes, checkpointBytes, date } = settings;
+    const { commitBytes, checkpointBytes, date, procedure } = settings;
     const history: Operation<Call>[] = [];
     let deployment: Deployment;
     return {
@@ -43,7 +41,7 @@ export const suite: Suite<Process, Call | Incident> = {
         start: (host) => deployment.boot(host),
         machines: {
           stateFiles: { commitBytes, checkpointBytes },
-          diskBytes: 2 ** 30,
+          diskBytes: procedure === "overwrite" ? smallDiskBytes : 2 ** 30,
           health: true,
           beginsAt: Date.parse(date),
         },

@@ -30,23 +30,23 @@ export async function loseObject(deployment: Deployment): Promise<void> {
   deployment.note("bucket", `loses ${name}`);
   bucket.objects.delete(name);
   deployment.hasLostObject = true;
-  // A node looks for missing objects when it begins to upload, and then only every few minutes.
-  await Promise.all([copyFollows(deployment), deployment.restart(deployment.uploader, "close", 200)]);
+  const restart = random.float() < 0.5 && deployment.restart(deployment.uploader, "close", 200);
+  await Promise.all([copyFollows(deployment), restart]);
   deployment.retentionMs = retentionMs;
   deployment.did("replace a lost object");
 }
 
-/** A backup that cannot delete is still complete. The nodes say what is wrong, and keep uploading. */
+/** A backup that cannot delete is still complete. The log says what is wrong, and the uploads go on. */
 export async function denyDeletes(deployment: Deployment): Promise<void> {
   const { bucket, world } = deployment;
   await backupCatchesUp(deployment);
   bucket.fault = ({ method }) => (method === "remove" ? "denied" : undefined);
   await deployment.until("no report of denied deletes", async () => {
     await write(deployment);
-    const { problem = "no problem" } = deployment.status(deployment.uploader)!.backup!;
-    if (problem.includes("is failing") || backedUpAt(deployment) < world.now - 3_000)
+    const { problem } = deployment.status(deployment.uploader)!.backup!;
+    if (problem || backedUpAt(deployment) < world.now - 3_000)
       throw new Violation("backup", `denied deletes count as a failure: ${problem}`);
-    return problem.includes("Access Denied") ? undefined : problem;
+    return deployment.log.some((text) => /cannot delete/.test(text)) ? undefined : "the log is silent";
   });
   await copyFollows(deployment);
   bucket.fault = undefined;

@@ -1,5 +1,5 @@
 import { type Host, type NodeId, sleep } from "@coterie/host";
-import type { Bucket } from "../../src/backup/bucket.ts";
+import { type Bucket, RefusedError } from "../../src/backup/bucket.ts";
 
 /** With `unanswered`, a request takes effect and then fails. With `late`, it takes effect after its caller has given up. */
 export const bucketFaults = ["refused", "unanswered", "slow", "late"] as const;
@@ -49,7 +49,7 @@ export class SimulatedBucket {
       const fault = this.fault?.(request, () => random.float());
       await sleep(host.clock, fault === "late" ? 11_000 : random.between(1, fault === "slow" ? 2_000 : 10));
       if (fault === "refused") throw new Error("503 Slow Down");
-      if (fault === "denied") throw new Error("403 Access Denied");
+      if (fault === "denied") throw new RefusedError("403 Access Denied");
       const value = act();
       this.served.push(request);
       await sleep(host.clock, 2);

@@ -71,8 +71,8 @@ export class Deployment implements Environment {
   restore: ((host: Host) => Pick<NodeStartOptions, "restore" | "continuousRestore">) | undefined;
   /** The node that recovers its folder at its next start. */
   survivor: NodeId | undefined;
-  /** Whether the cluster has never had a second node. */
-  hasBeenAlone: boolean;
+  /** The log lines of all machines. */
+  readonly log: string[] = [];
   /** A machine that restores the backup while the cluster runs. */
   staging: NodeId | undefined;
   /** The identity of the nodes' folders, in worlds that move them. */
@@ -94,7 +94,6 @@ export class Deployment implements Environment {
     this.told = told;
     this.random = stage.world.random.fork("deployment");
     this.nodes = stage.world.ids.slice(0, nodes);
-    this.hasBeenAlone = nodes === 1;
     this.founders = this.nodes.slice(0, 3);
     if (settings.procedure === "move the folders") this.mark = "the first place";
   }
@@ -110,6 +109,7 @@ export class Deployment implements Environment {
   }
 
   note(id: NodeId, text: string): void {
+    this.log.push(text);
     if (isVerbose) console.error(`${(this.world.now / 1_000).toFixed(3)} ${id}: ${text}`);
     this.world.trace?.add({ what: "note", text: `${id}: ${text}` });
   }

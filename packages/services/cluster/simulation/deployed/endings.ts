@@ -37,8 +37,7 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
     const isGap = text.includes("has a gap");
     if (deployment.hasLostObject && (isGap || text.includes("is missing"))) continue;
     if (isGap && settings.backlogBytesMax < 2 ** 20) continue;
-    if (!isGap || deployment.hasBeenAlone) throw new Violation("backup", text);
-    deployment.stage.except("gap-after-failover");
+    throw new Violation("backup", text);
   }
   await deployment.until("retention", () => {
     const { branch, bases } = bucket;
@@ -86,15 +85,20 @@ async function continueOn(deployment: Deployment, id: NodeId, from: number, to: 
   }
 }
 
+/** The nodes from which the cluster can be recovered. */
+export function survivors(deployment: Deployment): readonly NodeId[] {
+  const groups = deployment.nodes.flatMap((id) => Object.values(deployment.status(id)!.groups));
+  return deployment.nodes.filter((id) => groups.every(({ voters }) => voters.length > 1 && voters.includes(id)));
+}
+
 /** Recovers the cluster from one of its nodes. */
 export async function recover(deployment: Deployment): Promise<void> {
-  const id = pick(deployment.random, deployment.status(deployment.nodes[0]!)!.groups["cluster"]!.voters);
+  const id = pick(deployment.random, survivors(deployment));
   const from = deployment.world.now;
   await deployment.on(id, ({ cluster }) => cluster.ready());
   await Promise.race([makeCalls(deployment), deployment.sleep(700)]);
   deployment.did("recover", id);
   deployment.survivor = id;
-  deployment.bucket = new SimulatedBucket();
   await continueOn(deployment, id, from, deployment.world.now);
 }
 

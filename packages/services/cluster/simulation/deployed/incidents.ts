@@ -26,7 +26,6 @@ export async function* readChunks(chunks: readonly Uint8Array[]): AsyncIterable<
 export function addNodes(deployment: Deployment, ids: readonly NodeId[]): void {
   // The operator of a single founder removes this setting when adding nodes.
   if (deployment.founders.length === 1) deployment.founders = [];
-  deployment.hasBeenAlone = false;
   deployment.nodes = [...new Set([...deployment.nodes, ...ids])];
   for (const id of ids) deployment.world.start(id);
 }

@@ -4,7 +4,7 @@ import type { ClusterStatus } from "../../src/index.ts";
 import { audit, auditNumbers } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { type Deployment, isTransient, Violation } from "./deployment.ts";
-import { loseTwice, recover, restore } from "./endings.ts";
+import { loseTwice, recover, restore, survivors } from "./endings.ts";
 import { type Incident, incidents, refusals } from "./incidents.ts";
 import { procedures } from "./procedures.ts";
 import {
@@ -71,7 +71,7 @@ export class Life {
 
   async #live(): Promise<void> {
     const deployment = this.#deployment;
-    const { procedure, ending, shards } = deployment.settings;
+    const { procedure, ending } = deployment.settings;
     await deployment.sleep(this.#plan.durationMs);
     if (this.#plan.livenessMs === 0) return;
     this.#begin("healthy majority");
@@ -86,7 +86,7 @@ export class Life {
     this.#begin("generations");
     await this.#completeGenerations();
     await this.#audit();
-    if (ending === "twice" || (ending === "after recovery" && shards === 1 && deployment.nodes.length > 1)) {
+    if (ending === "twice" || (ending === "after recovery" && survivors(deployment).length > 0)) {
       this.#begin(ending === "twice" ? "first restore" : "recovery");
       await (ending === "twice" ? restore(deployment, "r2", ending) : recover(deployment));
       await this.#audit();

@@ -60,7 +60,7 @@ export async function startNode(
   const options: NodeStartOptions = {
     ...{ ...own, voters, replaceAfterMs, log },
     // Without this option, the quota follows the disks.
-    ...(settings.procedure !== "crowd a disk" && { quotaBytes }),
+    ...(!["crowd a disk", "overwrite"].includes(settings.procedure) && { quotaBytes }),
     steadyMs: 1_000,
     stateFolder: "state",
     measure: () => measureMachine({ data: ".", store: "state", queues: "state" }, host),

@@ -55,7 +55,8 @@ export const choices = {
 export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
 
 export const quotaBytes: number = 2 ** 19;
-/** The backup takes a full copy after half of this time. */
+export const smallDiskBytes: number = 2 ** 26;
+/** The backup takes a full copy after about half of this time. */
 export const retentionMs = 16_000;
 /** With this retention, no full copy is due in a world. */
 export const longRetentionMs: number = 7 * 86_400_000;

@@ -5,12 +5,12 @@ import { pick } from "@coterie/simulation";
 import { defineWorkflow } from "../../src/index.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
 import { backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
-import { quotaBytes } from "./settings.ts";
+import { quotaBytes, smallDiskBytes } from "./settings.ts";
 
 const filler: string = "x".repeat(40_000);
 
-const putFiller = (deployment: Deployment, id: NodeId, number: number): Promise<unknown> =>
-  deployment.on(id, async ({ cluster }) => (await cluster.store()).put(`filler/${number}`, filler));
+const putFiller = (deployment: Deployment, id: NodeId, number: number, value: string = filler): Promise<unknown> =>
+  deployment.on(id, async ({ cluster }) => (await cluster.store()).put(`filler/${number}`, value));
 
 const deleteFillers = (deployment: Deployment): Promise<unknown> =>
   deployment.on("admin", async ({ cluster }) => (await cluster.store()).delete({ prefix: "filler/" }));
@@ -40,28 +40,21 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
   await deleteFillers(deployment);
 }
 
-/** Writes many times the quota over a few keys, while the bucket is slow. The files stay within a bound. */
+/** Writes half the size of a small disk over a few keys, while the bucket is slow. A quarter of the disk stays free. */
 export async function overwrite(deployment: Deployment): Promise<void> {
   const { world, bucket, nodes } = deployment;
-  const before = new Map(nodes.map((id) => [id, world.platter(id).usedBytes]));
-  bucket.fault = () => "slow";
-  for (let i = 0; i * filler.length < 16 * quotaBytes; i++) {
-    await Promise.all([putFiller(deployment, nodes[0]!, 0), deployment.sleep(60)]);
-    for (const id of nodes) {
-      const platter = world.platter(id);
-      if (platter.usedBytes <= before.get(id)! + 12 * quotaBytes) continue;
-      const files = [...platter.copy().files].flatMap(([path, { length }]) =>
-        length > 65_536 ? `${path} ${length}` : [],
-      );
-      throw new Violation(
-        "disk use",
-        `${id} uses ${platter.usedBytes} bytes after ${i} writes: ${files.join(", ")}`,
-      );
-    }
+  const value = filler.repeat(5);
+  const filesOf = (id: NodeId): string =>
+    [...world.platter(id).copy().files].flatMap(([path, { length }]) => (length > 65_536 ? `${path} ${length}` : [])).join(", ");
+  bucket.fault = ({ name }) => (name.includes("parts/") ? "slow" : undefined);
+  for (let i = 0; i * value.length < smallDiskBytes / 2; i++) {
+    await Promise.all([putFiller(deployment, nodes[0]!, i % 15, value), deployment.sleep(100)]);
+    const id = nodes.find((one) => world.platter(one).freeBytes < smallDiskBytes / 4);
+    if (id) throw new Violation("disk use", `after ${i} writes, ${id} has ${filesOf(id)}`);
   }
   bucket.fault = undefined;
-  await deleteFillers(deployment);
   deployment.did("stay within the disk");
+  await deleteFillers(deployment);
 }
 
 /** Jobs fill the quota, and each adds a larger job when it runs. All of them end. */
