@@ -34,8 +34,6 @@ const transientErrors: ReadonlySet<string> = new Set([
   "DiskFullError",
 ]);
 
-export const isTransient = (error: unknown): boolean => transientErrors.has((error as Error).name);
-
 /** The time in which a healthy cluster must do anything that a world waits for. */
 export const progressMs = 60_000;
 const callMs = 5_000;
@@ -83,6 +81,8 @@ export class Deployment implements Environment {
   lastId = 200;
   /** Whether the faults have ended on all machines. */
   isCalm = false;
+  /** Whether the plan fills a disk, and the cluster has not healed yet. */
+  mayBeFull = false;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
   readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
@@ -112,6 +112,13 @@ export class Deployment implements Environment {
     this.log.push(text);
     if (isVerbose) console.error(`${(this.world.now / 1_000).toFixed(3)} ${id}: ${text}`);
     this.world.trace?.add({ what: "note", text: `${id}: ${text}` });
+  }
+
+  /** Whether a fault explains an error. */
+  isTransient(error: unknown): boolean {
+    const isRefusal = this.mayBeFull && /^(Store|Queue|Documents)\w*(Limit|Full)Error/.test(String(error));
+    if (isRefusal) this.stage.count("refuse a write on a full disk");
+    return isRefusal || transientErrors.has((error as Error).name);
   }
 
   /** Counts what the operator does. */
@@ -163,7 +170,7 @@ export class Deployment implements Environment {
         this.world.wipe(id);
         return this.world.start(id);
       }
-      if (!isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
+      if (!this.isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
       // A program whose first calls time out exits, and its supervisor starts it again.
       await this.restart(id, "process", 100);
     }
@@ -240,7 +247,7 @@ export class Deployment implements Environment {
       this.note(id, text);
       // This is how a document server refuses calls while it closes.
       const isClosed = process.isClosing && (error as Error).name === "DocumentsFullError";
-      if (!isTransient(error) && !isClosed)
+      if (!this.isTransient(error) && !isClosed)
         this.stage.violate("unexpected error", `${text}\n${(error as Error).stack}`);
       return text;
     }
@@ -255,7 +262,7 @@ export class Deployment implements Environment {
     const end = this.world.now + withinMs;
     for (let pauseMs = 100; ; pauseMs = Math.min(1_000, 2 * pauseMs)) {
       const wrong = await (async () => check())().catch((error: unknown) => {
-        if (error instanceof Violation || !isTransient(error)) throw error;
+        if (error instanceof Violation || !this.isTransient(error)) throw error;
         return String(error);
       });
       if (wrong === undefined) return;

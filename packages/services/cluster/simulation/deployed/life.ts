@@ -3,7 +3,7 @@ import { calmNetwork, type Pair, type Plan, pick, shuffle } from "@coterie/simul
 import type { ClusterStatus } from "../../src/index.ts";
 import { audit, auditNumbers } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
-import { type Deployment, isTransient, Violation } from "./deployment.ts";
+import { type Deployment, Violation } from "./deployment.ts";
 import { loseTwice, recover, restore, survivors } from "./endings.ts";
 import { type Incident, incidents, refusals } from "./incidents.ts";
 import { procedures } from "./procedures.ts";
@@ -44,6 +44,7 @@ export class Life {
     // TCP hides lost packets from a client. Its connections are cut instead.
     const reliable = { ...calmNetwork, delay: this.#plan.network.delay };
     for (const client of clients) for (const id of world.ids) world.network.remodel([client, id], reliable);
+    this.#deployment.mayBeFull = this.#plan.steps.some((step) => step.do === "disk-full");
     for (const step of this.#plan.steps)
       if (step.do === "call")
         world.at(step.atMs, () =>
@@ -79,7 +80,7 @@ export class Life {
     await this.#serveWithMajority();
     this.#begin("healing");
     await this.#healAll();
-    deployment.isCalm = true;
+    [deployment.isCalm, deployment.mayBeFull] = [true, false];
     this.#begin(procedure);
     await procedures[procedure](deployment);
     await nodesHeal(deployment);
@@ -111,7 +112,7 @@ export class Life {
       return incidents[op as Incident["op"]](deployment, node, random).catch((error: Error) => {
         deployment.note(node, `${op}: ${error}`);
         const isRefusal = refusals[op as Incident["op"]]?.test(String(error));
-        if (error instanceof Violation || !(isTransient(error) || isRefusal)) throw error;
+        if (error instanceof Violation || !(deployment.isTransient(error) || isRefusal)) throw error;
       });
     }
     const caller = op === "edit" ? node : pick(random, [node, node, "web", "worker"]);
