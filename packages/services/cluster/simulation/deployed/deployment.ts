@@ -1,6 +1,6 @@
 import { type Host, type NodeId, type Random, StoppedError } from "@coterie/host";
 import { type CrashKind, type Operation, type Stage, type World, watchTimers } from "@coterie/simulation";
-import { isDamage } from "@coterie/storage";
+import { isDamage, isDiskFull } from "@coterie/storage/errors";
 import type { ClusterStatus } from "../../src/index.ts";
 import { Origin } from "../../src/node/origin.ts";
 import { recoverOn } from "../../src/node/recovery.ts";
@@ -81,7 +81,7 @@ export class Deployment implements Environment {
   lastId = 200;
   /** Whether the faults have ended on all machines. */
   isCalm = false;
-  /** Whether the plan fills a disk, and the cluster has not healed yet. */
+  /** Whether the cluster may refuse writes because of full disks. */
   mayBeFull = false;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
@@ -134,6 +134,7 @@ export class Deployment implements Environment {
     this.#setClock(host);
     if (this.mark) host.founderMarks = () => [this.mark!];
     host.health!.watch((text) => {
+      this.note(id, text);
       const { health_damage_found: found, health_repairs: repairs } = host.metrics!();
       if (found! + repairs! !== 0 && !this.damaged.has(id))
         this.stage.violate("repair without damage", `${id}: ${text}`);
@@ -170,6 +171,8 @@ export class Deployment implements Environment {
         this.world.wipe(id);
         return this.world.start(id);
       }
+      // `openCluster` repeats such a start.
+      if (isDiskFull(error) && !process.cluster) return this.restart(id, "process", 1_000);
       if (!this.isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
       // A program whose first calls time out exits, and its supervisor starts it again.
       await this.restart(id, "process", 100);

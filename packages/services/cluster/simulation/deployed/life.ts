@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { calmNetwork, type Pair, type Plan, pick, shuffle } from "@coterie/simulation";
+import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterStatus } from "../../src/index.ts";
 import { audit, auditNumbers } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
@@ -127,6 +128,9 @@ export class Life {
     const deployment = this.#deployment;
     const { world } = deployment;
     world.at(world.now + 500, () => this.#observe());
+    // The simulator would allow this.
+    for (const { node, error } of world.failures)
+      if (isDiskFull(error)) this.#fail(new Violation("stop on a full disk", `${node}: ${(error as Error).stack}`));
     for (const id of deployment.nodes) {
       const status = deployment.status(id);
       if (status) this.#statuses.set(id, status);

@@ -22,11 +22,13 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
   const others = nodes.filter((one) => one !== id);
   for (let i = 0; i < 10; i++) await putFiller(deployment, id, i);
   const platter = world.platter(id);
-  const { sizeBytes } = platter;
+  const [{ sizeBytes }, lines] = [platter, deployment.log.length];
   platter.sizeBytes = platter.usedBytes + pick(random, [0, 50_000, 800_000]);
   deployment.note(id, `has ${platter.freeBytes} free bytes`);
-  // A node measures its disk every ten seconds.
-  await deployment.sleep(13_000);
+  await deployment.until("no report of a full disk", () =>
+    deployment.log.slice(lines).some((text) => text.includes(`The disk of node ${id} is`)) ? undefined : `${id} is silent`);
+  // The others hear of it meanwhile.
+  await deployment.sleep(3_000);
   if (others.length > 0) {
     if (random.float() < 0.3) await deployment.stop(id, "process");
     await callsSucceed(deployment, others);
@@ -37,6 +39,10 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
   platter.sizeBytes = sizeBytes;
   world.start(id);
   await nodesHeal(deployment);
+  // Only a single node may have refused writes.
+  deployment.mayBeFull = others.length === 0;
+  await callsSucceed(deployment);
+  deployment.mayBeFull = false;
   await deleteFillers(deployment);
 }
 
@@ -55,6 +61,15 @@ export async function overwrite(deployment: Deployment): Promise<void> {
   bucket.fault = undefined;
   deployment.did("stay within the disk");
   await deleteFillers(deployment);
+  await deployment.on("admin", async ({ cluster }) => {
+    const store = await cluster.store();
+    await store.compact((await store.range({ prefix: "" }, { limit: 1 })).revision);
+  });
+  await deployment.until("no shrinking", () => {
+    const id = nodes.find((one) => world.node(one)!.cluster!.metrics()["disk_state_bytes"]! > 5 * value.length);
+    return id && `${id} has ${filesOf(id)}`;
+  });
+  deployment.did("give space back");
 }
 
 /** Jobs fill the quota, and each adds a larger job when it runs. All of them end. */
