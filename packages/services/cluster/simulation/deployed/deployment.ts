@@ -116,7 +116,7 @@ export class Deployment implements Environment {
 
   /** Whether a fault explains an error. */
   isTransient(error: unknown): boolean {
-    const isRefusal = this.mayBeFull && /^(Store|Queue|Documents)\w*(Limit|Full)Error/.test(String(error));
+    const isRefusal = this.mayBeFull && /^(Store|Queue|Object|Documents)\w*(Limit|Full)Error/.test(String(error));
     if (isRefusal) this.stage.count("refuse a write on a full disk");
     return isRefusal || transientErrors.has((error as Error).name);
   }
