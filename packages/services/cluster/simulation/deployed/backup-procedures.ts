@@ -1,8 +1,8 @@
 // What the backup of a running cluster must withstand.
 import { pick } from "@coterie/simulation";
-import { type Deployment, Violation } from "./deployment.ts";
+import { type Deployment, progressMs, Violation } from "./deployment.ts";
 import { backedUpAt, backupCatchesUp, callsSucceed, copyFollows, nodesHeal, write } from "./progress.ts";
-import { longRetentionMs, retentionMs } from "./settings.ts";
+import { retentionMs, retentionOf } from "./settings.ts";
 
 /** Folders that have moved to other disks have a new identity. Their backup goes on. */
 export async function moveFolders(deployment: Deployment): Promise<void> {
@@ -23,8 +23,6 @@ export async function moveFolders(deployment: Deployment): Promise<void> {
 /** An object that a restore needs vanishes. The cluster uploads a full copy, although none is due. */
 export async function loseObject(deployment: Deployment): Promise<void> {
   const { bucket, random } = deployment;
-  await copyFollows(deployment);
-  deployment.retentionMs = longRetentionMs;
   for (let i = 0; i < 2; i++) await write(deployment).then(() => backupCatchesUp(deployment));
   const name = pick(random, [...bucket.newestCopy(), ...bucket.names(`${bucket.branch}log/`).slice(-2)]);
   deployment.note("bucket", `loses ${name}`);
@@ -32,8 +30,16 @@ export async function loseObject(deployment: Deployment): Promise<void> {
   deployment.hasLostObject = true;
   const restart = random.float() < 0.5 && deployment.restart(deployment.uploader, "close", 200);
   await Promise.all([copyFollows(deployment), restart]);
-  deployment.retentionMs = retentionMs;
   deployment.did("replace a lost object");
+}
+
+/** Small segments are merged once they are a minute old. The restore then reads them. */
+export async function mergeSegments(deployment: Deployment): Promise<void> {
+  if (retentionOf(deployment.settings) === retentionMs) return;
+  for (let i = 0; i < 70; i++) await Promise.all([write(deployment), deployment.sleep(500)]);
+  const { bucket } = deployment;
+  await deployment.until("no merging", () => (bucket.names("merged/").length > 0 ? undefined : `${bucket.names("log/").length} segments`), 2 * progressMs);
+  deployment.did("merge");
 }
 
 /** A backup that cannot delete is still complete. The log says what is wrong, and the uploads go on. */
@@ -56,13 +62,11 @@ export async function denyDeletes(deployment: Deployment): Promise<void> {
 /** Between two runs of the application's schedule, the cluster only renews its sessions. It uploads nothing. */
 export async function stayIdle(deployment: Deployment): Promise<void> {
   const { bucket, world, settings } = deployment;
-  deployment.retentionMs = longRetentionMs;
   await deployment.until("idle uploads", async () => {
     await deployment.sleep(10_000 - ((world.host("admin")!.clock.wall() - 2_500) % 10_000));
     const before = bucket.served.length;
     await deployment.sleep(7_000);
     return bucket.served.slice(before).find(({ method }) => method === "create")?.name;
   });
-  deployment.retentionMs = retentionMs;
   deployment.did(settings.shards > 1 ? "upload nothing with shards" : "upload nothing");
 }

@@ -9,7 +9,7 @@ import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
-import { backupKey as key, clients, type DeployedSettings, retentionMs } from "./settings.ts";
+import { backupKey as key, clients, type DeployedSettings } from "./settings.ts";
 
 /** Ends a world. */
 export class Violation extends Error {
@@ -75,7 +75,6 @@ export class Deployment implements Environment {
   staging: NodeId | undefined;
   /** The identity of the nodes' folders, in worlds that move them. */
   mark: string | undefined;
-  retentionMs: number = retentionMs;
   /** Whether an object has vanished from the bucket. */
   hasLostObject = false;
   lastId = 200;
@@ -83,6 +82,8 @@ export class Deployment implements Environment {
   isCalm = false;
   /** Whether the cluster may refuse writes because of full disks. */
   mayBeFull = false;
+  /** Whether a disk has been short of space, so that the store may have given up its history. */
+  mayLackHistory = false;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
   readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
@@ -160,7 +161,7 @@ export class Deployment implements Environment {
           founders: this.founders.includes(id) ? this.founders : [],
           ...this.restore?.(host),
         });
-      if (id !== "admin") await startApplication(process, this.settings);
+      if (id !== "admin") await startApplication(process, this);
       this.note(id, "has started");
     } catch (error) {
       if (process.isClosing || this.world.host(id) !== host) return;

@@ -11,7 +11,7 @@ import { type Deployment, Violation } from "./deployment.ts";
 import { readChunks, takeFile } from "./incidents.ts";
 import { backedUpAt, backupCatchesUp, callsSucceed, copyFollows, nodesHeal, write } from "./progress.ts";
 import { damageCopy, misleadClock, runStaging, throttle } from "./restore-hazards.ts";
-import { type DeployedSettings, backupKey as key, retentionMs } from "./settings.ts";
+import { type DeployedSettings, backupKey as key, retentionMs, retentionOf } from "./settings.ts";
 
 /** Makes calls for a second, so that a backup is cut in the middle of work. */
 function makeCalls(deployment: Deployment): Promise<unknown> {
@@ -45,10 +45,10 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
       .names(`${branch}bases/`)
       .map((name) => parseBaseName(name.slice(branch.length))!.time);
     const ever = bases.filter((name) => name.startsWith(`${branch}bases/`));
-    const since = deployment.world.host("admin")!.clock.wall() - retentionMs;
+    const since = deployment.world.host("admin")!.clock.wall() - retentionOf(settings);
     if (times.length < ever.length && !deployment.hasLostObject && times[0]! > since)
       throw new Violation("retention", `the backup no longer has the time ${since}: ${times}`);
-    return times[1]! < times.at(-1)! - retentionMs
+    return times[1]! < times.at(-1)! - retentionOf(settings)
       ? `the oldest full copy is not needed: ${times}`
       : undefined;
   });
@@ -114,9 +114,7 @@ export async function restore(
   if (how === "beside staging") await runStaging(deployment, "r2");
   // The copy before the newest one must not lie before a gap.
   if (how === "damaged copy") await copyFollows(deployment);
-  const wrongClock =
-    how === "wrong clock" ? pick(random, ["before the point", "after the point"]) : undefined;
-  if (wrongClock === "before the point") await misleadClock(deployment);
+  if (how === "wrong clock before") await misleadClock(deployment);
   deployment.did("restore", id);
   const calls = makeCalls(deployment);
   await deployment.sleep(random.between(500, 1_200));
@@ -128,8 +126,8 @@ export async function restore(
     return continueOn(deployment, id, from, to);
   }
   let [from, to] = [backedUpAt(deployment), world.now + 2];
-  const at = how === "earlier point" || wrongClock ? world.host("admin")!.clock.wall() : undefined;
-  if (wrongClock === "after the point") await calls.then(() => misleadClock(deployment));
+  const at = how === "earlier point" || how.startsWith("wrong clock") ? world.host("admin")!.clock.wall() : undefined;
+  if (how === "wrong clock after") await calls.then(() => misleadClock(deployment));
   else if (at !== undefined) {
     await callsSucceed(deployment);
     await deployment.sleep(random.between(500, retentionMs / 2));

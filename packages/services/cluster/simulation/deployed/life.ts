@@ -16,6 +16,7 @@ import {
   nodesHeal,
   workEnds,
 } from "./progress.ts";
+import { retentionMs, retentionOf } from "./settings.ts";
 import { auditTokens } from "./tokens.ts";
 
 const generations = 3;
@@ -46,6 +47,7 @@ export class Life {
     const reliable = { ...calmNetwork, delay: this.#plan.network.delay };
     for (const client of clients) for (const id of world.ids) world.network.remodel([client, id], reliable);
     this.#deployment.mayBeFull = this.#plan.steps.some((step) => step.do === "disk-full");
+    this.#deployment.mayLackHistory = this.#deployment.mayBeFull;
     for (const step of this.#plan.steps)
       if (step.do === "call")
         world.at(step.atMs, () =>
@@ -207,6 +209,7 @@ export class Life {
       Math.max(0, ...[...this.#snapshots].map(([name, { size }]) => (name.includes(group) ? size : 0)));
     return deployment.until("no generations", async () => {
       const counts = [snapshotsOf("store"), snapshotsOf("queues"), deployment.bucket.bases.length];
+      if (retentionOf(deployment.settings) > retentionMs) counts.pop();
       if (Math.min(counts[0]!, counts[1]!) < generations) await callsSucceed(deployment);
       return Math.min(...counts) >= generations
         ? undefined

@@ -1,6 +1,6 @@
 // What an operator does with a healthy cluster. Each procedure must succeed.
 import { pick } from "@coterie/simulation";
-import { denyDeletes, loseObject, moveFolders, stayIdle } from "./backup-procedures.ts";
+import { denyDeletes, loseObject, mergeSegments, moveFolders, stayIdle } from "./backup-procedures.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { addNodes, loseData } from "./incidents.ts";
 import { callsSucceed, nodesHeal } from "./progress.ts";
@@ -116,5 +116,5 @@ export const procedures: Record<DeployedSettings["procedure"], (deployment: Depl
     "move the folders": moveFolders,
     "lose an object": loseObject,
     "deny deletes": denyDeletes,
-    "stay idle": stayIdle,
+    "merge segments": mergeSegments, "stay idle": stayIdle,
   };

@@ -13,7 +13,7 @@ import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
 import { type Application, openApplication } from "../workload/application.ts";
 import type { SimulatedBucket } from "./bucket.ts";
 import { linkTo, serveClients } from "./connections.ts";
-import { backupKey, clients, type DeployedSettings, quotaBytes } from "./settings.ts";
+import { backupKey, clients, type DeployedSettings, quotaBytes, retentionOf } from "./settings.ts";
 
 /** A process has its members as far as it has started. */
 export interface Process {
@@ -34,7 +34,7 @@ export interface Environment {
   readonly bucket: SimulatedBucket;
   readonly nodes: readonly NodeId[];
   readonly isCalm: boolean;
-  readonly retentionMs: number;
+  readonly mayLackHistory: boolean;
   readonly staging: NodeId | undefined;
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
@@ -57,23 +57,20 @@ export async function startNode(
     seedsAtOnce: 4,
     settings: { probeIntervalMs: 2_000 },
   });
+  const followsDisk = ["crowd a disk", "overwrite"].includes(settings.procedure);
   const options: NodeStartOptions = {
     ...{ ...own, voters, replaceAfterMs, log },
-    // Without this option, the quota follows the disks.
-    ...(!["crowd a disk", "overwrite"].includes(settings.procedure) && { quotaBytes }),
     steadyMs: 1_000,
     stateFolder: "state",
     measure: () => measureMachine({ data: ".", store: "state", queues: "state" }, host),
     store: { shards },
     gateway: { tokens: Object.values(clients) },
     snapshots: { snapshotEntries, trailingEntries },
-    journal: { journalSegmentBytes: 65_536, journalBytesMax: 524_288 },
+    ...(!followsDisk && { quotaBytes, journal: { journalSegmentBytes: 65_536, journalBytesMax: 524_288 } }),
     continuousBackup: {
       bucket: bucket.at(process.host),
       key: backupKey,
-      get retentionMs() {
-        return environment.retentionMs;
-      },
+      retentionMs: retentionOf(settings),
       intervalMs: 500,
       // With a tiny backlog, even a healthy backup has gaps.
       get backlogBytesMax() {
@@ -101,7 +98,8 @@ export async function startClient(process: Process, environment: Environment): P
   process.cluster = (await process.connect(clients[host.id as keyof typeof clients].token)).client;
 }
 
-export async function startApplication(process: Process, { workers }: DeployedSettings): Promise<void> {
+export async function startApplication(process: Process, environment: Environment): Promise<void> {
+ const { workers } = environment.settings;
   const isWorker = process.node ? workers !== "client" : process.host.id === "worker" && workers !== "nodes";
-  process.application = await openApplication(process.cluster!, { library, isWorker });
+  process.application = await openApplication(process.cluster!, { library, isWorker, mayLackHistory: () => environment.mayLackHistory });
 }

@@ -3,7 +3,7 @@ import type { NodeId } from "@coterie/host";
 import { pick } from "@coterie/simulation";
 import { type Deployment, Violation } from "./deployment.ts";
 import { backupCatchesUp, workEnds, write } from "./progress.ts";
-import { longRetentionMs, retentionMs } from "./settings.ts";
+import { retentionMs } from "./settings.ts";
 
 /** Restores the backup of the running cluster on another machine, with the same settings. That machine then writes test data. */
 export async function runStaging(deployment: Deployment, id: NodeId): Promise<void> {
@@ -31,7 +31,6 @@ export async function runStaging(deployment: Deployment, id: NodeId): Promise<vo
 export async function misleadClock(deployment: Deployment): Promise<void> {
   const { world, random, uploader } = deployment;
   const byMs = pick(random, [7_200_000, 7_200_000, -7_200_000]);
-  deployment.retentionMs = pick(random, [retentionMs, longRetentionMs]);
   // A delay that began now would last for hours.
   await workEnds(deployment, uploader);
   world.jump(uploader, byMs);

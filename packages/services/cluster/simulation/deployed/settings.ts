@@ -34,7 +34,7 @@ export const choices = {
     "forget a worker",
     "overwrite",
     "finish many runs",
-    "deny deletes",
+    "deny deletes", "merge segments",
   ],
   /** How the data gets into the last cluster. */
   ending: [
@@ -46,7 +46,7 @@ export const choices = {
     "after recovery",
     "beside staging",
     "second loss",
-    "wrong clock",
+    "wrong clock before", "wrong clock after",
     "damaged copy",
     "throttled",
   ],
@@ -58,8 +58,14 @@ export const quotaBytes: number = 2 ** 19;
 export const smallDiskBytes: number = 2 ** 26;
 /** The backup takes a full copy after about half of this time. */
 export const retentionMs = 16_000;
-/** With this retention, no full copy is due in a world. */
-export const longRetentionMs: number = 7 * 86_400_000;
+
+/** In some worlds, a full copy that is due anyway would hide what they test. */
+export function retentionOf({ procedure, ending }: DeployedSettings): number {
+  const needsCopies = procedure === "deny deletes" || ending === "damaged copy";
+  const isLong = ["lose an object", "merge segments"].includes(procedure) || ending === "wrong clock before";
+  return isLong && !needsCopies ? 240_000 : retentionMs;
+}
+
 export const backupKey = "the key of a simulated backup, 40 letters";
 
 /** The machines of the clients, with their tokens. The nodes declare these tokens. */

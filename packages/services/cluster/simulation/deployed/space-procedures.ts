@@ -21,6 +21,7 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
   const id = pick(random, nodes);
   const others = nodes.filter((one) => one !== id);
   for (let i = 0; i < 10; i++) await putFiller(deployment, id, i);
+  deployment.mayLackHistory ||= others.length === 0;
   const platter = world.platter(id);
   const [{ sizeBytes }, lines] = [platter, deployment.log.length];
   platter.sizeBytes = platter.usedBytes + pick(random, [0, 50_000, 800_000]);
@@ -49,6 +50,7 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
 /** Writes half the size of a small disk over a few keys, while the bucket is slow. A quarter of the disk stays free. */
 export async function overwrite(deployment: Deployment): Promise<void> {
   const { world, bucket, nodes } = deployment;
+  deployment.mayLackHistory = true;
   const value = filler.repeat(5);
   const filesOf = (id: NodeId): string =>
     [...world.platter(id).copy().files].flatMap(([path, { length }]) => (length > 65_536 ? `${path} ${length}` : [])).join(", ");

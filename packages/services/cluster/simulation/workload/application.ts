@@ -12,6 +12,8 @@ export interface ApplicationOptions {
   readonly library: Pick<typeof Library, "connectTasks" | "defineObject" | "defineWorkflow">;
   /** Whether this process runs jobs and objects. */
   readonly isWorker: boolean;
+  /** Whether a watch may have missed changes, because a full disk has cost the store its history. */
+  readonly mayLackHistory?: () => boolean;
   /** Called when a step begins, and when a job runs again although it has not failed. */
   readonly onWork?: (event: { type: "step"; run: string } | { type: "redelivered" }) => void;
 }
@@ -128,18 +130,25 @@ async function startWorkers(
 }
 
 /** Watches one key for as long as the process runs. */
-function watchNews(store: Store, from: number): { revision: number; problem?: string } {
+function watchNews(store: Store, first: number, { mayLackHistory }: ApplicationOptions): { revision: number; problem?: string } {
   const seen: { revision: number; problem?: string } = { revision: 0 };
-  const watch = async (): Promise<void> => {
+  const watch = async (from: number): Promise<void> => {
     for await (const { revision, previous } of store.watch("app/news", { from })) {
       if (seen.revision > 0 && previous?.revision !== seen.revision)
         seen.problem ??= `revision ${revision} follows ${previous?.revision}, but came after ${seen.revision}`;
       seen.revision = revision;
     }
   };
-  watch().catch((error: Error) => {
-    if (error.name !== "StoppedError") seen.problem ??= String(error);
-  });
+  const resume = async (): Promise<void> => {
+    const { entries, revision } = await store.range("app/news", { timeoutMs: 600_000 });
+    seen.revision = entries[0]?.revision ?? 0;
+    await watch(revision + 1);
+  };
+  const failed = (error: Error): void => {
+    if (error.name === "CompactedError" && mayLackHistory?.()) resume().catch(failed);
+    else if (error.name !== "StoppedError") seen.problem ??= String(error);
+  };
+  watch(first).catch(failed);
   return seen;
 }
 
@@ -163,7 +172,7 @@ export async function openApplication(
   ]);
   if (isWorker)
     await Promise.all([library.connectTasks(objects, tasks), startWorkers(cluster, tasks, store, options)]);
-  const news = watchNews(store, revision + 1);
+  const news = watchNews(store, revision + 1, options);
   const readCounter = async (wait?: Wait): Promise<number> =>
     Number((await coordination.files.read("/app-counter", wait))?.content ?? 0);
 
