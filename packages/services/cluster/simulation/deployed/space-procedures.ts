@@ -56,7 +56,7 @@ export async function overwrite(deployment: Deployment): Promise<void> {
     [...world.platter(id).copy().files].flatMap(([path, { length }]) => (length > 65_536 ? `${path} ${length}` : [])).join(", ");
   bucket.fault = ({ name }) => (name.includes("parts/") ? "slow" : undefined);
   for (let i = 0; i * value.length < smallDiskBytes / 2; i++) {
-    await Promise.all([putFiller(deployment, nodes[0]!, i % 15, value), deployment.sleep(100)]);
+    await Promise.all([putFiller(deployment, nodes[0]!, i % 9, value), deployment.sleep(100)]);
     const id = nodes.find((one) => world.platter(one).freeBytes < smallDiskBytes / 4);
     if (id) throw new Violation("disk use", `after ${i} writes, ${id} has ${filesOf(id)}`);
   }
@@ -103,7 +103,7 @@ export async function workOffBacklog(deployment: Deployment): Promise<void> {
   await deployment.restart(id, "close", 0);
 }
 
-/** The results of finished runs add up to more than the quota. They give way to new runs. */
+/** The results of finished runs add up to more than the quota. They give way to new runs, and to keys. */
 export async function finishRuns(deployment: Deployment): Promise<void> {
   const text = filler.slice(0, 12_000);
   const report = defineWorkflow({ run: async (run) => (await run.step("fetch", () => text)).length });
@@ -117,6 +117,9 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
       .catch((error: unknown) => {
         throw new Violation("no end of work", `after ${i} finished runs: ${error}`);
       });
+  for (let i = 0; i * filler.length < quotaBytes / 3; i++)
+    await deployment.until("no room", () => putFiller(deployment, "admin", i).then(() => undefined, String));
+  await deleteFillers(deployment);
   deployment.did("drop finished runs");
   await deployment.restart("admin", "close", 0);
 }
