@@ -38,7 +38,11 @@ export async function mergeSegments(deployment: Deployment): Promise<void> {
   if (retentionOf(deployment.settings) === retentionMs) return;
   for (let i = 0; i < 70; i++) await Promise.all([write(deployment), deployment.sleep(500)]);
   const { bucket } = deployment;
-  await deployment.until("no merging", () => (bucket.names("merged/").length > 0 ? undefined : `${bucket.names("log/").length} segments`), 2 * progressMs);
+  await deployment.until(
+    "no merging",
+    () => (bucket.names("merged/").length > 0 ? undefined : `${bucket.names("log/").length} segments`),
+    2 * progressMs,
+  );
   deployment.did("merge");
 }
 

@@ -9,7 +9,7 @@ import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
-import { backupKey as key, clients, type DeployedSettings } from "./settings.ts";
+import { clients, type DeployedSettings, backupKey as key } from "./settings.ts";
 
 /** Ends a world. */
 export class Violation extends Error {
@@ -117,7 +117,8 @@ export class Deployment implements Environment {
 
   /** Whether a fault explains an error. */
   isTransient(error: unknown): boolean {
-    const isRefusal = this.mayBeFull && /^(Store|Queue|Object|Documents)\w*(Limit|Full)Error/.test(String(error));
+    const isRefusal =
+      this.mayBeFull && /^(Store|Queue|Object|Documents)\w*(Limit|Full)Error/.test(String(error));
     if (isRefusal) this.stage.count("refuse a write on a full disk");
     return isRefusal || transientErrors.has((error as Error).name);
   }

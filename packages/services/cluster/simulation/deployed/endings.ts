@@ -88,7 +88,9 @@ async function continueOn(deployment: Deployment, id: NodeId, from: number, to: 
 /** The nodes from which the cluster can be recovered. */
 export function survivors(deployment: Deployment): readonly NodeId[] {
   const groups = deployment.nodes.flatMap((id) => Object.values(deployment.status(id)!.groups));
-  return deployment.nodes.filter((id) => groups.every(({ voters }) => voters.length > 1 && voters.includes(id)));
+  return deployment.nodes.filter((id) =>
+    groups.every(({ voters }) => voters.length > 1 && voters.includes(id)),
+  );
 }
 
 /** Recovers the cluster from one of its nodes. */
@@ -126,7 +128,8 @@ export async function restore(
     return continueOn(deployment, id, from, to);
   }
   let [from, to] = [backedUpAt(deployment), world.now + 2];
-  const at = how === "earlier point" || how.startsWith("wrong clock") ? world.host("admin")!.clock.wall() : undefined;
+  const at =
+    how === "earlier point" || how.startsWith("wrong clock") ? world.host("admin")!.clock.wall() : undefined;
   if (how === "wrong clock after") await calls.then(() => misleadClock(deployment));
   else if (at !== undefined) {
     await callsSucceed(deployment);

@@ -132,7 +132,8 @@ export class Life {
     world.at(world.now + 500, () => this.#observe());
     // The simulator would allow this.
     for (const { node, error } of world.failures)
-      if (isDiskFull(error)) this.#fail(new Violation("stop on a full disk", `${node}: ${(error as Error).stack}`));
+      if (isDiskFull(error))
+        this.#fail(new Violation("stop on a full disk", `${node}: ${(error as Error).stack}`));
     for (const id of deployment.nodes) {
       const status = deployment.status(id);
       if (status) this.#statuses.set(id, status);

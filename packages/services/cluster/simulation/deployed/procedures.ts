@@ -116,5 +116,6 @@ export const procedures: Record<DeployedSettings["procedure"], (deployment: Depl
     "move the folders": moveFolders,
     "lose an object": loseObject,
     "deny deletes": denyDeletes,
-    "merge segments": mergeSegments, "stay idle": stayIdle,
+    "merge segments": mergeSegments,
+    "stay idle": stayIdle,
   };

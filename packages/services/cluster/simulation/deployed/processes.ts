@@ -99,7 +99,11 @@ export async function startClient(process: Process, environment: Environment): P
 }
 
 export async function startApplication(process: Process, environment: Environment): Promise<void> {
- const { workers } = environment.settings;
+  const { workers } = environment.settings;
   const isWorker = process.node ? workers !== "client" : process.host.id === "worker" && workers !== "nodes";
-  process.application = await openApplication(process.cluster!, { library, isWorker, mayLackHistory: () => environment.mayLackHistory });
+  process.application = await openApplication(process.cluster!, {
+    library,
+    isWorker,
+    mayLackHistory: () => environment.mayLackHistory,
+  });
 }

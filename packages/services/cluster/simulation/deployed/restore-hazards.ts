@@ -37,7 +37,7 @@ export async function misleadClock(deployment: Deployment): Promise<void> {
   for (let i = random.between(1, 3); i > 0; i--)
     await write(deployment).then(() => backupCatchesUp(deployment));
   world.jump(uploader, -byMs);
-  deployment.did(`back up with a clock that is ${byMs > 0 ? "ahead" : "behind"}`, uploader);
+  deployment.did("back up with a wrong clock", `${uploader} (${byMs} ms)`);
   await write(deployment);
   await backupCatchesUp(deployment);
 }

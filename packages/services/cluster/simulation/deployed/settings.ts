@@ -34,7 +34,8 @@ export const choices = {
     "forget a worker",
     "overwrite",
     "finish many runs",
-    "deny deletes", "merge segments",
+    "deny deletes",
+    "merge segments",
   ],
   /** How the data gets into the last cluster. */
   ending: [
@@ -46,7 +47,8 @@ export const choices = {
     "after recovery",
     "beside staging",
     "second loss",
-    "wrong clock before", "wrong clock after",
+    "wrong clock before",
+    "wrong clock after",
     "damaged copy",
     "throttled",
   ],

@@ -9,7 +9,12 @@ import { quotaBytes, smallDiskBytes } from "./settings.ts";
 
 const filler: string = "x".repeat(40_000);
 
-const putFiller = (deployment: Deployment, id: NodeId, number: number, value: string = filler): Promise<unknown> =>
+const putFiller = (
+  deployment: Deployment,
+  id: NodeId,
+  number: number,
+  value: string = filler,
+): Promise<unknown> =>
   deployment.on(id, async ({ cluster }) => (await cluster.store()).put(`filler/${number}`, value));
 
 const deleteFillers = (deployment: Deployment): Promise<unknown> =>
@@ -27,7 +32,10 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
   platter.sizeBytes = platter.usedBytes + pick(random, [0, 50_000, 800_000]);
   deployment.note(id, `has ${platter.freeBytes} free bytes`);
   await deployment.until("no report of a full disk", () =>
-    deployment.log.slice(lines).some((text) => text.includes(`The disk of node ${id} is`)) ? undefined : `${id} is silent`);
+    deployment.log.slice(lines).some((text) => text.includes(`The disk of node ${id} is`))
+      ? undefined
+      : `${id} is silent`,
+  );
   // The others hear of it meanwhile.
   await deployment.sleep(3_000);
   if (others.length > 0) {
@@ -53,7 +61,9 @@ export async function overwrite(deployment: Deployment): Promise<void> {
   deployment.mayLackHistory = true;
   const value = filler.repeat(5);
   const filesOf = (id: NodeId): string =>
-    [...world.platter(id).copy().files].flatMap(([path, { length }]) => (length > 65_536 ? `${path} ${length}` : [])).join(", ");
+    [...world.platter(id).copy().files]
+      .flatMap(([path, { length }]) => (length > 65_536 ? `${path} ${length}` : []))
+      .join(", ");
   bucket.fault = ({ name }) => (name.includes("parts/") ? "slow" : undefined);
   for (let i = 0; i * value.length < smallDiskBytes / 2; i++) {
     await Promise.all([putFiller(deployment, nodes[0]!, i % 9, value), deployment.sleep(100)]);
@@ -68,7 +78,9 @@ export async function overwrite(deployment: Deployment): Promise<void> {
     await store.compact((await store.range({ prefix: "" }, { limit: 1 })).revision);
   });
   await deployment.until("no shrinking", () => {
-    const id = nodes.find((one) => world.node(one)!.cluster!.metrics()["disk_state_bytes"]! > 5 * value.length);
+    const id = nodes.find(
+      (one) => world.node(one)!.cluster!.metrics()["disk_state_bytes"]! > 5 * value.length,
+    );
     return id && `${id} has ${filesOf(id)}`;
   });
   deployment.did("give space back");
@@ -121,5 +133,7 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
     await deployment.until("no room", () => putFiller(deployment, "admin", i).then(() => undefined, String));
   await deleteFillers(deployment);
   deployment.did("drop finished runs");
+  // The worker removes the empty records of these runs a little later.
+  await deployment.sleep(3_000);
   await deployment.restart("admin", "close", 0);
 }

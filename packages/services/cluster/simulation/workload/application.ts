@@ -130,7 +130,11 @@ async function startWorkers(
 }
 
 /** Watches one key for as long as the process runs. */
-function watchNews(store: Store, first: number, { mayLackHistory }: ApplicationOptions): { revision: number; problem?: string } {
+function watchNews(
+  store: Store,
+  first: number,
+  { mayLackHistory }: ApplicationOptions,
+): { revision: number; problem?: string } {
   const seen: { revision: number; problem?: string } = { revision: 0 };
   const watch = async (from: number): Promise<void> => {
     for await (const { revision, previous } of store.watch("app/news", { from })) {
