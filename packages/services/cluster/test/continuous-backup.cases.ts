@@ -179,6 +179,19 @@ test("an idle cluster uploads nothing, and its renewals rarely", async (t) => {
   t.true(nodes.world.node("a").metrics().backup_age_seconds <= 1);
 });
 
+test("writes that would outgrow the backlog within an interval are uploaded early", async (t) => {
+  const store = { snapshotEntries: 5, trailingEntries: 0 };
+  const { bucket, nodes } = await backedUp("early", { intervalMs: 5_000 }, { store });
+  await nodes.world.runFor(10_000);
+  for (let i = 1; i <= 20; i++) {
+    await put(nodes, String(i).padEnd(100_000));
+    await nodes.world.runFor(20);
+  }
+  await nodes.world.runFor(5_000);
+  t.is(nodes.world.node("a").metrics().backup_gaps_total, 0);
+  t.is((await greetingIn(bucket)).trim(), "20");
+});
+
 for (const [what, fault] of Object.entries({ fails: fail, hangs: hang }))
   test(`while the bucket ${what}, a node is ready, keeps its log up to a bound, and then reports a gap`, async (t) => {
     const store = { snapshotEntries: 5, trailingEntries: 0 };

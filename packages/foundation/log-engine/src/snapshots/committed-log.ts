@@ -41,12 +41,20 @@ export class CommittedLog {
 
   /**
    * Keeps the entries after `index` when a snapshot covers them, but no more than the latest `bytesMax` bytes of them. Up to
-   * `cacheBytesMax` of them also stay in memory.
+   * `cacheBytesMax` of them also stay in memory. `onGrown` gets their size whenever entries were applied.
    */
-  keepAfter(index: number, bytesMax: number, cacheBytesMax = 0): void {
-    const onApplied = (): void => void (cacheBytesMax > 0 && this.#cache(index, cacheBytesMax));
+  keepAfter(index: number, bytesMax: number, cacheBytesMax = 0, onGrown?: (bytes: number) => void): void {
+    const onApplied = (): void => {
+      if (cacheBytesMax > 0) this.#cache(index, cacheBytesMax);
+      onGrown?.(this.#bytesAfter(index));
+    };
     this.#opened.durable.snapshots.needed = { index, bytesMax, onApplied };
     this.#drop(cacheBytesMax > 0 ? index + 1 - (this.#cached[0]?.index ?? 0) : this.#cached.length);
+  }
+
+  #bytesAfter(index: number): number {
+    const log = this.#progress().log as Log;
+    return index < log.lastIndex ? log.bytesBetween(Math.max(index, log.base.index), log.lastIndex) : 0;
   }
 
   #cache(after: number, bytesMax: number): void {

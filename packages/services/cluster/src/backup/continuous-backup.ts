@@ -33,6 +33,8 @@ const promptMs = 500;
 const takeOverEveryMs = 60_000;
 const refusedMs = 10_000;
 const tellEveryMs = 30_000;
+/** A smaller backlog is not worth an upload before its time. */
+const earlyBytesMin = 2 ** 18;
 const cacheBytesMax = 32 * 2 ** 20;
 
 /** A node's part in the continuous backup. The leader of the cluster's record uploads. The others are ready to take over. */
@@ -140,9 +142,25 @@ export class ContinuousBackup implements Disposable {
   #keepEntries(): void {
     const { groups, settings } = this.#parts;
     const cached = this.#uploader ? Math.min(cacheBytesMax, settings.backlogBytesMax) : 0;
+    const earlyBytes = Math.max(earlyBytesMin, settings.backlogBytesMax / 4);
+    const onGrown = this.#uploader && ((bytes: number): void => void (bytes >= earlyBytes && this.#hurry()));
     for (const [name, group] of groups)
       if (name !== recordGroup)
-        committedLogOf(group).keepAfter(this.#ends[name]?.index ?? 0, settings.backlogBytesMax, cached);
+        committedLogOf(group).keepAfter(
+          this.#ends[name]?.index ?? 0,
+          settings.backlogBytesMax,
+          cached,
+          onGrown,
+        );
+  }
+
+  /** Begins the next round now. Otherwise the writes of one interval could outgrow the backlog, although the bucket works. */
+  #hurry(): void {
+    if (this.#step || this.#error || this.#stepAt === 0 || this.#stop.signal.aborted) return;
+    const { clock } = this.#parts.host;
+    this.#stepAt = 0;
+    this.#cancel();
+    this.#cancel = clock.wake(clock.now(), () => this.#tick());
   }
 
   #tell(): void {

@@ -162,10 +162,14 @@ export class CutServer implements Disposable {
       // A new leader's commit index is only complete once it has committed an entry of its own term.
       return committedLogOf(group).term(commitIndex) === term ? endOfRenewals(group, after) : null;
     });
-    rpc.serve(entries, ({ name, from, to }) => {
+    rpc.serve(entries, async ({ name, from, to }) => {
       const group = groups.get(name);
       if (group === undefined) throw new Error(`${host.id} no longer holds ${name}.`);
-      return committedLogOf(group).read(from, to, pieceBytes);
+      const log = committedLogOf(group);
+      const found = await log.read(from, to, pieceBytes);
+      // After an empty answer, the caller would wait for these entries.
+      if (found.length === 0 && from <= log.baseIndex) throw new Error(`The log of ${name} has moved on.`);
+      return found;
     });
   }
 
