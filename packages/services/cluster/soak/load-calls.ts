@@ -1,11 +1,21 @@
-import { type ApplicationOptions, openApplication } from "../simulation/workload/application.ts";
+import {
+  type Application,
+  type ApplicationOptions,
+  openApplication,
+} from "../simulation/workload/application.ts";
 import type { Call } from "../simulation/workload/calls.ts";
 import type { ClusterHandle } from "../src/index.ts";
 
-/** Starts the application of the suite `deployed`, and returns the calls that `Load` makes. */
-export async function loadCalls(cluster: ClusterHandle, options: ApplicationOptions) {
-  const { perform, read, finished } = await openApplication(cluster, options);
-  return { perform: (call: Call) => perform(call, { timeoutMs: 2_000 }), read, finished };
+/** The calls that `Load` makes. */
+export interface LoadCalls extends Pick<Application, "read" | "finished"> {
+  perform(call: Call): Promise<unknown>;
 }
 
-export type LoadCalls = Awaited<ReturnType<typeof loadCalls>>;
+export function callsOf({ perform, read, finished }: Application): LoadCalls {
+  return { perform: (call) => perform(call, { timeoutMs: 2_000 }), read, finished };
+}
+
+/** Starts the application of the suite `deployed`. */
+export async function loadCalls(cluster: ClusterHandle, options: ApplicationOptions): Promise<LoadCalls> {
+  return callsOf(await openApplication(cluster, options));
+}

@@ -1,6 +1,7 @@
 // A program that uses all services together. It runs on nodes and on clients, in virtual and in real time.
 /// <reference lib="esnext.array" />
 import { sleep, TimeoutError, type Wait } from "@coterie/host";
+import type { Definitions, Objects } from "@coterie/objects";
 import type { Run } from "@coterie/objects/workflows";
 import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";
@@ -14,11 +15,14 @@ export interface ApplicationOptions {
   readonly isWorker: boolean;
   /** Whether a watch may have missed changes, because a full disk has cost the store its history. */
   readonly mayLackHistory?: () => boolean;
+  /** Further types of objects. */
+  readonly definitions?: Definitions;
   /** Called when a step begins, and when a job runs again although it has not failed. */
   readonly onWork?: (event: { type: "step"; run: string } | { type: "redelivered" }) => void;
 }
 
 export interface Application {
+  readonly objects: Objects<Definitions>;
   perform(call: Call, wait: Wait): Promise<unknown>;
   /** Reads what the calls up to this id have stored. */
   read(lastId: number): Promise<Contents>;
@@ -170,7 +174,10 @@ export async function openApplication(
     "coordination",
   ]);
   const [objects, { revision }] = await Promise.all([
-    cluster.objects(definitionsOf(options, store), { runs: isWorker, lostAttemptsMax: 1_000 }),
+    cluster.objects(
+      { ...options.definitions, ...definitionsOf(options, store) },
+      { runs: isWorker, lostAttemptsMax: 1_000 },
+    ),
     store.range("app/news"),
     ...jobNames.map((name) => tasks.configure(name, patient)),
   ]);
@@ -248,6 +255,7 @@ export async function openApplication(
   };
 
   return {
+    objects: objects as unknown as Objects<Definitions>,
     perform: ({ op, id }, wait) => calls[op](id, wait),
     finished: () =>
       Array.fromAsync(store.entries({ prefix: "app/done/" }), ({ key }) => Number(key.split("/")[2])),
