@@ -85,6 +85,7 @@ test("shards: each of six nodes holds a part of the store, and every node serves
   const measure = async () => ({ store: disk, queues: disk });
   const { nodes, ids, places, count } = await sharded("spread", ["d", "e", "f"], { measure });
   const held = ids.map((id) => places("a").filter((place) => place.includes(id)).length);
+  const heldByMajority = (place) => [...place].map((id) => held[ids.indexOf(id)]).sort()[1];
   t.true(places("a").every(({ length }) => length === 3) && Math.min(...held) >= 1, `${places("a")}`);
   for (const id of ids) {
     t.deepEqual(places(id), places("a"));
@@ -98,7 +99,7 @@ test("shards: each of six nodes holds a part of the store, and every node serves
     t.true(Math.abs(store_keys / held[ids.indexOf(id)] - 15) < 13, `${store_keys}`);
     t.deepEqual(
       [Math.floor(store_bytes / 1e6), Math.round(store_bytes_max / 2 ** 20)],
-      [6, Math.round((2_048 * 4) / Math.max(...held))],
+      [6, Math.round(places("a").reduce((sum, place) => sum + 2_048 / heldByMajority(place), 0))],
     );
   }
   const reports = await nodes.ask("a", (cluster) => cluster.reports());
