@@ -1,6 +1,6 @@
 export { type BackupHeader, checkBackup } from "./backup/backup-file.ts";
-export type { BackupRange } from "./backup/points.ts";
 export type { BackupCredentials } from "./backup/credentials.ts";
+export type { BackupRange } from "./backup/points.ts";
 export type { BackupSource } from "./backup/restore.ts";
 export type { BackupLocation, BackupOptions, RestoreOptions } from "./backup/settings.ts";
 export { type BackupReport, listBackup, type VerifyOptions, verifyBackup } from "./backup/verify.ts";

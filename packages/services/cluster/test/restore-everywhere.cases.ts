@@ -1,5 +1,6 @@
 import { buffer } from "node:stream/consumers";
 import test from "ava";
+import { autoSettings } from "../src/backup/auto-restore.ts";
 import type { BackupSource, Cluster } from "../src/index.ts";
 import { backupTo, key, put, single, TestBucket } from "./backups.ts";
 import { addressOf, began, founders, greeting, Nodes, together } from "./nodes.ts";
@@ -106,4 +107,11 @@ test("a single node begins empty only if it can read its empty bucket", async (t
   await nodes.world.until(() => nodes.world.node("a") || nodes.world.failures.length > 0, 1_800_000);
   t.is(nodes.world.failures[0]?.error.code, "CLUSTER_BACKUP");
   t.is(await (await single("reachable", auto(bucket))).ask("a", greeting), undefined);
+});
+
+test("an automatic restore refuses a time or a branch that was left in the settings", (t) => {
+  const backup = { url: "/backups/shop", key };
+  t.is(autoSettings(backup, { COTERIE_RESTORE: "auto", COTERIE_RESTORE_AT: "" })().at, undefined);
+  for (const env of [{ COTERIE_RESTORE_AT: "2026-01-31T14:05:00Z" }, { COTERIE_RESTORE_BRANCH: "1" }])
+    t.throws(() => autoSettings(backup, env), { code: "CLUSTER_OPTION", message: /cannot be combined/ });
 });

@@ -14,7 +14,11 @@ const { store, tasks, queues, coordination, documents } = await cluster.services
 const definitions = {
   page: library.defineObject({
     initial: "",
-    methods: { set: (object, text: string) => (object.state = text).length },
+    methods: {
+      set(object, text: string): void {
+        object.state = text;
+      },
+    },
   }),
   report: library.defineWorkflow({ run: (run, text: string) => run.step("count", () => text.length) }),
 };

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import type { Clock } from "@coterie/host";
+import { type Clock, plainValue } from "@coterie/host";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { Archive } from "./archive.ts";
 import { FolderBucket } from "./folder-bucket.ts";
@@ -10,12 +10,20 @@ export const isAuto = (restore: unknown): boolean =>
   typeof restore === "string" && restore.toLowerCase() === "auto" && !existsSync(restore);
 
 /** Returns a function that gives the settings. Both throw `ClusterOptionError`. */
-export function autoSettings(backup: BackupOptions | false | undefined): () => RestoreSettings {
-  if (!hasBackup(backup))
+export function autoSettings(
+  backup: BackupOptions | false | undefined,
+  env: NodeJS.ProcessEnv = process.env,
+): () => RestoreSettings {
+  if (!hasBackup(backup, env))
     throw new ClusterOptionError(
       "restore (COTERIE_RESTORE) is auto, but this node has no continuous backup. Set COTERIE_BACKUP_URL, or give restore the URL or the path of a backup.",
     );
-  return () => restoreSettings({}, backup, { ...process.env, COTERIE_RESTORE: undefined });
+  const fixed = ["COTERIE_RESTORE_AT", "COTERIE_RESTORE_BRANCH"].find((name) => plainValue(env[name] ?? ""));
+  if (fixed !== undefined)
+    throw new ClusterOptionError(
+      `${fixed} cannot be combined with COTERIE_RESTORE=auto, because every later loss of the disks would go back to the same data. Remove it, or set COTERIE_RESTORE to the backup's URL for this one restore.`,
+    );
+  return () => restoreSettings({}, backup, { ...env, COTERIE_RESTORE: undefined });
 }
 
 /** Whether it is certain that no cluster has stored data at this place. Throws `ClusterBackupError`, and the signal's reason. */
@@ -25,9 +33,7 @@ export async function isUnused(
   signal: AbortSignal,
   tell?: (text: string) => void,
 ): Promise<boolean> {
-  const { bucket, at } = settings;
-  // An operator who asks for a time expects a backup.
-  if (at !== undefined) return false;
+  const { bucket } = settings;
   if (bucket instanceof FolderBucket && !existsSync(bucket.url))
     throw new ClusterBackupError(
       `The backup's folder ${bucket.url} does not exist. Mount its disk. If this is the first start, create the folder.`,
