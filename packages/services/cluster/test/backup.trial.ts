@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
+import { branchFolder } from "../src/backup/layout.ts";
 import { archiveSettings } from "../src/backup/settings.ts";
 import { listBackup, openCluster, verifyBackup } from "../src/index.ts";
 import { key } from "./backups.ts";
@@ -35,7 +36,7 @@ async function until(holds) {
     if (Date.now() > began + 90_000) throw new Error(`Waited in vain for ${holds}`);
 }
 
-/** Kills a node under load once it has begun another base, deletes its folder, and restores it. */
+/** Kills a restored node under load once it has begun its own base, deletes its folder, and restores it again. */
 async function loseDisk(t, root, backup, thread) {
   const directory = join(root, "lost");
   const program = join(import.meta.dirname, "backup-program.ts");
@@ -52,22 +53,21 @@ async function loseDisk(t, root, backup, thread) {
   };
   t.deepEqual(await once(start("fill"), "exit"), [0, null]);
   const { bucket } = archiveSettings(backup);
-  const list = (folder, after = "") => bucket.list(folder, after, new AbortController().signal);
-  const bases = await list("bases/");
-  const [, first] = /(\d+)-/.exec(bases.at(-1));
-  const child = start("load", { thread });
+  const list = (folder) => bucket.list(`${branchFolder(2)}${folder}`, "", new AbortController().signal);
+  rmSync(directory, { recursive: true });
+  const child = start("load", { thread, restore: backup });
   const acknowledged: number[][] = [];
   const lines = createInterface({ input: child.stdout }).on("line", (line) =>
     acknowledged.push(line.split(" ").map(Number)),
   );
   const closed = once(lines, "close");
   await until(() => acknowledged.length > 0 && Date.now() > acknowledged[0][1] + 3_000);
-  await until(async () => (await list("parts/", `parts/${first}~`)).length >= 2);
+  await until(async () => (await list("parts/")).length >= 2);
   t.true(child.kill("SIGKILL"));
   const killedAt = Date.now();
   await closed;
   rmSync(directory, { recursive: true });
-  const moment = (await list("bases/")).length > bases.length ? "after" : "during";
+  const moment = (await list("bases/")).length > 0 ? "after" : "during";
 
   await using cluster = await openCluster({ directory, restore: backup, log });
   const { store, queues } = await cluster.services(["store", "queues"]);

@@ -43,13 +43,16 @@ const writes: readonly (readonly [bytes: number, write: (text: string) => Promis
 
 /** Resolves with the number of writes before the refusal. */
 async function untilFull(write: (number: number) => Promise<unknown>): Promise<number> {
-  for (let count = 0; ; count++)
+  let [next, count] = [0, 0];
+  const lane = async (): Promise<void> => {
     try {
-      await write(count);
+      for (; ; count++) await write(next++);
     } catch (error) {
-      if (isFull(error)) return count;
-      throw error;
+      if (!isFull(error)) throw error;
     }
+  };
+  await Promise.all(Array.from({ length: 16 }, lane));
+  return count;
 }
 
 const calls = {
@@ -74,7 +77,9 @@ const calls = {
   fillQueues: (size: number) => untilFull(() => tasks.add("import", textOf(size), wait)),
   /** Each job adds a further one, and must end while the store is still full. */
   async empty(): Promise<void> {
-    await using _worker = await tasks.work("import", ({ input }) => tasks.add("resize", input, wait));
+    await using _worker = await tasks.work("import", ({ input }) => tasks.add("resize", input, wait), {
+      concurrency: 16,
+    });
     const queue = await queues.open("import");
     while ((await queue.list({ limit: 1 })).messages.length > 0) await sleep(500);
     await store.delete({ prefix: "filler/" }, wait);
