@@ -4,9 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { openCluster } from "../src/index.ts";
 
 const [role, options] = process.argv.slice(2);
-const { now } = Date;
-// The base is then so old that the next start uploads another.
-if (role === "fill") Date.now = () => now() - 2 * 86_400_000;
 await using cluster = await openCluster({ ...JSON.parse(options), log: () => {} });
 const { store, queues } = await cluster.services(["store", "queues"]);
 const queue = await queues.open("orders");
@@ -15,7 +12,7 @@ let [begun, done, isPrinting] = [0, 0, false];
 
 function print() {
   isPrinting = false;
-  writeSync(1, `${done} ${now()}\n`);
+  writeSync(1, `${done} ${Date.now()}\n`);
 }
 
 async function write() {
