@@ -183,7 +183,7 @@ test.serial("a transaction over several groups migrates its keys to one", async 
     ],
   );
   await t.throwsAsync(
-    run(world, (store) => store.delete({})),
+    run(world, (store) => store.txn({ do: [{ delete: {} }] })),
     { instanceOf: StoreLimitError },
   );
 });
