@@ -296,7 +296,7 @@ test("open documents: the peers are asked again after a failure, or once their a
 test("open documents: a full journal is shortened again after a save has failed", (t) =>
   withServer({ idleMs: 60_000 }, async ({ store, write, pause, warnings }) => {
     await write("oldest", "x");
-    Object.defineProperty(store, "journalBytes", { value: 2 ** 26 + 1 });
+    Object.defineProperty(store, "journalBytes", { value: 2 ** 27 });
     const saves = hold(store.saved, "save");
     for (const _ of upTo(3)) await write("other", "x");
     t.is(saves.length, 1);
@@ -304,6 +304,9 @@ test("open documents: a full journal is shortened again after a save has failed"
     saves.end();
     await pause(100);
     t.regex(warnings.join(), /oldest could not be saved/);
+    t.is(store.unsaved.oldest.name, "other", "its updates have moved to the end");
+    await write("other", "x");
+    await pause(100);
     await write("other", "x");
     await pause(100);
     t.deepEqual(store.unsaved.names, ["other"]);
