@@ -1,3 +1,4 @@
+import { sleep } from "@coterie/host";
 import test from "ava";
 import {
   backupTo,
@@ -223,6 +224,28 @@ for (const [what, fault] of Object.entries({ fails: fail, hangs: hang }))
     t.true(message.includes(new Date(first.to).toISOString()));
     t.is((await greetingIn(bucket, { at: first.to })).trim(), "30");
   });
+
+test("writes that stay faster than the bucket still get restore points", async (t) => {
+  const store = { snapshotEntries: 5, trailingEntries: 0 };
+  const { bucket, nodes } = await backedUp("outrun", { backlogBytesMax: 5_000 }, { store });
+  const { clock } = nodes.world.node("a").host;
+  bucket.before = (step) => step.startsWith("create") && sleep(clock, 3_000);
+  const writtenAt: number[] = [];
+  for (let i = 0; i < 400; i++) {
+    await put(nodes, String(i).padEnd(1_000));
+    writtenAt.push(wallOf(nodes));
+    await nodes.world.runFor(100);
+  }
+  t.true(nodes.world.node("a").metrics().backup_gaps_total > 2);
+  const { to } = (await rangesOf(bucket.copy())).at(-1);
+  const last = Number(await greetingIn(bucket.copy()));
+  t.true(last > 200);
+  t.true(Math.abs(writtenAt[last] - to) < 200, "the point has the time of its data");
+  bucket.before = () => {};
+  await nodes.world.runFor(15_000);
+  t.is(problemOf(nodes), undefined);
+  t.is(Number(await greetingIn(bucket)), 399);
+});
 
 test("changes are uploaded while a base hangs", async (t) => {
   const { bucket, nodes } = await backedUp("slow base", { retentionMs: 4_000 });

@@ -7,7 +7,7 @@ import { ContinuousBackup } from "./continuous-backup.ts";
 import { CutServer } from "./cut-server.ts";
 import { DistributedCut } from "./distributed-cut.ts";
 import type { BackupSettings } from "./settings.ts";
-import { takeBackup } from "./take-backup.ts";
+import { type Taken, takeBackup } from "./take-backup.ts";
 import type { UploaderParts } from "./uploader-parts.ts";
 
 export interface NodeBackupsParts extends Omit<UploaderParts, "distributed" | "settings" | "takeBase"> {
@@ -38,11 +38,10 @@ export class NodeBackups implements Disposable {
     this.#distributed = distributed;
     if (settings) publishBackupFormat(parts.membership);
     this.continuous =
-      settings &&
-      new ContinuousBackup({ ...parts, settings, distributed, takeBase: (wait) => this.take(wait) });
+      settings && new ContinuousBackup({ ...parts, settings, distributed, takeBase: this.take.bind(this) });
   }
 
-  async *take(wait: Wait): AsyncIterable<Uint8Array> {
+  async *take(wait: Wait, onTaken?: (taken: Taken) => void): AsyncIterable<Uint8Array> {
     const { host, knownRecord, begin, catchUp, allDocuments } = this.#parts;
     const deadline = begin(wait);
     const source = {
@@ -54,7 +53,7 @@ export class NodeBackups implements Disposable {
       tokens: () => knownRecord().tokens,
       documents: () => allDocuments(deadline),
     };
-    yield* takeBackup({ ...this.#parts, ...source }, deadline, wait.signal);
+    yield* takeBackup({ ...this.#parts, ...source }, deadline, wait.signal, onTaken);
   }
 
   [Symbol.dispose](): void {

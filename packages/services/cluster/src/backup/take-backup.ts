@@ -6,6 +6,8 @@ import type { TokenTable } from "../core/token-table.ts";
 import { type BackupPart, writeBackup } from "./backup-file.ts";
 import { type Copies, type CutParts, copyGroups } from "./consistent-cut.ts";
 import type { DistributedCut } from "./distributed-cut.ts";
+import type { SegmentHeader } from "./layout.ts";
+import { type Moment, momentOf } from "./times.ts";
 
 export interface BackupParts extends CutParts {
   readonly cluster: string;
@@ -23,15 +25,21 @@ export interface BackupParts extends CutParts {
   readonly documents: () => Promise<DocumentServer | undefined>;
 }
 
+/** The moment that a backup shows. */
+export type Taken = Pick<SegmentHeader, "services" | "counts" | "tokens" | "ends" | "versions"> & {
+  readonly moment: Moment;
+};
+
 /** The bytes of a backup. `deadline` limits the time until the first chunk. */
 export async function* takeBackup(
   parts: BackupParts,
   deadline: Deadline,
   signal: AbortSignal | undefined,
+  onTaken?: (taken: Taken) => void,
 ): AsyncIterable<Uint8Array> {
   const { cluster, clock, catchUp } = parts;
   let copies: Copies | undefined;
-  let takenAt = clock.wall();
+  let moment = momentOf(clock);
   let services: readonly string[] = [];
   try {
     // A service that began during the copy may have writes from before it, so the copy is then repeated.
@@ -39,21 +47,23 @@ export async function* takeBackup(
       services = used;
       await copies?.release();
       copies = await copyAll(parts, services, deadline);
-      takenAt = clock.wall();
+      moment = momentOf(clock);
     }
     const documents = services.includes("documents") ? await parts.documents() : undefined;
+    const groups = [...(copies?.byGroup ?? [])];
     const all = async function* (): AsyncIterable<BackupPart> {
-      for (const [group, copy] of copies?.byGroup ?? []) yield { group, ...copy };
+      for (const [group, copy] of groups) yield { group, ...copy };
       for await (const { name, bytes } of documents?.export({ signal }) ?? [])
         yield { document: name, chunks: [bytes] };
     };
-    const header = {
-      cluster,
-      takenAt,
-      services,
-      tokens: parts.tokens?.(),
-      counts: countsOf(parts.sharding()),
-    };
+    const about = { services, tokens: parts.tokens?.(), counts: countsOf(parts.sharding()) };
+    onTaken?.({
+      ...about,
+      moment,
+      ends: Object.fromEntries(groups.map(([name, { index, term }]) => [name, { index, term }])),
+      versions: Object.fromEntries(groups.map(([name, { version }]) => [name, version])),
+    });
+    const header = { cluster, takenAt: moment.wall, ...about };
     for await (const chunk of inTurns(clock, writeBackup(header, all()))) {
       signal?.throwIfAborted();
       yield chunk;

@@ -1,4 +1,5 @@
 // Only their numbers order the segments. This file relates that order to a wall clock that may be wrong.
+import type { Clock } from "@coterie/host";
 import type { ClockJump, SegmentHeader } from "./layout.ts";
 
 /** Clocks that differ by less count as equal. */
@@ -10,6 +11,8 @@ export interface Moment {
   readonly now: number;
   readonly wall: number;
 }
+
+export const momentOf = (clock: Clock): Moment => ({ now: clock.now(), wall: clock.wall() });
 
 /** The age of a branch, as one writer counts it. */
 export interface Age {

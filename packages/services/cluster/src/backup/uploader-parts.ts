@@ -5,6 +5,7 @@ import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import type { CutParts } from "./consistent-cut.ts";
 import type { DistributedCut } from "./distributed-cut.ts";
 import type { BackupSettings } from "./settings.ts";
+import type { Taken } from "./take-backup.ts";
 import type { BranchClock } from "./times.ts";
 
 export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
@@ -18,7 +19,7 @@ export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
   readonly knownRecord: () => ClusterRecord;
   /** Undefined unless the service is open. */
   readonly documents: () => DocumentServer | undefined;
-  readonly takeBase: (wait: Wait) => AsyncIterable<Uint8Array>;
+  readonly takeBase: (wait: Wait, onTaken?: (taken: Taken) => void) => AsyncIterable<Uint8Array>;
   readonly tell: (text: string, isProblem?: boolean) => void;
 }
 

@@ -7,13 +7,22 @@ import { Archive } from "./archive.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
 import { CutLogs, type Slice } from "./cut-logs.ts";
-import { type Base, type BranchStart, baseName, type Link, type Run, type SegmentHeader } from "./layout.ts";
+import {
+  type Author,
+  type Base,
+  type BranchStart,
+  baseName,
+  type Link,
+  type Run,
+  type SegmentHeader,
+} from "./layout.ts";
 import { News } from "./news.ts";
 import { type Fork, Ownership } from "./ownership.ts";
 import { timeText } from "./points.ts";
 import { progressTo } from "./progress.ts";
 import type { Segment } from "./segment.ts";
-import type { Moment } from "./times.ts";
+import type { Taken } from "./take-backup.ts";
+import { type Moment, momentOf } from "./times.ts";
 import { Upkeep } from "./upkeep.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
@@ -149,8 +158,7 @@ export class Uploader implements Disposable {
   }
 
   #note(): Moment {
-    const { clock } = this.#parts.host;
-    return { now: clock.now(), wall: clock.wall() };
+    return momentOf(this.#parts.host.clock);
   }
 
   /** Finds the end of this cluster's branch, or where that will begin. Throws if the backup belongs to another cluster. */
@@ -275,6 +283,8 @@ export class Uploader implements Disposable {
     do {
       const slice = continues ? await logs.read(this.ends, this.#deadline()) : undefined;
       if (slice) await this.#appendSlice(common, slice, uploaded?.run);
+      else if (continues && !this.#base && this.#last?.header.run.followsGap)
+        return this.#beginRunWithBase(common, author);
       else await this.#beginRun(common, logs.empty);
     } while (!this.#last!.header.isPoint);
     this.#tokens = tokens;
@@ -331,6 +341,43 @@ export class Uploader implements Disposable {
     );
   }
 
+  /**
+   * Writes that outrun the bucket end each run before its base is complete. So this uploads a base without segments, and makes the
+   * base's own moment the first point of a run.
+   */
+  async #beginRunWithBase(common: PointHeader, author: Author): Promise<void> {
+    const [last, writer] = [this.#last!, this.#writer];
+    const run = {
+      generation: last.header.run.generation,
+      first: last.number + 1,
+      followsGap: true,
+      id: writer.newId(),
+    };
+    this.#task?.stop.abort();
+    await this.idle();
+    this.#documents.skip();
+    let taken!: Taken;
+    const uploaded = await this.#uploadBase(run, run.first, this.#stop.signal, (one) => {
+      taken = one;
+    });
+    await this.#confirm();
+    if (this.#beginning || this.#last?.number !== last.number)
+      throw new Error("Another process has appended to the backup.");
+    const { moment, ...state } = taken;
+    const stamp = writer.clock.stamp(writer.id, run.first, moment, last.header);
+    const header = { ...common, ...stamp, ...state, run, bytes: 0, isPoint: true };
+    await this.#append({ number: run.first, header, entries: {}, documents: [] });
+    [this.#tokens, this.#uploaded, this.taskError] = [undefined, undefined, undefined];
+    writer.gaps++;
+    await this.#addBase({
+      ...uploaded,
+      author,
+      point: run.first,
+      time: stamp.time,
+      steadyTime: common.steadyTime,
+    });
+  }
+
   async #addBase(base: Base): Promise<void> {
     await this.#archive.addBase(base);
     if (!this.#base)
@@ -359,13 +406,9 @@ export class Uploader implements Disposable {
     if (!this.#isFree) return;
     const [last, stop] = [this.#last!, new AbortController()];
     if (!this.#upkeep.isBaseDue(this.#base, last)) return;
-    const run = async (): Promise<void> => {
-      // Pruning deletes the parts later if this fails.
-      await this.#abandoned?.discard().catch(() => {});
-      await this.#uploadBase(last, stop.signal);
-    };
-    const done = run().then(
-      () => {
+    const done = this.#uploadBase(last.header.run, last.number + 1, stop.signal).then(
+      (uploaded) => {
+        this.#uploaded = uploaded;
         [this.#task, this.taskError, this.#taskFailures] = [undefined, undefined, 0];
       },
       (error: unknown) => {
@@ -378,17 +421,21 @@ export class Uploader implements Disposable {
     this.#task = { done, stop };
   }
 
-  async #uploadBase({ number, header }: Link, stopped: AbortSignal): Promise<void> {
-    const upload = new BaseUpload(this.#archive, {
-      run: header.run,
-      first: number + 1,
-      id: this.#writer.newId(),
-    });
+  async #uploadBase(
+    run: Run,
+    first: number,
+    stopped: AbortSignal,
+    onTaken?: (taken: Taken) => void,
+  ): Promise<Omit<Base, "point" | "time">> {
+    // Pruning deletes the parts later if this fails.
+    await this.#abandoned?.discard().catch(() => {});
+    const upload = new BaseUpload(this.#archive, { run, first, id: this.#writer.newId() });
     this.#abandoned = upload;
     const signal = AbortSignal.any([this.#stop.signal, stopped]);
     const { host, tell, takeBase } = this.#parts;
-    this.#uploaded = await upload.upload(takeBase({ signal }), progressTo(host.clock, tell));
+    const uploaded = await upload.upload(takeBase({ signal }, onTaken), progressTo(host.clock, tell));
     this.#abandoned = undefined;
+    return uploaded;
   }
 
   [Symbol.dispose](): void {
