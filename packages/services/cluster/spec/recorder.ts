@@ -2,8 +2,8 @@
 import type { Host, NodeId } from "@coterie/host";
 import type { Step } from "../../../../tools/ci/spin.ts";
 import type { Charter, Introduction } from "../src/core/founding.ts";
-import { introduce } from "../src/node/first-start.ts";
-import { Origin } from "../src/node/origin.ts";
+import { introduce } from "../src/node/founding/first-start.ts";
+import { Origin } from "../src/node/founding/origin.ts";
 
 /** The kinds of steps, in the order of founding.pml. */
 export const kinds: readonly string[] = [

@@ -14,7 +14,7 @@ export type { DeclaredToken, GatewayOptions } from "./gateway/token-options.ts";
 export type { Inspector } from "./inspector.ts";
 export type * from "./metrics-history.ts";
 export { describeDecision } from "./node/decision-log.ts";
-export type { SeedAddresses } from "./node/seed-search.ts";
+export type { SeedAddresses } from "./node/founding/seed-search.ts";
 export type { ServicesOptions } from "./node/services.ts";
 export { type StartOptions, startCluster } from "./node/start-cluster.ts";
 export { openCluster } from "./open-cluster.ts";

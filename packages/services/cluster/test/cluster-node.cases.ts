@@ -5,8 +5,8 @@ import test from "ava";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
 import { inStep } from "../src/node/in-step.ts";
-import { moveLeader } from "../src/node/leaders.ts";
-import { QuotaKeeper } from "../src/node/quota-keeper.ts";
+import { moveLeader } from "../src/node/members/leaders.ts";
+import { QuotaKeeper } from "../src/node/quota/quota-keeper.ts";
 import { FakeGroup, never, outcomeOf, silent, surroundings } from "./fakes.ts";
 import { began, greeting, sleep, together } from "./nodes.ts";
 

@@ -5,7 +5,7 @@ import { confirmLeader } from "@coterie/service-kit/node";
 import { JournalCorruptError, openAtomicFile } from "@coterie/storage";
 import test from "ava";
 import { DamagedLogs } from "../src/node/damaged-logs.ts";
-import { Origin } from "../src/node/origin.ts";
+import { Origin } from "../src/node/founding/origin.ts";
 import { Services } from "../src/node/services.ts";
 import { outcomeOf, silent, surroundings } from "./fakes.ts";
 

@@ -14,7 +14,7 @@ import {
   sharesOf,
 } from "../src/core/disk-budget.ts";
 import { limitsOf } from "../src/core/quota.ts";
-import { measureMachine } from "../src/node/capacity.ts";
+import { measureMachine } from "../src/node/quota/capacity.ts";
 import { codeOf, founders, Nodes, together } from "./nodes.ts";
 
 const [KiB, MiB, GiB] = [2 ** 10, 2 ** 20, 2 ** 30];

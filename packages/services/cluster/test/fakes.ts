@@ -4,7 +4,7 @@ import { NodeHealth, seededRandom } from "@coterie/host";
 import { report, statusOfAll } from "@coterie/service-kit/node";
 import { memoryDisk } from "@coterie/storage";
 import { HandClock } from "../../../foundation/node-kit/test/hand-clock.ts";
-import { ShardKeeper } from "../src/node/shard-keeper.ts";
+import { ShardKeeper } from "../src/node/members/shard-keeper.ts";
 
 export { outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 

@@ -2,7 +2,7 @@
 import { TimeoutError } from "@coterie/host";
 import test from "ava";
 import { firstStep } from "../src/core/founding.ts";
-import { introduction, meetOthers } from "../src/node/first-start.ts";
+import { introduction, meetOthers } from "../src/node/founding/first-start.ts";
 import { outcomeOf, silent, surroundings } from "./fakes.ts";
 
 const fresh = (disk, list = "abc", more = {}) => ({ disk, founders: [...list], isMember: false, ...more });

@@ -1,6 +1,6 @@
 // What the keeper asks of the groups that its node leads. The groups change only when a test changes them.
 import test from "ava";
-import { MemberKeeper } from "../src/node/member-keeper.ts";
+import { MemberKeeper } from "../src/node/members/member-keeper.ts";
 import { FakeGroup, surroundings } from "./fakes.ts";
 import { began } from "./nodes.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
 import { defineWorkflow, openCluster } from "../src/index.ts";
-import { counters, gauges } from "../src/node/metric-descriptions.ts";
+import { counters, gauges } from "../src/metrics/metric-descriptions.ts";
 
 const page = readFileSync(new URL("../../../../docs/reference/metrics.md", import.meta.url), "utf8");
 /** The rows of a section's table. */

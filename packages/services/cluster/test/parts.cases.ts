@@ -7,10 +7,10 @@ import test from "ava";
 import { TestClock } from "../../../foundation/service-kit/test/clock.ts";
 import { readBackup, writeBackup } from "../src/backup/backup-file.ts";
 import { takeBackup } from "../src/backup/take-backup.ts";
+import { prometheusText } from "../src/metrics/prometheus.ts";
 import { DecisionLog } from "../src/node/decision-log.ts";
+import { addressesOfSeeds, SeedSearch } from "../src/node/founding/seed-search.ts";
 import { ProblemWatch } from "../src/node/problems.ts";
-import { prometheusText } from "../src/node/prometheus.ts";
-import { addressesOfSeeds, SeedSearch } from "../src/node/seed-search.ts";
 import { outcomeOf } from "./fakes.ts";
 
 const upTo = (count) => Array.from({ length: count }, (_, i) => i);

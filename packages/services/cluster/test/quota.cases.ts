@@ -2,7 +2,7 @@ import { apiOf } from "@coterie/store/face";
 import test from "ava";
 import { limitOfNode } from "../src/core/quota.ts";
 import { checkBackup } from "../src/index.ts";
-import { QuotaKeeper } from "../src/node/quota-keeper.ts";
+import { QuotaKeeper } from "../src/node/quota/quota-keeper.ts";
 import { settingsOf } from "../src/settings.ts";
 import "./disk-budget.cases.ts";
 import { FakeGroup, surroundings } from "./fakes.ts";

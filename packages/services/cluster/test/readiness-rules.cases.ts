@@ -2,7 +2,7 @@
 import { Deadline } from "@coterie/host";
 import { statusOfAll } from "@coterie/service-kit/node";
 import test from "ava";
-import { Readiness } from "../src/node/readiness.ts";
+import { Readiness } from "../src/node/members/readiness.ts";
 import { FakeGroup, outcomeOf, silent, surroundings } from "./fakes.ts";
 
 function caughtUp(up, voters, learners, votersMax = 3) {

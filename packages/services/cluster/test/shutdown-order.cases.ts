@@ -11,10 +11,10 @@ import { NodeMeter } from "../src/metrics/node-meter.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
 import { DamagedLogs } from "../src/node/damaged-logs.ts";
 import { DecisionLog } from "../src/node/decision-log.ts";
-import { MemberKeeper } from "../src/node/member-keeper.ts";
+import { MemberKeeper } from "../src/node/members/member-keeper.ts";
+import { ShardKeeper } from "../src/node/members/shard-keeper.ts";
 import { ProblemWatch } from "../src/node/problems.ts";
-import { QuotaKeeper } from "../src/node/quota-keeper.ts";
-import { ShardKeeper } from "../src/node/shard-keeper.ts";
+import { QuotaKeeper } from "../src/node/quota/quota-keeper.ts";
 
 function replace(t, object, method, wrap) {
   const original = object[method];

@@ -2,7 +2,7 @@ import { type Host, type NodeId, type Random, StoppedError } from "@coterie/host
 import { type CrashKind, type Operation, type Stage, type World, watchTimers } from "@coterie/simulation";
 import { isDamage, isDiskFull } from "@coterie/storage/errors";
 import type { ClusterStatus } from "../../src/index.ts";
-import { Origin } from "../../src/node/origin.ts";
+import { Origin } from "../../src/node/founding/origin.ts";
 import { recoverOn } from "../../src/node/recovery.ts";
 import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
 import { outcomeOf } from "../workload/audit.ts";

@@ -4,7 +4,7 @@ import type { RaftGroupsHandle } from "@coterie/raft";
 import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/node";
 import type { Rpc } from "@coterie/transport";
 import { recordGroup } from "../node/groups.ts";
-import { moveLeader } from "../node/leaders.ts";
+import { moveLeader } from "../node/members/leaders.ts";
 
 /** How long this node's callers may have to wait for their results, in one try. */
 const pauseMs = 1_000;

@@ -6,7 +6,7 @@ import type { Method } from "@coterie/transport";
 import type { BackupStatus } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { recordGroup } from "../node/groups.ts";
-import { moveLeader } from "../node/leaders.ts";
+import { moveLeader } from "../node/members/leaders.ts";
 import { Archive, BucketError } from "./archive.ts";
 import type { SegmentHeader } from "./layout.ts";
 import { type Age, BranchClock } from "./times.ts";

@@ -13,7 +13,7 @@ import { groupsOf, restoredCounts, type ShardCounts } from "../core/shard-nodes.
 import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { isReserved } from "../gateway/reserved-queues.ts";
-import type { AfterReplay, Origin } from "../node/origin.ts";
+import type { AfterReplay, Origin } from "../node/founding/origin.ts";
 import { machinesOf } from "../node/service-machines.ts";
 import type { ServicesParts } from "../node/services.ts";
 import { checkShards } from "../options.ts";

@@ -1,5 +1,5 @@
 import { errorText } from "@coterie/host";
-import { offerOf } from "../node/capacity.ts";
+import { offerOf } from "../node/quota/capacity.ts";
 import type { Archive } from "./archive.ts";
 import { Inventory, type Loss } from "./inventory.ts";
 import type { Base, Link } from "./layout.ts";

@@ -6,8 +6,8 @@ import { awaitGoodCopy } from "@coterie/service-kit/node";
 import { isDamage, JournalCorruptError } from "@coterie/storage";
 import { noteLeftShard } from "@coterie/store/face";
 import type { Rpc } from "@coterie/transport";
+import type { Origin } from "./founding/origin.ts";
 import { recordGroup } from "./groups.ts";
-import type { Origin } from "./origin.ts";
 
 const journalFolder = "raft-groups/journal";
 const documentsFolder = "crdt-sync";

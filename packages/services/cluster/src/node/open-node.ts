@@ -21,10 +21,10 @@ import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
 import { settingsAtStart, shardVariables } from "../settings.ts";
-import { measureMachine } from "./capacity.ts";
 import type { ClusterNode } from "./cluster-node.ts";
+import { addressesOfSeeds } from "./founding/seed-search.ts";
 import { inStep } from "./in-step.ts";
-import { addressesOfSeeds } from "./seed-search.ts";
+import { measureMachine } from "./quota/capacity.ts";
 import { withFolder } from "./services.ts";
 import { type NodeStartOptions, startCluster } from "./start-cluster.ts";
 

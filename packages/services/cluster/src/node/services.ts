@@ -25,9 +25,9 @@ import type { ClusterRecord } from "../core/record.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import { provenVersion, raiseVersion } from "./latest-version.ts";
+import type { ShardKeeper } from "./members/shard-keeper.ts";
 import { type JumpParts, NumberJump } from "./number-jump.ts";
-import type { QuotaKeeper } from "./quota-keeper.ts";
-import type { ShardKeeper } from "./shard-keeper.ts";
+import type { QuotaKeeper } from "./quota/quota-keeper.ts";
 
 /** Where a service keeps its state. */
 interface StateOptions {

@@ -34,14 +34,20 @@ import {
 import { ClusterNode, type ClusterNodeParts } from "./cluster-node.ts";
 import { DamagedLogs } from "./damaged-logs.ts";
 import { DecisionLog } from "./decision-log.ts";
-import { type FirstStartParts, type Intent, introduce, introduction, meetOthers } from "./first-start.ts";
+import {
+  type FirstStartParts,
+  type Intent,
+  introduce,
+  introduction,
+  meetOthers,
+} from "./founding/first-start.ts";
+import { Origin } from "./founding/origin.ts";
+import { type SeedAddresses, SeedSearch } from "./founding/seed-search.ts";
 import { recordGroup } from "./groups.ts";
 import { raiseVersion } from "./latest-version.ts";
 import { publishNoDisk, publishZone } from "./metadata.ts";
-import { Origin } from "./origin.ts";
-import { QuotaKeeper } from "./quota-keeper.ts";
+import { QuotaKeeper } from "./quota/quota-keeper.ts";
 import { demandCompleteRecovery, recovered } from "./recovery.ts";
-import { type SeedAddresses, SeedSearch } from "./seed-search.ts";
 import type { ServicesOptions, SnapshotOptions } from "./services.ts";
 
 /** Few heartbeats keep an idle node cheap. Commits are announced, so that workers and watchers do not wait for a heartbeat. */

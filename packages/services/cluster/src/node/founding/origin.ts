@@ -6,10 +6,10 @@ import {
   openAtomicFile,
   openMirroredFile,
 } from "@coterie/storage";
-import type { BackupRights } from "../backup/policy.ts";
-import type { Charter } from "../core/founding.ts";
-import type { ShardCounts } from "../core/shard-nodes.ts";
-import type { TokenTable } from "../core/token-table.ts";
+import type { BackupRights } from "../../backup/policy.ts";
+import type { Charter } from "../../core/founding.ts";
+import type { ShardCounts } from "../../core/shard-nodes.ts";
+import type { TokenTable } from "../../core/token-table.ts";
 
 /** What a node does after it has replayed a continuous backup, before any other node or client sees the data. */
 export interface AfterReplay {

@@ -1,10 +1,10 @@
 import { allowingForLinks, type Deadline, type NodeId, TimeoutError } from "@coterie/host";
 import type { Group } from "@coterie/service-kit/node";
-import type { Cluster } from "../cluster.ts";
-import type { ClusterRecord, RecordLog } from "../core/record.ts";
-import { ClusterMemberError } from "../errors.ts";
-import type { DecisionLog } from "./decision-log.ts";
-import { hasDisk, processOf } from "./metadata.ts";
+import type { Cluster } from "../../cluster.ts";
+import type { ClusterRecord, RecordLog } from "../../core/record.ts";
+import { ClusterMemberError } from "../../errors.ts";
+import type { DecisionLog } from "../decision-log.ts";
+import { hasDisk, processOf } from "../metadata.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const proposeMs = 3_000;

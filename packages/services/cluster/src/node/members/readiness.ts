@@ -2,11 +2,11 @@ import type { Membership } from "@coterie/gossip";
 import type { Chosen, Deadline, Host, NodeId } from "@coterie/host";
 import { collectReports, type OpenGroups } from "@coterie/service-kit/node";
 import type { Rpc } from "@coterie/transport";
-import { oddUpTo } from "../core/next-change.ts";
-import type { VotingOptions } from "../options.ts";
-import { awaitsVote } from "./groups.ts";
-import { hasDisk, reportsLoss } from "./metadata.ts";
-import { problemsOf } from "./problems.ts";
+import { oddUpTo } from "../../core/next-change.ts";
+import type { VotingOptions } from "../../options.ts";
+import { awaitsVote } from "../groups.ts";
+import { hasDisk, reportsLoss } from "../metadata.ts";
+import { problemsOf } from "../problems.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const answerMs = 1_000;

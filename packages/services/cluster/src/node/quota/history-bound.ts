@@ -1,6 +1,6 @@
 import { type Clock, sleep } from "@coterie/host";
 import type { HeldGroup } from "@coterie/store/face";
-import type { HistoryLimit } from "../core/quota.ts";
+import type { HistoryLimit } from "../../core/quota.ts";
 
 const retryMs = 200;
 /** While space is short, watches still get this long to read a change. */

@@ -8,10 +8,10 @@ import {
   firstStep,
   type Introduction,
   versionOfFounders,
-} from "../core/founding.ts";
-import { recordVersion } from "../core/record.ts";
+} from "../../core/founding.ts";
+import { recordVersion } from "../../core/record.ts";
+import type { QuotaKeeper } from "../quota/quota-keeper.ts";
 import type { Origin } from "./origin.ts";
-import type { QuotaKeeper } from "./quota-keeper.ts";
 import type { SeedSearch } from "./seed-search.ts";
 
 /** How long a node waits for the cluster before it warns, and between two warnings. */

@@ -1,9 +1,9 @@
 import type { Membership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
-import type { ClusterMember, ClusterStatus, ZoneStatus } from "../cluster.ts";
-import type { GroupMembers } from "../core/next-change.ts";
-import { needsZone } from "../core/zones.ts";
-import { problemsOf } from "./problems.ts";
+import type { ClusterMember, ClusterStatus, ZoneStatus } from "../../cluster.ts";
+import type { GroupMembers } from "../../core/next-change.ts";
+import { needsZone } from "../../core/zones.ts";
+import { problemsOf } from "../problems.ts";
 
 /** This node, the members of the record's group, and the other nodes that are up. */
 export function membersOf(

@@ -1,10 +1,10 @@
 import { addGroupMetrics, addRoundTrips, labelsOf, MetricsText } from "@coterie/service-kit/node";
 import type { WorkProblem } from "../cluster.ts";
-import type { JobMeasurement } from "../metrics/job-totals.ts";
-import type { Measurements } from "../metrics/node-meter.ts";
-import { type RunCount, runStatuses } from "../metrics/run-counts.ts";
-import { subjects } from "../metrics/work-problems.ts";
+import type { JobMeasurement } from "./job-totals.ts";
 import { counters, gauges } from "./metric-descriptions.ts";
+import type { Measurements } from "./node-meter.ts";
+import { type RunCount, runStatuses } from "./run-counts.ts";
+import { subjects } from "./work-problems.ts";
 
 type JobMetric = readonly [name: string, valueOf: (jobs: JobMeasurement) => number, help: string];
 

@@ -4,11 +4,11 @@ import { nextInstant } from "@coterie/log-engine";
 import { hasLostVote, Reconciler } from "@coterie/service-kit";
 import type { Group, OpenGroups } from "@coterie/service-kit/node";
 import { jsonCodec } from "@coterie/transport";
-import type { Decision } from "../cluster.ts";
-import { type Change, type KnownNode, nextChange, type VoterSettings } from "../core/next-change.ts";
-import { type DecisionLog, describeDecision } from "./decision-log.ts";
-import { recordGroup } from "./groups.ts";
-import { hasDisk, isUp, processOf, publish, reportsLoss } from "./metadata.ts";
+import type { Decision } from "../../cluster.ts";
+import { type Change, type KnownNode, nextChange, type VoterSettings } from "../../core/next-change.ts";
+import { type DecisionLog, describeDecision } from "../decision-log.ts";
+import { recordGroup } from "../groups.ts";
+import { hasDisk, isUp, processOf, publish, reportsLoss } from "../metadata.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;

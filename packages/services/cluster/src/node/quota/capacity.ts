@@ -2,9 +2,9 @@ import { join } from "node:path";
 import type { Member } from "@coterie/gossip";
 import type { Host, StateDisk } from "@coterie/host";
 import { realStateDisk } from "@coterie/service-kit/disk";
-import { type DiskUse, type Pressure, roomOf } from "../core/disk-budget.ts";
-import type { Capacity, LimitedService, Offer, Space } from "../core/quota.ts";
-import { heapSpace } from "../heap.ts";
+import { type DiskUse, type Pressure, roomOf } from "../../core/disk-budget.ts";
+import type { Capacity, LimitedService, Offer, Space } from "../../core/quota.ts";
+import { heapSpace } from "../../heap.ts";
 
 /** A service without a folder keeps its state in the heap. `data` is the node's own folder, if it has one. */
 export type Folders = Readonly<Record<LimitedService, string | undefined>> & {

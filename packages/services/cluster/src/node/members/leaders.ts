@@ -2,7 +2,7 @@ import type { Deadline, NodeId } from "@coterie/host";
 import { errorText } from "@coterie/host";
 import { type GroupStatus, transfer } from "@coterie/service-kit/node";
 import { RemoteError, type Rpc } from "@coterie/transport";
-import { ClusterMemberError } from "../errors.ts";
+import { ClusterMemberError } from "../../errors.ts";
 
 const answerMs = 3_000;
 

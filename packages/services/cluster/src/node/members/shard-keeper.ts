@@ -4,11 +4,11 @@ import { nextInstant } from "@coterie/log-engine";
 import type { Group, GroupStatus } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import { placeReplicas, type ShardView, shardNames, shardsOf } from "@coterie/store/face";
-import type { KnownNode, VoterSettings } from "../core/next-change.ts";
-import type { RecordLog } from "../core/record.ts";
-import { nextShardNodes, type ShardCounts, type Sharding } from "../core/shard-nodes.ts";
-import type { DecisionLog } from "./decision-log.ts";
-import { isUp, publish } from "./metadata.ts";
+import type { KnownNode, VoterSettings } from "../../core/next-change.ts";
+import type { RecordLog } from "../../core/record.ts";
+import { nextShardNodes, type ShardCounts, type Sharding } from "../../core/shard-nodes.ts";
+import type { DecisionLog } from "../decision-log.ts";
+import { isUp, publish } from "../metadata.ts";
 
 const checkEveryMs = 250;
 const noIndexes = { term: 0, commitIndex: 0, appliedIndex: 0, lastIndex: 0, snapshotIndex: 0 };

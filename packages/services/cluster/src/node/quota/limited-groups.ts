@@ -3,8 +3,8 @@ import type { Queues } from "@coterie/queue";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import { setLimit } from "@coterie/store/face";
-import type { GroupUse } from "../core/quota.ts";
-import type { ShardKeeper } from "./shard-keeper.ts";
+import type { GroupUse } from "../../core/quota.ts";
+import type { ShardKeeper } from "../members/shard-keeper.ts";
 
 /** A replicated group whose size is limited. */
 export interface LimitedGroup {

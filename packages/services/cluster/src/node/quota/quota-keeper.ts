@@ -4,7 +4,7 @@ import type { Queues } from "@coterie/queue";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import { heldGroupsOf, nextChangeOf } from "@coterie/store/face";
-import type { QuotaStatus } from "../cluster.ts";
+import type { QuotaStatus } from "../../cluster.ts";
 import {
   bytesOf,
   type HistoryLimit,
@@ -22,14 +22,14 @@ import {
   type Survey,
   sizesOn,
   warningShare,
-} from "../core/quota.ts";
+} from "../../core/quota.ts";
+import type { ShardKeeper } from "../members/shard-keeper.ts";
+import { isUp } from "../metadata.ts";
 import { offerOf } from "./capacity.ts";
 import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
 import { HistoryBound } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";
-import { isUp } from "./metadata.ts";
 import { adviceFor, fullShare, sizeText, warningOf } from "./quota-texts.ts";
-import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
 /** A failure to set a limit is usual during an election. It is reported once it has lasted this long. */

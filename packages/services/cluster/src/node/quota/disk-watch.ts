@@ -10,12 +10,12 @@ import {
   pressureOf,
   roomOf,
   sharesOf,
-} from "../core/disk-budget.ts";
-import { type Capacity, limitedServices, type Sizes, shortageOf } from "../core/quota.ts";
-import { ClusterOptionError } from "../errors.ts";
+} from "../../core/disk-budget.ts";
+import { type Capacity, limitedServices, type Sizes, shortageOf } from "../../core/quota.ts";
+import { ClusterOptionError } from "../../errors.ts";
+import type { DecisionLog } from "../decision-log.ts";
+import { publish } from "../metadata.ts";
 import { offerFields, offerOf } from "./capacity.ts";
-import type { DecisionLog } from "./decision-log.ts";
-import { publish } from "./metadata.ts";
 import { sizeText } from "./quota-texts.ts";
 
 const measureEveryMs = 10_000;

@@ -1,5 +1,5 @@
-import type { QuotaStatus } from "../cluster.ts";
-import { type Limit, warningShare } from "../core/quota.ts";
+import type { QuotaStatus } from "../../cluster.ts";
+import { type Limit, warningShare } from "../../core/quota.ts";
 
 export const fullShare = 0.99;
 
