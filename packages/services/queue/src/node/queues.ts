@@ -61,15 +61,22 @@ export async function openQueues(
 ): Promise<QueuesNode> {
   const chosen = chooseOptions("createQueues", options, queuesTable);
   const { log: openLog, voters, votes, folder, group, timeoutMs } = chosen;
-  const machine =
-    given ??
-    (votes && folder
-      ? new DiskMachine(join(folder, `${group}.sqlite`), undefined, host.stateDisk, host)
-      : new Machine());
+  const machine = given ?? queuesMachine(host, group, votes ? folder : undefined);
   // With two journal writes at a time, messages wait less while the disk is still writing earlier entries.
   const settings = { votes, group, voters, stateMachine: machine, timeoutMs, journalWritesMax: 2 };
   const { log, followers } = await openGroup(host, openLog, settings);
   return new QueuesNode(host, machine, log, chosen, followers);
+}
+
+/** A new state machine, which keeps its state in `folder` or else in memory. Opens no file yet. */
+export function queuesMachine(
+  host: Host,
+  group: string,
+  folder: string | null | undefined,
+): Machine | DiskMachine {
+  return folder
+    ? new DiskMachine(join(folder, `${group}.sqlite`), undefined, host.stateDisk, host)
+    : new Machine();
 }
 
 /** Nothing is due while a state on disk is being repaired. */

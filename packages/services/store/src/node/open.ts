@@ -91,6 +91,37 @@ function demandCount(name: string, count: number, max: number): void {
   throw new StoreOptionError(`${name} must be a whole number from 1 to ${max}, not ${String(count)}.`);
 }
 
+type Layout = {
+  readonly [Name in "groups" | "members" | "folder" | "servesCopies"]?: StoreOptions[Name] | undefined;
+};
+
+const isUndivided = ({ groups = 1, members, folder, servesCopies = false }: Layout): boolean =>
+  groups === 1 && !members && (!folder || servesCopies);
+
+function diskMachine(
+  host: Host,
+  folder: string,
+  group: string,
+  limits: StateLimits,
+  shard?: number,
+): DiskMachine {
+  return new DiskMachine(join(folder, `${group}.sqlite`), limits, shard, host.stateDisk, host);
+}
+
+/** New state machines by group, as a member with these options has them. Opens no file yet. */
+export function storeMachines(host: Host, group: string, layout: Layout): Map<string, Machine | DiskMachine> {
+  const machines = new Map<string, Machine | DiskMachine>();
+  for (const [i, name] of shardNames(group, layout.groups ?? 1).entries()) {
+    const shard = isUndivided(layout) ? undefined : i;
+    const machine = layout.folder
+      ? diskMachine(host, layout.folder, name, stateLimits, shard)
+      : new Machine(stateLimits, shard);
+    machine.pause = () => sleep(host.clock, 0);
+    machines.set(name, machine);
+  }
+  return machines;
+}
+
 type GroupOptions = Omit<StoreLogOptions, "stateMachine">;
 type ShardsOptions = GroupOptions &
   Pick<
@@ -124,14 +155,9 @@ export async function openStore(
   limits: StateLimits = stateLimits,
 ): Promise<StoreNode> {
   const feed = new ChangeFeed(host.clock);
-  if (groups === 1 && !members && (!folder || servesCopies)) {
+  if (isUndivided({ groups, members, folder, servesCopies })) {
     const parts = await (folder
-      ? openFollowedOnDisk(
-          host,
-          openLog,
-          options,
-          new DiskMachine(join(folder, `${options.group}.sqlite`), limits, undefined, host.stateDisk, host),
-        )
+      ? openFollowedOnDisk(host, openLog, options, diskMachine(host, folder, options.group, limits))
       : openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine));
     return new StoreNode(host, new Group(host, parts, () => feed.onChange()), feed);
   }
@@ -155,12 +181,7 @@ export async function openStore(
     const openWith = (voters: readonly NodeId[]): Promise<GroupParts> =>
       folder === undefined
         ? openInMemory(host, openLog, { ...own, voters, votes }, machineOf(i) as Machine)
-        : openOnDisk(
-            host,
-            openLog,
-            { ...own, voters },
-            new DiskMachine(join(folder, `${name}.sqlite`), limits, i, host.stateDisk, host),
-          );
+        : openOnDisk(host, openLog, { ...own, voters }, diskMachine(host, folder, name, limits, i));
     const open = async (): Promise<GroupParts> => {
       if (!first.includes(host.id)) return openWith([]);
       if (!(await hasLeftShard(host, name))) return openWith(first);

@@ -1,0 +1,2 @@
+// For Coterie's own packages. Any release may change these exports.
+export { coordinationMachine } from "./core/machine.ts";

@@ -1,0 +1,2 @@
+// For Coterie's own packages. Any release may change these exports.
+export { queuesMachine } from "./node/queues.ts";
