@@ -344,12 +344,12 @@ importers:
       '@coterie/cluster':
         specifier: workspace:^
         version: link:../../packages/services/cluster
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../packages/foundation/node-kit
       '@coterie/objects':
         specifier: workspace:^
         version: link:../../packages/services/objects
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../packages/foundation/service-kit
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -417,6 +417,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../packages/foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../packages/foundation/node-kit
       '@coterie/options':
         specifier: workspace:^
         version: link:../../packages/foundation/options
@@ -426,9 +429,12 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../packages/protocols/raft
-      '@coterie/service-kit':
+      '@coterie/server-shell':
         specifier: workspace:^
-        version: link:../../packages/foundation/service-kit
+        version: link:../../packages/foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../../packages/foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../packages/foundation/state-machine
@@ -648,9 +654,12 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../packages/foundation/host
-      '@coterie/service-kit':
+      '@coterie/node-kit':
         specifier: workspace:^
-        version: link:../../packages/foundation/service-kit
+        version: link:../../packages/foundation/node-kit
+      '@coterie/server-shell':
+        specifier: workspace:^
+        version: link:../../packages/foundation/server-shell
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../packages/foundation/storage
@@ -765,6 +774,9 @@ importers:
       '@coterie/client':
         specifier: workspace:^
         version: link:../services/client
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../foundation/client-protocol
       '@coterie/clocks':
         specifier: workspace:^
         version: link:../protocols/clocks
@@ -801,6 +813,9 @@ importers:
       '@coterie/dht':
         specifier: workspace:^
         version: link:../protocols/dht
+      '@coterie/disk-state':
+        specifier: workspace:^
+        version: link:../foundation/disk-state
       '@coterie/election':
         specifier: workspace:^
         version: link:../teaching/election
@@ -855,6 +870,12 @@ importers:
       '@coterie/replicated-log':
         specifier: workspace:^
         version: link:../protocols/replicated-log
+      '@coterie/server-shell':
+        specifier: workspace:^
+        version: link:../foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../foundation/service-blocks
       '@coterie/service-kit':
         specifier: workspace:^
         version: link:../foundation/service-kit
@@ -1183,6 +1204,39 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
+  packages/foundation/client-protocol:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../log-engine
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
+
+  packages/foundation/disk-state:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../log-engine
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
+
   packages/foundation/host:
     dependencies:
       '@coterie/node-kit':
@@ -1259,7 +1313,7 @@ importers:
 
   packages/foundation/ports: {}
 
-  packages/foundation/service-kit:
+  packages/foundation/server-shell:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
@@ -1270,6 +1324,24 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../service-blocks
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
+
+  packages/foundation/service-blocks:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../log-engine
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
@@ -1280,9 +1352,33 @@ importers:
         specifier: workspace:^
         version: link:../transport
     devDependencies:
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
+
+  packages/foundation/service-kit:
+    dependencies:
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../client-protocol
+      '@coterie/disk-state':
+        specifier: workspace:^
+        version: link:../disk-state
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
+      '@coterie/server-shell':
+        specifier: workspace:^
+        version: link:../server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../service-blocks
 
   packages/foundation/state-machine:
     devDependencies:
@@ -1627,12 +1723,18 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/service-kit':
+      '@coterie/server-shell':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1673,12 +1775,18 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/service-kit':
+      '@coterie/server-shell':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../../foundation/service-blocks
       '@coterie/store':
         specifier: workspace:^
         version: link:../../services/store
@@ -1725,12 +1833,18 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/service-kit':
+      '@coterie/server-shell':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1769,12 +1883,18 @@ importers:
 
   packages/services/cluster:
     dependencies:
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../../foundation/client-protocol
       '@coterie/coordination':
         specifier: workspace:^
         version: link:../coordination
       '@coterie/crdt-sync':
         specifier: workspace:^
         version: link:../../documents/crdt-sync
+      '@coterie/disk-state':
+        specifier: workspace:^
+        version: link:../../foundation/disk-state
       '@coterie/gossip':
         specifier: workspace:^
         version: link:../../protocols/gossip
@@ -1796,9 +1916,12 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/service-kit':
+      '@coterie/server-shell':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1845,9 +1968,15 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
-      '@coterie/service-kit':
+      '@coterie/node-kit':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/node-kit
+      '@coterie/server-shell':
+        specifier: workspace:^
+        version: link:../../foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:^
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1882,15 +2011,18 @@ importers:
 
   packages/services/coordination:
     dependencies:
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../../foundation/client-protocol
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
-      '@coterie/service-kit':
+      '@coterie/service-blocks':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1947,6 +2079,9 @@ importers:
 
   packages/services/objects:
     dependencies:
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../../foundation/client-protocol
       '@coterie/hashing':
         specifier: workspace:^
         version: link:../../protocols/hashing
@@ -1959,9 +2094,9 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
-      '@coterie/service-kit':
+      '@coterie/service-blocks':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/service-blocks
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2014,9 +2149,9 @@ importers:
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
-      '@coterie/service-kit':
+      '@coterie/service-blocks':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2057,15 +2192,21 @@ importers:
 
   packages/services/queue:
     dependencies:
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../../foundation/client-protocol
+      '@coterie/disk-state':
+        specifier: workspace:^
+        version: link:../../foundation/disk-state
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
-      '@coterie/service-kit':
+      '@coterie/service-blocks':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2091,6 +2232,12 @@ importers:
 
   packages/services/store:
     dependencies:
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../../foundation/client-protocol
+      '@coterie/disk-state':
+        specifier: workspace:^
+        version: link:../../foundation/disk-state
       '@coterie/hashing':
         specifier: workspace:^
         version: link:../../protocols/hashing
@@ -2100,9 +2247,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
-      '@coterie/service-kit':
+      '@coterie/service-blocks':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2131,15 +2278,18 @@ importers:
 
   packages/services/tasks:
     dependencies:
+      '@coterie/client-protocol':
+        specifier: workspace:^
+        version: link:../../foundation/client-protocol
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
-      '@coterie/service-kit':
+      '@coterie/service-blocks':
         specifier: workspace:^
-        version: link:../../foundation/service-kit
+        version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2325,9 +2475,9 @@ importers:
 
   tools/browser:
     dependencies:
-      '@coterie/service-kit':
+      '@coterie/node-kit':
         specifier: workspace:^
-        version: link:../../packages/foundation/service-kit
+        version: link:../../packages/foundation/node-kit
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -2434,6 +2584,9 @@ importers:
       '@coterie/client':
         specifier: workspace:*
         version: link:../../packages/services/client
+      '@coterie/client-protocol':
+        specifier: workspace:*
+        version: link:../../packages/foundation/client-protocol
       '@coterie/clocks':
         specifier: workspace:*
         version: link:../../packages/protocols/clocks
@@ -2470,6 +2623,9 @@ importers:
       '@coterie/dht':
         specifier: workspace:*
         version: link:../../packages/protocols/dht
+      '@coterie/disk-state':
+        specifier: workspace:*
+        version: link:../../packages/foundation/disk-state
       '@coterie/election':
         specifier: workspace:*
         version: link:../../packages/teaching/election
@@ -2524,6 +2680,12 @@ importers:
       '@coterie/replicated-log':
         specifier: workspace:*
         version: link:../../packages/protocols/replicated-log
+      '@coterie/server-shell':
+        specifier: workspace:*
+        version: link:../../packages/foundation/server-shell
+      '@coterie/service-blocks':
+        specifier: workspace:*
+        version: link:../../packages/foundation/service-blocks
       '@coterie/service-kit':
         specifier: workspace:*
         version: link:../../packages/foundation/service-kit

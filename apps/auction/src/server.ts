@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { openCluster } from "@coterie/cluster";
+import { isRebound } from "@coterie/node-kit/web-server";
 import { serveObjects } from "@coterie/objects/gateway";
-import { isRebound } from "@coterie/service-kit/page-server";
 import { build } from "esbuild";
 import { definitions } from "./auction.ts";
 

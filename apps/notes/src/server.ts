@@ -2,7 +2,7 @@ import type { RequestListener } from "node:http";
 import { servePage } from "@coterie/browser/page";
 import { serveDocuments } from "@coterie/crdt-sync";
 import { createHost } from "@coterie/host";
-import { isRebound } from "@coterie/service-kit/page-server";
+import { isRebound } from "@coterie/node-kit/web-server";
 import { list } from "./list.ts";
 import { Accounts } from "./server/accounts.ts";
 import { Lists, roleIn, type Shares } from "./server/lists.ts";

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
-import { refusalOf } from "@coterie/service-kit/page-server";
+import { refusalOf } from "@coterie/node-kit/web-server";
 import { build } from "esbuild";
 
 /** Bundles a program into one script. */

@@ -13,13 +13,13 @@ test("the client's build refuses the code of a node", (t) => {
   t.deepEqual(problemsOf(fine), []);
   for (const file of [
     "queue/core/machine.ts",
-    "service-kit/disk/sqlite-file.ts",
+    "disk-state/sqlite-file.ts",
     "transport/zmtp/curve.ts",
     "storage/journal/committer.ts",
     "log-engine/node/log-node.ts",
     "host/create-host.ts",
     "cluster/node/start-cluster.ts",
-    "service-kit/remote/gateway.ts",
+    "client-protocol/gateway/gateway.ts",
   ])
     t.regex(problemsOf({ ...fine, files: [file] }).join(), /is server code/, file);
 });

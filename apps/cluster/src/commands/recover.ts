@@ -1,7 +1,7 @@
 import { folderOwner, lockFolder } from "@coterie/host";
 import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft/leader";
-import { recoverNode } from "@coterie/service-kit/node";
+import { recoverNode } from "@coterie/server-shell/internal";
 import { fileDisk } from "@coterie/storage";
 import { SettingsError } from "../errors.ts";
 import { groupName, locksGroupName, placeOf, protocols, storedConsensus } from "../node/consensus.ts";

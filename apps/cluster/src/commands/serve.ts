@@ -3,6 +3,7 @@ import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
 import { allowingForLinks, errorText } from "@coterie/host";
+import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/node-kit/web-server";
 import {
   addProcessMetrics,
   ListenerCertificates,
@@ -10,8 +11,7 @@ import {
   MetricsText,
   readTlsFiles,
   surviveReloadSignal,
-} from "@coterie/service-kit/node";
-import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/service-kit/page-server";
+} from "@coterie/server-shell/internal";
 import { systemClock } from "@coterie/transport";
 import { pino } from "pino";
 import { aborted, note } from "../command-line/terminal.ts";

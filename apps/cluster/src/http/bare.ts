@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { Problem } from "@coterie/console/api";
-import { queryOf } from "@coterie/service-kit/http-api";
+import { queryOf } from "@coterie/server-shell/internal/http";
 import Fastify, {
   type FastifyBaseLogger,
   type FastifyError,

@@ -8,7 +8,7 @@ import {
   measureGroup,
   measureRoundTrips,
   type OpenGroups,
-} from "@coterie/service-kit/node";
+} from "@coterie/server-shell/internal";
 import { type Counter, collectDefaultMetrics, Registry } from "prom-client";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
 

@@ -1,5 +1,5 @@
 import { Problem } from "@coterie/console/api";
-import { refusalOf } from "@coterie/service-kit/page-server";
+import { refusalOf } from "@coterie/node-kit/web-server";
 import type { FastifyBaseLogger, FastifyInstance, FastifyRequest } from "fastify";
 import type { Members } from "../node/members.ts";
 import { type ReplicatedStore, restoringMessage } from "../node/replicated-store.ts";

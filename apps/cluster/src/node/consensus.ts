@@ -2,7 +2,7 @@ import type { Host } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import * as paxos from "@coterie/paxos";
 import * as raft from "@coterie/raft";
-import type { Group } from "@coterie/service-kit/node";
+import type { Group } from "@coterie/server-shell/internal";
 import type { Disk } from "@coterie/storage";
 import type { Query, Result } from "@coterie/store/face";
 import { type ConsensusName, consensusNames } from "../consensus.ts";

@@ -1,5 +1,5 @@
 import { type Host, type Transport, withHost, withTransport } from "@coterie/host";
-import type { RunningNode } from "@coterie/service-kit/node";
+import type { RunningNode } from "@coterie/server-shell/internal";
 import type { ConsensusName } from "../consensus.ts";
 import { groupName, placeOf } from "./consensus.ts";
 

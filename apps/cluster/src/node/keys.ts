@@ -1,7 +1,7 @@
 import type { Host } from "@coterie/host";
 import { type Consensus, type ConsensusStatus, hastenFirstElection } from "@coterie/log-engine";
-import { VoteKeeper } from "@coterie/service-kit";
-import { type RunningNode, whyNotReady } from "@coterie/service-kit/node";
+import { type RunningNode, whyNotReady } from "@coterie/server-shell/internal";
+import { VoteKeeper } from "@coterie/service-blocks/internal";
 import type { StateMachine } from "@coterie/state-machine";
 import type { OpenLog } from "@coterie/store";
 import { type Base, type Command, Machine, openStore, type Query, type Result } from "@coterie/store/face";

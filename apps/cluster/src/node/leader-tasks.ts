@@ -1,5 +1,5 @@
 import type { Clock, Host } from "@coterie/host";
-import { Reconciler, uncountedVoter } from "@coterie/service-kit";
+import { Reconciler, uncountedVoter } from "@coterie/service-blocks/internal";
 import type { Logger } from "pino";
 import type { GroupLog } from "./consensus.ts";
 

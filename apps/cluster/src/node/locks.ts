@@ -1,7 +1,7 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
 import type { Host } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
-import type { RunningNode } from "@coterie/service-kit/node";
+import type { RunningNode } from "@coterie/server-shell/internal";
 import type { Logger } from "pino";
 import { type GroupLog, heartbeatIntervalMs, locksGroupName, protocols } from "./consensus.ts";
 import { followMembers } from "./leader-tasks.ts";

@@ -1,4 +1,4 @@
-import { RunningNode } from "@coterie/service-kit/node";
+import { RunningNode } from "@coterie/server-shell/internal";
 import type { Logger } from "pino";
 import { listen } from "../http/bare.ts";
 import { createMetrics, type Metrics } from "../http/metrics.ts";

@@ -1,15 +1,22 @@
-export { type IndexPage, KeyIndex, type KeyIndexRoot, keyIndexSchema } from "./disk/key-index.ts";
-export type { OpenState } from "./disk/lazy-commits.ts";
-export { type Part, Parts, partsSchema } from "./disk/parts.ts";
-export { realStateDisk } from "./disk/real-state-disk.ts";
-export { RowCache } from "./disk/row-cache.ts";
 export {
   type Bytes,
   bufferOf,
   type FileErrors,
+  type IndexPage,
   ifAvailable,
   isUnavailable,
+  KeyIndex,
+  type KeyIndexRoot,
+  keyIndexSchema,
+  type OpenState,
+  type Part,
+  Parts,
+  partsSchema,
   type Row,
+  RowCache,
+  realStateDisk,
   SqliteFile,
-} from "./disk/sqlite-file.ts";
-export { StateFiles, type StateFormat, type TransferSteps } from "./disk/state-files.ts";
+  StateFiles,
+  type StateFormat,
+  type TransferSteps,
+} from "@coterie/disk-state/internal";

@@ -1,7 +1,30 @@
-// A node's end of the protocol between clients and nodes.
-export { Access, denied, type Right, type Scope } from "./remote/access.ts";
-export type { Call, Caller, GatewayLimits, Method, Methods } from "./remote/connection.ts";
-export * from "./remote/fields.ts";
-export { Gateway, type GatewayOptions } from "./remote/gateway.ts";
-export { catchUp, type LogRules, logMethods, logReply, type ServedLog } from "./remote/served-log.ts";
-export { defaultLimits } from "./remote/throttle.ts";
+export {
+  Access,
+  type Call,
+  type Caller,
+  type Check,
+  catchUp,
+  decoded,
+  defaultLimits,
+  denied,
+  type Fields,
+  fieldsByType,
+  fieldsOf,
+  flag,
+  Gateway,
+  type GatewayLimits,
+  type GatewayOptions,
+  type LogRules,
+  listOf,
+  logMethods,
+  logReply,
+  type Method,
+  type Methods,
+  oneOf,
+  optional,
+  type Right,
+  type Scope,
+  type ServedLog,
+  text,
+  whole,
+} from "@coterie/client-protocol/internal/gateway";

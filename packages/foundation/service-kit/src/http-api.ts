@@ -1,18 +1,43 @@
-// What the HTTP APIs of the console, of `coterie node` and of a gateway have in common.
-export type * from "./http-api/backend.ts";
-export { type Changes, parseChanges, unmetCondition } from "./http-api/changes.ts";
-export { type ConditionHeaders, entityTag, Preconditions } from "./http-api/conditions.ts";
-export { HeldLocks, type LockAnswer, type Locks } from "./http-api/held-locks.ts";
-export { nodeBody, sendAnswer } from "./http-api/node-server.ts";
 export {
+  type ApiAnswer,
+  type ApiBackend,
+  type ApiEntry,
+  type ApiKeys,
+  type ApiMembers,
+  type ApiRequest,
+  answerSafely,
+  apiRoutes,
+  bodyBytesMax,
+  type Changes,
+  type ConditionHeaders,
   consistencyOf,
+  demandBody,
+  demandPlainBody,
+  entityTag,
+  HeldLocks,
+  isStream,
+  json,
   keyNotFound,
+  keyRoutes,
+  type LockAnswer,
+  type Locks,
+  noContent,
+  nodeBody,
+  Preconditions,
   Problem,
+  parseChanges,
+  problemOf,
+  queryOf,
+  type RoutedRequest,
+  type Routes,
+  runRoute,
+  sendAnswer,
+  storeKeys,
+  stream,
   timeoutMsOf,
+  unmetCondition,
+  type Write,
+  type WriteResult,
   wellFormed,
   wholeNumber,
-} from "./http-api/problem.ts";
-export * from "./http-api/request.ts";
-export { answerSafely, problemOf, type RoutedRequest, runRoute } from "./http-api/router.ts";
-export { apiRoutes, keyRoutes } from "./http-api/routes.ts";
-export { storeKeys } from "./http-api/store-keys.ts";
+} from "@coterie/server-shell/internal/http";

@@ -1,57 +1,65 @@
+export { ClusterChangedError } from "@coterie/client-protocol/internal";
 export { endsWithin } from "@coterie/host";
-export { Admission, type AdmissionOptions } from "./admission.ts";
-export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
-export { ChangeWaiter } from "./change-waiter.ts";
-export { ClockJumps } from "./clock-jumps.ts";
-export { drawKey, keyedBy, keyOption } from "./idempotency-key.ts";
 export {
+  Admission,
+  type AdmissionOptions,
+  abortableStream,
+  activeTracer,
+  Batcher,
+  type BatcherOptions,
+  type BatchSize,
+  type ChangeableGroup,
+  ChangeWaiter,
+  ChunkWriter,
+  ClockJumps,
+  changeMembers,
+  chunkBytesMax,
+  continuing,
+  drawKey,
+  eventStream,
+  type GroupOptions,
+  hasLostVote,
   type InputIssue,
   InvalidInputError,
+  insist,
   isStandardSchema,
-  parseInput,
-  type StandardSchema,
-  validateInput,
-} from "./input-schema.ts";
-export { insist } from "./insist.ts";
-export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
-export { LeaseDeadline } from "./lease-deadline.ts";
-export { LogClock, type LogTime } from "./log-clock.ts";
-export {
-  type ChangeableGroup,
-  changeMembers,
+  keyedBy,
+  keyOption,
+  LeaderDuty,
+  type LeaderDutyOptions,
+  LeaseDeadline,
+  LogClock,
+  type LogTime,
+  Marker,
   type MemberChange,
   type MemberChangeOptions,
   type MemberPolicy,
-  Reconciler,
-} from "./members/reconciler.ts";
-export { uncountedVoter } from "./members/uncounted.ts";
-export { hasLostVote, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
-export { Marker } from "./node/marker.ts";
-export {
-  type GroupOptions,
   type OpenedGroup,
   type OpenGroupOptions,
   type OpenLog,
   openGroup,
-} from "./open-group.ts";
-export { ClusterChangedError } from "./remote/errors.ts";
-export {
+  parseInput,
+  Reconciler,
   type SessionCommands,
   type SessionDemand,
   type SessionEvents,
   SessionKeeper,
   type SessionKeeperOptions,
-} from "./session-keeper.ts";
-export { SessionRequests } from "./session-requests.ts";
-export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
-export { abortableStream, eventStream, type StreamEvent } from "./streams/event-stream.ts";
-export {
-  continuing,
+  SessionRequests,
+  type Span,
+  type SpanAttributes,
+  type StandardSchema,
+  type StreamEvent,
+  type Task,
   type TraceContext,
+  takeFitting,
   traceIdIn,
   traceOption,
+  uncountedVoter,
   untraced,
+  VoteKeeper,
+  type VoteKeeperOptions,
+  validateInput,
   validTraceContext,
-} from "./tracing/trace-context.ts";
-export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
-export { waitForGroup } from "./wait-for-group.ts";
+  waitForGroup,
+} from "@coterie/service-blocks/internal";

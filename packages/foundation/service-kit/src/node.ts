@@ -1,40 +1,49 @@
-// What every running node needs, whatever it serves.
-export {
-  collectReports,
-  confirmLeader,
-  type NodeReport,
-  nodeCall,
-  openCalls,
-  report,
-  serveGroups,
-  transfer,
-} from "./node/calls.ts";
-export { runServer, type ServerCommand, type ServerProcess } from "./node/command.ts";
-export { linkOptions } from "./node/encryption.ts";
-export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
-export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
-export { listenOn } from "./node/listen.ts";
-export { ListenerCertificates, type ListenerTls, readTlsFiles } from "./node/listener-certificates.ts";
-export { type NodeOptions, RunningNode } from "./node/node.ts";
 export {
   addGroupMetrics,
+  addProcessMetrics,
+  addRoundTrips,
   addServerMetrics,
-  type GroupMeasurement,
-  hostCounters,
-  hostGauges,
-  type MeasuredLog,
-  measureGroup,
-} from "./node/node-metrics.ts";
-export { addProcessMetrics, processMetrics } from "./node/process-metrics.ts";
-export {
+  awaitGoodCopy,
+  collectReports,
+  confirmLeader,
   doubling,
+  type GoodCopySearch,
+  type Group,
+  type GroupMeasurement,
+  type GroupStatus,
   Histogram,
   type HistogramData,
+  hostCounters,
+  hostGauges,
+  inStoppedNode,
+  ListenerCertificates,
+  type ListenerTls,
   labelsOf,
+  linkOptions,
+  listenOn,
+  type MeasuredLog,
   MetricsText,
+  measureGroup,
+  measureRoundTrips,
+  type NodeOptions,
+  type NodeReport,
+  nodeCall,
+  type OpenGroups,
+  openCalls,
+  processMetrics,
+  RunningNode,
+  readTlsFiles,
+  recovering,
+  recoverNode,
+  report,
+  runServer,
   type Series,
-} from "./node/prometheus.ts";
-export { whyNotReady } from "./node/readiness.ts";
-export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";
-export { surviveReloadSignal } from "./node/reload-signal.ts";
-export { addRoundTrips, measureRoundTrips } from "./node/round-trips.ts";
+  type ServerCommand,
+  type ServerProcess,
+  serveGroups,
+  statusOf,
+  statusOfAll,
+  surviveReloadSignal,
+  transfer,
+  whyNotReady,
+} from "@coterie/server-shell/internal";

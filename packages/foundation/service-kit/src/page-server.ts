@@ -5,4 +5,4 @@ export {
   /** @deprecated Use `WebSocketAcceptorSettings`. */
   type WebSocketAcceptorSettings as PageAcceptorSettings,
 } from "@coterie/node-kit/web-server";
-export { checkUtf8, decodeBody, decodeParameters, decodeQuery } from "./http-api/decoding.ts";
+export { checkUtf8, decodeBody, decodeParameters, decodeQuery } from "@coterie/server-shell/internal/http";

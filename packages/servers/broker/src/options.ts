@@ -1,7 +1,7 @@
 import { type Chosen, chooseOptions, type NodeId, type OptionTable } from "@coterie/host";
 import type { ReplicatedLog } from "@coterie/log-engine";
-import type * as kit from "@coterie/service-kit";
-import type { ListenerTls } from "@coterie/service-kit/node";
+import type { ListenerTls } from "@coterie/server-shell/internal";
+import type * as kit from "@coterie/service-blocks/internal";
 import type { Entry } from "./core/entries.ts";
 import { BrokerOptionError } from "./errors.ts";
 import type { Format } from "./node/formats.ts";

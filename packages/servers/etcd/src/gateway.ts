@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { parseExactJson } from "@coterie/host";
-import { decodeBody, isFromPage, readBody } from "@coterie/service-kit/page-server";
+import { isFromPage, readBody } from "@coterie/node-kit/web-server";
+import { decodeBody } from "@coterie/server-shell/internal/http";
 import type { Calls, ServerCall } from "./calls.ts";
 import { type StatusName, statusNames } from "./grpc/status.ts";
 

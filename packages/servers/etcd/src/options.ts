@@ -1,5 +1,5 @@
 import type { OptionTable } from "@coterie/host";
-import type { ListenerTls } from "@coterie/service-kit/node";
+import type { ListenerTls } from "@coterie/server-shell/internal";
 
 /** Certificate and private key for TLS, each in PEM. */
 export interface TlsOptions extends ListenerTls {

@@ -1,7 +1,7 @@
 import type { RequestListener } from "node:http";
 import { networkInterfaces } from "node:os";
 import { chooseOptions, type Host } from "@coterie/host";
-import { ListenerCertificates } from "@coterie/service-kit/node";
+import { ListenerCertificates } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import { Calls } from "./calls.ts";
 import { EtcdOptionError } from "./errors.ts";

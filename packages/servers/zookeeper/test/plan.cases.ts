@@ -2,7 +2,7 @@ import { EventEmitter, once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ListenerCertificates } from "@coterie/service-kit/node";
+import { ListenerCertificates } from "@coterie/server-shell/internal";
 import test from "ava";
 import { settingsOf } from "../src/options.ts";
 import { certificate, plan, stores } from "./plans.ts";

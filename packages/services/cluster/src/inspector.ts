@@ -1,6 +1,6 @@
+import type { Link } from "@coterie/client-protocol/internal";
 import type { NodeId, Wait } from "@coterie/host";
 import type { Views } from "@coterie/objects/remote";
-import type { Link } from "@coterie/service-kit/remote";
 
 /** One connection of a client. */
 export interface ClientView {

@@ -1,5 +1,5 @@
 import type { GroupsRecoveryReport } from "@coterie/raft";
-import { inStoppedNode } from "@coterie/service-kit/node";
+import { inStoppedNode } from "@coterie/server-shell/internal";
 import { ClusterOptionError } from "./errors.ts";
 import { recoverOn } from "./node/recovery.ts";
 import { settingsOf } from "./settings.ts";

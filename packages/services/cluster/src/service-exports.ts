@@ -1,5 +1,7 @@
 // What a program needs to use the services, so that it installs one package. `@coterie/cluster` and `@coterie/client` both
 // export this. If two services have the same name for a type, the name here begins with the service's.
+
+export { AccessDeniedError, ClusterChangedError } from "@coterie/client-protocol/internal";
 export {
   ConflictError,
   type Coordination,
@@ -101,13 +103,11 @@ export {
   type Queues,
 } from "@coterie/queue";
 export {
-  ClusterChangedError,
   eventStream,
   InvalidInputError,
   type StandardSchema,
   type StreamEvent,
-} from "@coterie/service-kit";
-export { AccessDeniedError } from "@coterie/service-kit/remote";
+} from "@coterie/service-blocks/internal";
 export {
   type Change as StoreChange,
   CompactedError,

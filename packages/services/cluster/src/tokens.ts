@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
+import type { Link } from "@coterie/client-protocol/internal";
 import type { Wait } from "@coterie/host";
-import type { Link } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "./errors.ts";
 
 /** Options of `tokens.create`. */

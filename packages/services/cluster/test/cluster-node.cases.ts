@@ -1,6 +1,6 @@
 // The calls of a node that have several steps, with fake groups, so that the cluster can change between the steps.
 import { Deadline, TimeoutError } from "@coterie/host";
-import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/service-kit/node";
+import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/server-shell/internal";
 import test from "ava";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";

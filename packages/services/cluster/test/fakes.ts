@@ -1,7 +1,7 @@
 // What surrounds the parts of the node a, with a state that the test sets.
 
 import { NodeHealth, seededRandom } from "@coterie/host";
-import { report, statusOfAll } from "@coterie/service-kit/node";
+import { report, statusOfAll } from "@coterie/server-shell/internal";
 import { memoryDisk } from "@coterie/storage";
 import { HandClock } from "../../../foundation/node-kit/test/hand-clock.ts";
 import { ShardKeeper } from "../src/node/members/shard-keeper.ts";

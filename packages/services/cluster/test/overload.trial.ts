@@ -1,8 +1,8 @@
+import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import { sleep } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
-import { answerSafely } from "@coterie/service-kit/http-api";
-import { simulatedDialer } from "@coterie/service-kit/testing";
+import { answerSafely } from "@coterie/server-shell/internal/http";
 import { calmNetwork, World } from "@coterie/simulation";
 import { Replica } from "@coterie/state-machine";
 import test from "ava";

@@ -2,9 +2,9 @@
 
 import { deepEqual, ok } from "node:assert/strict";
 import { Deadline, StoppedError } from "@coterie/host";
-import { collectReports, confirmLeader, report } from "@coterie/service-kit/node";
+import { collectReports, confirmLeader, report } from "@coterie/server-shell/internal";
 import test from "ava";
-import { TestClock } from "../../../foundation/service-kit/test/clock.ts";
+import { TestClock } from "../../../foundation/service-blocks/test/clock.ts";
 import { readBackup, writeBackup } from "../src/backup/backup-file.ts";
 import { takeBackup } from "../src/backup/take-backup.ts";
 import { prometheusText } from "../src/metrics/prometheus.ts";

@@ -1,4 +1,4 @@
-import { carrierPair, Link } from "@coterie/service-kit/remote";
+import { carrierPair, Link } from "@coterie/client-protocol/internal";
 import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";

@@ -1,10 +1,5 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
-import {
-  hidesAddress,
-  isCrossOrigin,
-  isLocalRequest,
-  type RequestHead,
-} from "@coterie/service-kit/page-server";
+import { hidesAddress, isCrossOrigin, isLocalRequest, type RequestHead } from "@coterie/node-kit/web-server";
 
 /** What a user may do: see everything, or also act. `actions` names actions that a reader may use. Undefined: nothing. */
 export type Access =

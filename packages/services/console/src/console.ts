@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { type Clock, errorText, withTimeLimit } from "@coterie/host";
-import { FOREIGN_ORIGIN } from "@coterie/service-kit/page-server";
+import { FOREIGN_ORIGIN } from "@coterie/node-kit/web-server";
 import {
   type Access,
   type ConsoleRequest,

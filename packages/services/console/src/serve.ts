@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { emitWarning, errorText } from "@coterie/host";
-import { Problem } from "@coterie/service-kit/http-api";
+import { Problem } from "@coterie/server-shell/internal/http";
 import { type ConsoleRequest, localAccess } from "./access.ts";
 import { type Answer, headers } from "./answer.ts";
 import type { Pages } from "./console.ts";

@@ -1,7 +1,7 @@
+import type { Link } from "@coterie/client-protocol/internal";
+import { type Access, Gateway } from "@coterie/client-protocol/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
-import { type Access, Gateway } from "@coterie/service-kit/gateway";
-import type { Link } from "@coterie/service-kit/remote";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import type { Coordination } from "../src/index.ts";
 import { coordinationMethods } from "../src/remote.ts";
 

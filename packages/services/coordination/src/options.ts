@@ -8,7 +8,7 @@ import {
   warnOfUnknown,
 } from "@coterie/host";
 import type { FollowedLog } from "@coterie/log-engine";
-import type * as kit from "@coterie/service-kit";
+import type * as kit from "@coterie/service-blocks/internal";
 import { limits } from "./core/limits.ts";
 import type { Answer, Command, Query, Result } from "./core/machine.ts";
 import { pathFault } from "./core/path.ts";

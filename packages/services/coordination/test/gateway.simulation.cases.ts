@@ -1,6 +1,7 @@
 // What only the clients of a gateway do: sessions on demand, pushed news, failover, and scopes.
-import { Access } from "@coterie/service-kit/gateway";
-import { RemoteLog } from "@coterie/service-kit/remote";
+
+import { RemoteLog } from "@coterie/client-protocol/internal";
+import { Access } from "@coterie/client-protocol/internal/gateway";
 import test from "ava";
 import fc from "fast-check";
 import { limits } from "../src/core/limits.ts";

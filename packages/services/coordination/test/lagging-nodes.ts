@@ -1,4 +1,4 @@
-import { LaggingLog } from "../../../foundation/service-kit/test/lagging-log.ts";
+import { LaggingLog } from "../../../foundation/service-blocks/test/lagging-log.ts";
 import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";

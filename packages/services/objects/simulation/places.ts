@@ -1,9 +1,10 @@
 // Where the objects of a process get their store and their messages.
+
+import type { Link } from "@coterie/client-protocol/internal";
+import { Gateway } from "@coterie/client-protocol/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import { type Host, type NodeId, withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
-import { Gateway } from "@coterie/service-kit/gateway";
-import type { Link } from "@coterie/service-kit/remote";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import { createStore, type Store } from "@coterie/store";
 import { remoteStore, storeMethods } from "@coterie/store/remote";
 import type { KeyRange } from "../src/core/keys.ts";

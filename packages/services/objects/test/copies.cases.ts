@@ -19,7 +19,7 @@ test("copies: definitions, errors and functions of another copy work", async (t)
     },
     alias: {
       "@coterie/host": "@coterie/node-kit",
-      "@coterie/service-kit": import.meta.resolve("@coterie/service-kit"),
+      "@coterie/service-blocks/internal": import.meta.resolve("@coterie/service-blocks/internal"),
     },
     external: ["file:*"],
     ...{ bundle: true, write: false, format: "esm", platform: "node", conditions: ["@coterie/source"] },

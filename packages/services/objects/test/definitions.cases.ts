@@ -1,4 +1,4 @@
-import { keyedBy, keyOption } from "@coterie/service-kit";
+import { keyedBy, keyOption } from "@coterie/service-blocks/internal";
 import test from "ava";
 import { z } from "zod";
 import { connectTasks, defineWorkflow, resultOf, searchRuns } from "../src/workflows/index.ts";

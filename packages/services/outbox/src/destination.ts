@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { type Clock, isError, OptionError, type Wait } from "@coterie/host";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
-import { continuing, keyedBy } from "@coterie/service-kit";
+import { continuing, keyedBy } from "@coterie/service-blocks/internal";
 import { bodyOf, type Row } from "./table.ts";
 
 /** Where a relay delivers to: the result of `cluster.services(["queues", "tasks"])`, for instance. */

@@ -1,5 +1,10 @@
 import { chooseOptions, emitWarning, type Host } from "@coterie/host";
-import { activeTracer, parseInput, type StandardSchema, type TraceContext } from "@coterie/service-kit";
+import {
+  activeTracer,
+  parseInput,
+  type StandardSchema,
+  type TraceContext,
+} from "@coterie/service-blocks/internal";
 import type { Services } from "./destination.ts";
 import {
   checkId,

@@ -10,7 +10,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { Destination, isUnreachable, type Services } from "./destination.ts";
 import { OutboxDeliveryError, OutboxDuplicateError } from "./errors.ts";
 import { type RelayOptions, relayTable } from "./options.ts";

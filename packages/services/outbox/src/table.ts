@@ -1,4 +1,4 @@
-import { type TraceContext, validTraceContext } from "@coterie/service-kit";
+import { type TraceContext, validTraceContext } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 import { OutboxTableError } from "./errors.ts";
 import { checkMessage, holdMsMax, type MessageOptions } from "./options.ts";

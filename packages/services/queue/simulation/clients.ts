@@ -1,6 +1,6 @@
+import { type Access, Gateway } from "@coterie/client-protocol/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
-import { type Access, Gateway } from "@coterie/service-kit/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import type { Queues } from "../src/index.ts";
 import {
   type QueuesMethodsOptions,

@@ -9,7 +9,7 @@ import {
   warnOfUnknown,
 } from "@coterie/host";
 import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
-import type * as kit from "@coterie/service-kit";
+import type * as kit from "@coterie/service-blocks/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import { historyLimits } from "./core/history/life.ts";
 import type { MessageState } from "./core/inspection.ts";

@@ -1,6 +1,6 @@
-import { Access } from "@coterie/service-kit/gateway";
-import { AccessDeniedError, RemoteLog } from "@coterie/service-kit/remote";
-import { simulatedLink } from "@coterie/service-kit/testing";
+import { AccessDeniedError, RemoteLog } from "@coterie/client-protocol/internal";
+import { Access } from "@coterie/client-protocol/internal/gateway";
+import { simulatedLink } from "@coterie/client-protocol/internal/testing";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { serve } from "../simulation/clients.ts";

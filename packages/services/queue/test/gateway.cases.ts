@@ -1,5 +1,5 @@
+import { Access } from "@coterie/client-protocol/internal/gateway";
 import { OptionError } from "@coterie/host";
-import { Access } from "@coterie/service-kit/gateway";
 import { encodePooled } from "@coterie/state-machine";
 import test from "ava";
 import fc from "fast-check";

@@ -1,5 +1,5 @@
 import { chooseOptions, seededRandom } from "@coterie/host";
-import { LaggingLog } from "../../../foundation/service-kit/test/lagging-log.ts";
+import { LaggingLog } from "../../../foundation/service-blocks/test/lagging-log.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";

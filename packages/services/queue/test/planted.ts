@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "no-ticks",
     what: "ends delays only when something is written",
-    file: "../../foundation/service-kit/src/log-clock.ts",
+    file: "../../foundation/service-blocks/src/log-clock.ts",
     find: "await log.propose(tick, { signal });",
     replace: "void signal;",
     test: "test/nodes.simulation.test.ts",

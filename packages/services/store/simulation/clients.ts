@@ -1,6 +1,6 @@
+import { Gateway } from "@coterie/client-protocol/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import { type Host, type NodeId, sleep } from "@coterie/host";
-import { Gateway } from "@coterie/service-kit/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import type { Invariant, Settings, Suite } from "@coterie/simulation";
 import type { StoreNode } from "../src/node/store-node.ts";
 import { remoteStore, storeMethods } from "../src/remote.ts";

@@ -49,7 +49,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "lease-for-ever",
     "writes no tick when a lease is due",
-    "../../../foundation/service-kit/src/log-clock.ts",
+    "../../../foundation/service-blocks/src/log-clock.ts",
     "await log.propose(tick, { signal });",
     "void signal;",
     10,

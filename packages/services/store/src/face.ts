@@ -1,6 +1,6 @@
 // The low-level API for packages that serve a store through another protocol, such as @coterie/etcd.
 import type { Wait } from "@coterie/host";
-import type { ChangeWaiter } from "@coterie/service-kit";
+import type { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Command, Result, ServerCommand } from "./core/commands.ts";
 import type { KeyRange } from "./core/key-range.ts";
 import type { LeaseId } from "./core/lease-id.ts";

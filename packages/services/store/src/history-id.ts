@@ -1,5 +1,5 @@
+import { publicMarkOf } from "@coterie/client-protocol/internal";
 import { asRunningWork, type Host, type Wait } from "@coterie/host";
-import { publicMarkOf } from "@coterie/service-kit/remote";
 import { StoreOptionError } from "./errors.ts";
 import { given } from "./options.ts";
 import type { Store } from "./store.ts";

@@ -1,10 +1,11 @@
 // What only clients have: scopes, and the loss of their gateway.
-import { Access } from "@coterie/service-kit/gateway";
-import { RemoteLog } from "@coterie/service-kit/remote";
+
+import { RemoteLog } from "@coterie/client-protocol/internal";
+import { Access } from "@coterie/client-protocol/internal/gateway";
 import { values } from "@coterie/state-machine";
 import test from "ava";
 import fc from "fast-check";
-import { servedLogLimits } from "../../../foundation/service-kit/src/remote/served-log.ts";
+import { servedLogLimits } from "../../../foundation/client-protocol/src/gateway/served-log.ts";
 import { run } from "./support/run.ts";
 import { clients, gateways } from "./support/stores.ts";
 

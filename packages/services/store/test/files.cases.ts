@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
-import { KeyIndex, keyIndexSchema, Parts, SqliteFile } from "@coterie/service-kit/disk";
+import { KeyIndex, keyIndexSchema, Parts, SqliteFile } from "@coterie/disk-state/internal";
 import test from "ava";
 import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { compact } from "../src/core/codec.ts";

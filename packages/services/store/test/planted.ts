@@ -51,7 +51,7 @@ export const planted = [
   {
     name: "unsynced-real-state-file",
     what: "does not sync a real state file",
-    file: "../../foundation/service-kit/src/disk/real-state-disk.ts",
+    file: "../../foundation/disk-state/src/real-state-disk.ts",
     find: 'sync(path, "r+"),',
     replace: "Promise.resolve(),",
     test: "test/files.cases.ts",
@@ -59,7 +59,7 @@ export const planted = [
   {
     name: "unsynced-real-state-folder",
     what: "does not sync a real state folder",
-    file: "../../foundation/service-kit/src/disk/real-state-disk.ts",
+    file: "../../foundation/disk-state/src/real-state-disk.ts",
     find: 'sync(path, "r")',
     replace: "Promise.resolve()",
     test: "test/files.cases.ts",
@@ -67,7 +67,7 @@ export const planted = [
   {
     name: "unsynced-checkpoint",
     what: "does not sync SQLite's checkpoints",
-    file: "../../foundation/service-kit/src/disk/checkpoint-thread.ts",
+    file: "../../foundation/disk-state/src/checkpoint-thread.ts",
     find: "synchronous = NORMAL",
     replace: "synchronous = OFF",
     test: "test/power.cases.ts",
@@ -75,7 +75,7 @@ export const planted = [
   {
     name: "unsynced-opened-state",
     what: "does not sync the names that a start has found",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "log);\n    await this.#syncFolder()",
     replace: "log);\n    await Promise.resolve()",
     test: "test/files.cases.ts",
@@ -83,7 +83,7 @@ export const planted = [
   {
     name: "unsynced-restored-state",
     what: "does not sync a restored state",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.disk.syncFile(this.#newPath);\n  }",
     replace: "Promise.resolve();\n  }",
     test: "test/power.cases.ts",
@@ -91,7 +91,7 @@ export const planted = [
   {
     name: "unsynced-ready-state",
     what: "does not sync the name of a complete new state",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "state.\n    await this.#syncFolder()",
     replace: "state.\n    await Promise.resolve()",
     test: "test/files.cases.ts",
@@ -99,7 +99,7 @@ export const planted = [
   {
     name: "unsynced-log-removal",
     what: "does not sync the removal of the old write-ahead log",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "fileEndings.slice(1));\n    await this.#syncFolder()",
     replace: "fileEndings.slice(1));\n    await Promise.resolve()",
     test: "test/files.cases.ts",
@@ -107,7 +107,7 @@ export const planted = [
   {
     name: "unsynced-replaced-state",
     what: "does not sync the final name of a new state",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.path);\n    await this.#syncFolder()",
     replace: "this.path);\n    await Promise.resolve()",
     test: "test/files.cases.ts",
@@ -115,7 +115,7 @@ export const planted = [
   {
     name: "unsynced-write-ahead-log",
     what: "does not sync the write-ahead log",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.disk.syncFile(`",
     replace: "Promise.resolve(`",
     test: "test/power.cases.ts",
@@ -123,7 +123,7 @@ export const planted = [
   {
     name: "unsynced-received-state",
     what: "does not sync a received state file",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.disk.syncFile(this.#newPath);\n        return",
     replace: "Promise.resolve();\n        return",
     test: "test/power.cases.ts",
@@ -131,7 +131,7 @@ export const planted = [
   {
     name: "unsynced-state-aside",
     what: "does not sync the new names of a damaged state",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.#syncFolder();\n    const",
     replace: "Promise.resolve();\n    const",
     test: "test/files.cases.ts",
@@ -139,7 +139,7 @@ export const planted = [
   {
     name: "unsynced-cleared-state",
     what: "does not sync the name of an emptied state",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.#openFile();\n    await this.#syncFolder()",
     replace: "this.#openFile();\n    await Promise.resolve()",
     test: "test/files.cases.ts",
@@ -147,7 +147,7 @@ export const planted = [
   {
     name: "unsynced-leaving",
     what: "does not sync the marker of a deletion",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.#syncFolder();\n    await destroyLog();",
     replace: "Promise.resolve();\n    await destroyLog();",
     test: "test/files.cases.ts",
@@ -155,7 +155,7 @@ export const planted = [
   {
     name: "unsynced-deleted-state",
     what: "does not sync the deletion of a state",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "this.#syncFolder();\n  }\n\n  async",
     replace: "Promise.resolve();\n  }\n\n  async",
     test: "test/files.cases.ts",
@@ -179,7 +179,7 @@ export const planted = [
   {
     name: "unsynced-after-failure",
     what: "does not write the write-ahead log again after a failed sync",
-    file: "../../foundation/service-kit/src/disk/state-files.ts",
+    file: "../../foundation/disk-state/src/state-files.ts",
     find: "rewrite(this.disk, log)",
     replace: "Promise.resolve()",
     test: "test/power.cases.ts",

@@ -1,7 +1,7 @@
 // A node that joins and leaves a shard, and asks its members in the meantime.
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { LaggingLog } from "../../../foundation/service-kit/test/lagging-log.ts";
+import { LaggingLog } from "../../../foundation/service-blocks/test/lagging-log.ts";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { allKeys } from "../src/core/key-range.ts";
 import { Machine } from "../src/core/machine.ts";

@@ -1,7 +1,8 @@
 // Clients of a sharded store, through gateways that hold no replica.
+
+import { Access, Gateway } from "@coterie/client-protocol/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import { createRaft } from "@coterie/raft";
-import { Access, Gateway } from "@coterie/service-kit/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createStore, storeView } from "../src/index.ts";

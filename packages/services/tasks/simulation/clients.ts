@@ -1,9 +1,9 @@
+import type { Link } from "@coterie/client-protocol/internal";
+import { type Access, Gateway } from "@coterie/client-protocol/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { queuesMethods, remoteQueues } from "@coterie/queue/remote";
-import { type Access, Gateway } from "@coterie/service-kit/gateway";
-import type { Link } from "@coterie/service-kit/remote";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import type { TasksHandle } from "../src/index.ts";
 import { type RemoteTasksParts, remoteTasks, Scheduler, tasksMethods } from "../src/remote.ts";
 

@@ -1,6 +1,6 @@
 import { type Cancel, type Host, type NodeId, nextOpening, OptionError, withoutContext } from "@coterie/host";
 import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { Batcher } from "@coterie/service-kit";
+import { Batcher } from "@coterie/service-blocks/internal";
 import { type Channel, jsonCodec } from "@coterie/transport";
 import { AssignedWorker } from "./assigned-worker.ts";
 import { Controller, checkedPolicy, type Report } from "./assignment/controller.ts";

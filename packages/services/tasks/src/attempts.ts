@@ -1,6 +1,11 @@
 import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
-import { InvalidInputError, type Span, type StandardSchema, validateInput } from "@coterie/service-kit";
+import {
+  InvalidInputError,
+  type Span,
+  type StandardSchema,
+  validateInput,
+} from "@coterie/service-blocks/internal";
 import { AttemptReports } from "./attempt-reports.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "./definition.ts";
 import { TaskPostponedError } from "./errors.ts";

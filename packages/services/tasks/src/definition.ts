@@ -1,6 +1,6 @@
 import { type NoFaults, OptionError, type Storable, type Wait } from "@coterie/host";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
-import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-kit";
+import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import { knownOptions } from "./known-options.ts";
 import { checkOptions } from "./options.ts";
 

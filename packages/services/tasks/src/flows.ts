@@ -1,6 +1,6 @@
 import { OptionError, type Random } from "@coterie/host";
 import type { ChildOutcome, ErrorInfo, Flow } from "@coterie/queue";
-import { drawKey, keyOption, traceOption } from "@coterie/service-kit";
+import { drawKey, keyOption, traceOption } from "@coterie/service-blocks/internal";
 import { checkInput, type DefinedTask, type NewTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";

@@ -8,7 +8,7 @@ import {
   within,
   withoutContext,
 } from "@coterie/host";
-import { activeTracer } from "@coterie/service-kit";
+import { activeTracer } from "@coterie/service-blocks/internal";
 import type { TaskContext } from "./attempts.ts";
 import { packForThread, packingSource, unpackFromThread } from "./thread-values.ts";
 

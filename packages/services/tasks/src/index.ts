@@ -1,5 +1,10 @@
 export { type ErrorInfo, FlowConflictError } from "@coterie/queue";
-export { eventStream, InvalidInputError, type StandardSchema, type StreamEvent } from "@coterie/service-kit";
+export {
+  eventStream,
+  InvalidInputError,
+  type StandardSchema,
+  type StreamEvent,
+} from "@coterie/service-blocks/internal";
 export * from "./assignment/policies.ts";
 export type { Task, TaskContext } from "./attempts.ts";
 export { type Act, type Balancer, createBalancer } from "./balancer.ts";

@@ -1,6 +1,6 @@
 import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
-import { type StreamEvent, traceOption } from "@coterie/service-kit";
+import { type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
 import type { Assigner } from "./assigner.ts";
 import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
 import {

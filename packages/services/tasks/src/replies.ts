@@ -10,7 +10,7 @@ import {
   Waiting,
 } from "@coterie/host";
 import { type Queues, reasonOf } from "@coterie/queue";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { encodePooled, values } from "@coterie/state-machine";
 import { errorOf, TaskCancelledError, TaskFailedError } from "./errors.ts";
 import { isPassing } from "./passing.ts";

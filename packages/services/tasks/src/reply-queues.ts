@@ -1,6 +1,6 @@
 import { BusyError, type Clock, type Deadline, endsWithin, type Host, type Wait } from "@coterie/host";
 import { type Consumer, QueueFullError, type Queues } from "@coterie/queue";
-import { insist } from "@coterie/service-kit";
+import { insist } from "@coterie/service-blocks/internal";
 import type { DirectOutputs } from "./direct-outputs.ts";
 import { awaitQueues, openQueue } from "./open-queue.ts";
 import type { Content, Reply, ReplyRoute, ReplyTo, TakeOutput } from "./replies.ts";

@@ -8,7 +8,7 @@ import type {
   Queue,
   Queues,
 } from "@coterie/queue";
-import { type TraceContext, traceIdIn } from "@coterie/service-kit";
+import { type TraceContext, traceIdIn } from "@coterie/service-blocks/internal";
 import { knownOptions } from "./known-options.ts";
 import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";

@@ -1,6 +1,6 @@
 import { type Clock, Deadline, OptionError, type Wait } from "@coterie/host";
 import { type Attempt, type ErrorInfo, type MessageLife, NoMessageError, type Queues } from "@coterie/queue";
-import { abortableStream, type StreamEvent, traceIdIn } from "@coterie/service-kit";
+import { abortableStream, type StreamEvent, traceIdIn } from "@coterie/service-blocks/internal";
 import { type AnyTaskDefinition, nameOf } from "./definition.ts";
 import { errorOf, TaskNotFoundError } from "./errors.ts";
 import { knownOptions } from "./known-options.ts";

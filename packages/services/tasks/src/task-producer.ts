@@ -1,6 +1,12 @@
 import { type Clock, Deadline, type Host, type Random, type Wait } from "@coterie/host";
 import type { Flow, PutOptions, Queue, Queues } from "@coterie/queue";
-import { activeTracer, drawKey, keyOption, type Span, type TraceContext } from "@coterie/service-kit";
+import {
+  activeTracer,
+  drawKey,
+  keyOption,
+  type Span,
+  type TraceContext,
+} from "@coterie/service-blocks/internal";
 import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
 import { type AddedTask, addedTasksOf, type Converted, flowsOf } from "./flows.ts";
 import { openQueue } from "./open-queue.ts";

@@ -1,6 +1,11 @@
 // The spans of tasks, by OpenTelemetry's conventions for messaging.
 import type { Delivery } from "@coterie/queue";
-import { activeTracer, type Span, type SpanAttributes, type TraceContext } from "@coterie/service-kit";
+import {
+  activeTracer,
+  type Span,
+  type SpanAttributes,
+  type TraceContext,
+} from "@coterie/service-blocks/internal";
 import type { TaskMessage } from "./stored-tasks.ts";
 
 function attributesOf(operation: "send" | "process", name: string | undefined): SpanAttributes {

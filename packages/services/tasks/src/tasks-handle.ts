@@ -1,6 +1,6 @@
 import type { NoFaults, Storable, Wait } from "@coterie/host";
 import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
-import type { StreamEvent } from "@coterie/service-kit";
+import type { StreamEvent } from "@coterie/service-blocks/internal";
 import type { TaskContext } from "./attempts.ts";
 import type {
   AnyTaskDefinition,

@@ -1,6 +1,6 @@
 import { Problem, timeoutMsOf } from "@coterie/console/api";
 import { OptionError, parseExactJson } from "@coterie/host";
-import { decodeBody } from "@coterie/service-kit/page-server";
+import { decodeBody } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance } from "fastify";
 import { StoreUnavailableError } from "../../errors.ts";
 import type { Bank } from "./bank.ts";

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import { Problem, wholeNumber } from "@coterie/console/api";
-import { isLoopback } from "@coterie/service-kit/page-server";
+import { isLoopback } from "@coterie/node-kit/web-server";
 import type { FastifyInstance } from "fastify";
 import { NodeStartError, RequestRefusedError, SettingsError } from "../../errors.ts";
 import { createBareServer, listen, refuseUnknownRoutes } from "../../http/bare.ts";

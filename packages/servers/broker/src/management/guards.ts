@@ -1,12 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { OptionError, parseExactJson } from "@coterie/host";
-import {
-  decodeBody,
-  FOREIGN_ORIGIN,
-  isCrossOrigin,
-  isLocalRequest,
-  readBody,
-} from "@coterie/service-kit/page-server";
+import { FOREIGN_ORIGIN, isCrossOrigin, isLocalRequest, readBody } from "@coterie/node-kit/web-server";
+import { decodeBody } from "@coterie/server-shell/internal/http";
 import type { Login } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import { Fields } from "./fields.ts";

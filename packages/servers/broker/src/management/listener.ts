@@ -8,8 +8,8 @@ import {
   StoppedError,
   TimeoutError,
 } from "@coterie/host";
-import { listenOn } from "@coterie/service-kit/node";
-import { decodeQuery } from "@coterie/service-kit/page-server";
+import { listenOn } from "@coterie/server-shell/internal";
+import { decodeQuery } from "@coterie/server-shell/internal/http";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
 import { metricsTextOf, metricsType } from "../node/metrics-text.ts";

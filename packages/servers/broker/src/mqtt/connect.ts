@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { isLoopback } from "@coterie/service-kit/page-server";
+import { isLoopback } from "@coterie/node-kit/web-server";
 import type { IConnectPacket } from "mqtt-packet";
 import type { Arguments } from "../amqp/methods.ts";
 import type { Content } from "../core/model.ts";

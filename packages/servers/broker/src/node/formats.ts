@@ -1,6 +1,6 @@
 import { brotliDecompressSync, gunzipSync, inflateSync } from "node:zlib";
 import { parseExactJson } from "@coterie/host";
-import { decodeParameters } from "@coterie/service-kit/page-server";
+import { decodeParameters } from "@coterie/server-shell/internal/http";
 
 /** Converts between a format and plain JavaScript values. Two formats are converted into each other through these values. */
 export interface Format {

@@ -1,7 +1,7 @@
 import { type Cancel, Deadline, type Host, type NodeId, type Wait } from "@coterie/host";
 import { type Consensus, MembersChangeError } from "@coterie/log-engine";
-import { changeMembers, VoteKeeper } from "@coterie/service-kit";
-import { nodeCall, openCalls } from "@coterie/service-kit/node";
+import { nodeCall, openCalls } from "@coterie/server-shell/internal";
+import { changeMembers, VoteKeeper } from "@coterie/service-blocks/internal";
 import type { BrokerOptions } from "../options.ts";
 
 /** A node that should vote and does not. */

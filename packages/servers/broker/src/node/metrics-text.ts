@@ -1,4 +1,4 @@
-import { addProcessMetrics, MetricsText } from "@coterie/service-kit/node";
+import { addProcessMetrics, MetricsText } from "@coterie/server-shell/internal";
 import type { Broker } from "./broker.ts";
 import { Server } from "./server.ts";
 

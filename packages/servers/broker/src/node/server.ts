@@ -9,13 +9,13 @@ import {
   type Wait,
 } from "@coterie/host";
 import type { ConsensusStatus } from "@coterie/log-engine";
-import { LogClock } from "@coterie/service-kit";
 import {
   addServerMetrics,
   ListenerCertificates,
   type MetricsText,
   whyNotReady,
-} from "@coterie/service-kit/node";
+} from "@coterie/server-shell/internal";
+import { LogClock } from "@coterie/service-blocks/internal";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { dataFolderOf, sleep } from "@coterie/host";
 import { createRaft, recoverQuorum } from "@coterie/raft";
-import { linkOptions, readTlsFiles, runServer, type ServerProcess } from "@coterie/service-kit/node";
+import { linkOptions, readTlsFiles, runServer, type ServerProcess } from "@coterie/server-shell/internal";
 import { type Management, serveManagement } from "../management/listener.ts";
 import type { Broker, BrokerHandle } from "../node/broker.ts";
 import { createBroker } from "../node/create-broker.ts";

@@ -1,13 +1,8 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import type { ConsoleOptions } from "@coterie/console";
 import { parseExactJson } from "@coterie/host";
-import {
-  decodeBody,
-  FOREIGN_HOST,
-  hasFixedHost,
-  readBody,
-  refusalOf,
-} from "@coterie/service-kit/page-server";
+import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/node-kit/web-server";
+import { decodeBody } from "@coterie/server-shell/internal/http";
 import { HttpError } from "../management/http-error.ts";
 import type { Broker, MessageReport } from "../node/broker.ts";
 import { metricsTextOf, metricsType } from "../node/metrics-text.ts";

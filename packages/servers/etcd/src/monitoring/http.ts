@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { refusalOf } from "@coterie/service-kit/page-server";
+import { refusalOf } from "@coterie/node-kit/web-server";
 import { clusterVersion, version } from "../version.ts";
 import type { HttpAnswer } from "./health.ts";
 import { type MetricsSources, metricsText } from "./metrics.ts";

@@ -1,4 +1,4 @@
-import { doubling, Histogram } from "@coterie/service-kit/node";
+import { doubling, Histogram } from "@coterie/server-shell/internal";
 import { repeat } from "../repeat.ts";
 import type { Backend } from "../service/backend.ts";
 

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { dataFolderOf } from "@coterie/host";
 import { recoverQuorum } from "@coterie/raft";
-import { runServer, type ServerProcess } from "@coterie/service-kit/node";
+import { runServer, type ServerProcess } from "@coterie/server-shell/internal";
 import { version } from "../version.ts";
 import { configurationOf } from "./flags.ts";
 import { layout, startMember } from "./member.ts";

@@ -7,7 +7,7 @@ import {
   type RunningNode,
   readTlsFiles,
   type ServerProcess,
-} from "@coterie/service-kit/node";
+} from "@coterie/server-shell/internal";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import { stateLimits } from "@coterie/store/face";
 import { generateKeys } from "@coterie/transport";

@@ -1,7 +1,12 @@
 import { createHash } from "node:crypto";
 import { sleep } from "@coterie/host";
 import type { Raft } from "@coterie/raft";
-import { type MemberChange, type MemberPolicy, Reconciler, VoteKeeper } from "@coterie/service-kit";
+import {
+  type MemberChange,
+  type MemberPolicy,
+  Reconciler,
+  VoteKeeper,
+} from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "@coterie/store/face";
 import type { MemberRecord } from "../access/shared-state.ts";
 import type { Calls } from "../calls.ts";

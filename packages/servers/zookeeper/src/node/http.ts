@@ -1,6 +1,6 @@
 import { createServer, type Server as HttpServer, type IncomingMessage } from "node:http";
-import { addProcessMetrics, MetricsText } from "@coterie/service-kit/node";
-import { refusalOf } from "@coterie/service-kit/page-server";
+import { refusalOf } from "@coterie/node-kit/web-server";
+import { addProcessMetrics, MetricsText } from "@coterie/server-shell/internal";
 import { commandNames, runCommand } from "./admin-commands.ts";
 import type { Server } from "./server.ts";
 import { descriptions, monitoredValues } from "./statistics.ts";

@@ -1,6 +1,11 @@
 import { type Chosen, type Host, type NodeId, StoppedError, TimeoutError } from "@coterie/host";
 import { type FollowedLog, MembersChangeError, NotLeaderError } from "@coterie/log-engine";
-import { type ChangeableGroup, ChangeWaiter, changeMembers, LeaderDuty } from "@coterie/service-kit";
+import {
+  type ChangeableGroup,
+  ChangeWaiter,
+  changeMembers,
+  LeaderDuty,
+} from "@coterie/service-blocks/internal";
 import { code } from "../core/codes.ts";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { addressesOf, configurationPath, readEnsemble, type Servers, votersOf } from "../core/ensemble.ts";

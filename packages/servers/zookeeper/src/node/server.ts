@@ -14,8 +14,8 @@ import {
   type LogStatus,
   readmitVoters,
 } from "@coterie/log-engine";
-import { LogClock, VoteKeeper } from "@coterie/service-kit";
-import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/service-kit/node";
+import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/server-shell/internal";
+import { LogClock, VoteKeeper } from "@coterie/service-blocks/internal";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { readEnsemble, votersOf } from "../core/ensemble.ts";
 import { type Listener, ZooKeeperMachine } from "../core/machine.ts";

@@ -4,7 +4,7 @@ import * as module from "node:module";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import * as raft from "@coterie/raft";
-import { linkOptions, runServer, type ServerProcess } from "@coterie/service-kit/node";
+import { linkOptions, runServer, type ServerProcess } from "@coterie/server-shell/internal";
 import * as zab from "@coterie/zab";
 import { ZooKeeperOptionError } from "../errors.ts";
 import { createZooKeeper } from "../node/create-zookeeper.ts";

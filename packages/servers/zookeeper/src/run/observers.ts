@@ -1,4 +1,4 @@
-import { type OpenLog as OpenMember, openGroup } from "@coterie/service-kit";
+import { type OpenLog as OpenMember, openGroup } from "@coterie/service-blocks/internal";
 import type { Command, Result } from "../core/commands.ts";
 import type { OpenLog } from "../options.ts";
 

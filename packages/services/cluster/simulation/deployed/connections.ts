@@ -1,7 +1,8 @@
 // Takes the place of the WebSocket. A client sends its token in the first frame, and the node answers as it does to an upgrade.
+
+import { AccessDeniedError, type Carrier, Link } from "@coterie/client-protocol/internal";
+import { acceptSimulated, type SimulatedDialer } from "@coterie/client-protocol/internal/testing";
 import { errorText, type Host, type NodeId, type Random } from "@coterie/host";
-import { AccessDeniedError, type Carrier, Link } from "@coterie/service-kit/remote";
-import { acceptSimulated, type SimulatedDialer } from "@coterie/service-kit/testing";
 import type { NodeGateway } from "../../src/gateway/node-gateway.ts";
 import { hashOf } from "../../src/tokens.ts";
 

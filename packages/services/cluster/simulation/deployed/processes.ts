@@ -1,8 +1,9 @@
 // The programs that run on the machines of a world.
+
+import type { Link } from "@coterie/client-protocol/internal";
+import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
-import type { Link } from "@coterie/service-kit/remote";
-import { simulatedDialer } from "@coterie/service-kit/testing";
 import { simulatedAddress } from "@coterie/simulation";
 import { openClient } from "../../src/client/connect.ts";
 import * as library from "../../src/index.ts";

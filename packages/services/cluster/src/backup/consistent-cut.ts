@@ -1,7 +1,7 @@
 import { allowingForLinks, type Deadline, type Host, type NodeId } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/node";
+import { confirmLeader, type OpenGroups, report } from "@coterie/server-shell/internal";
 import type { Rpc } from "@coterie/transport";
 import { recordGroup } from "../node/groups.ts";
 import { moveLeader } from "../node/members/leaders.ts";

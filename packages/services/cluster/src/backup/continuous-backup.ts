@@ -1,7 +1,7 @@
 import { type Cancel, Deadline, endsWithin, errorText, type Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { committedLogOf } from "@coterie/raft/leader";
-import { nodeCall } from "@coterie/service-kit/node";
+import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method } from "@coterie/transport";
 import type { BackupStatus } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";

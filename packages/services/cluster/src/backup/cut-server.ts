@@ -3,7 +3,7 @@ import { type Cancel, Deadline, type Host } from "@coterie/host";
 import type { Entry, Pause, StateCopy } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { committedLogOf, holdProposals } from "@coterie/raft/leader";
-import { type Group, nodeCall, type OpenGroups } from "@coterie/service-kit/node";
+import { type Group, nodeCall, type OpenGroups } from "@coterie/server-shell/internal";
 import { values } from "@coterie/state-machine";
 import { bytesCodec, type Codec, type Method, type Rpc } from "@coterie/transport";
 import { discard } from "./consistent-cut.ts";

@@ -1,5 +1,5 @@
 import { committedLogOf } from "@coterie/raft/leader";
-import type { Group } from "@coterie/service-kit/node";
+import type { Group } from "@coterie/server-shell/internal";
 
 const entriesMax = 256;
 

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { realStateDisk } from "@coterie/disk-state/internal";
 import { type Host, sleep } from "@coterie/host";
 import {
   type Entry,
@@ -11,7 +12,6 @@ import {
 } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { fillLog } from "@coterie/raft/leader";
-import { realStateDisk } from "@coterie/service-kit/disk";
 import { Replica } from "@coterie/state-machine";
 import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { ClusterBackupError } from "../errors.ts";

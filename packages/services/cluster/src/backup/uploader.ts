@@ -1,5 +1,5 @@
+import { publicMarkOf } from "@coterie/client-protocol/internal";
 import { allowingForLinks, Deadline } from "@coterie/host";
-import { publicMarkOf } from "@coterie/service-kit/remote";
 import type { ClusterRecord } from "../core/record.ts";
 import { countsOf, groupsOf } from "../core/shard-nodes.ts";
 import { readsCompressedBackup } from "../node/metadata.ts";

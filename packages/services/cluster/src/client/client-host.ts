@@ -1,3 +1,4 @@
+import { Link, type LinkOptions } from "@coterie/client-protocol/internal";
 import {
   emitWarning,
   fieldsOfError,
@@ -9,7 +10,6 @@ import {
   systemClock,
   withoutContext,
 } from "@coterie/host";
-import { Link, type LinkOptions } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "../errors.ts";
 import type { LocalNode } from "./node-view.ts";
 

@@ -1,3 +1,4 @@
+import type { Link } from "@coterie/client-protocol/internal";
 import type { Coordination } from "@coterie/coordination";
 import { remoteCoordination } from "@coterie/coordination/remote";
 import type { DocumentServer } from "@coterie/crdt-sync";
@@ -7,7 +8,6 @@ import type { Definitions, Objects } from "@coterie/objects";
 import { remoteObjects } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import { remoteQueues } from "@coterie/queue/remote";
-import type { Link } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
 import { remoteStore } from "@coterie/store/remote";
 import type { TasksHandle } from "@coterie/tasks";

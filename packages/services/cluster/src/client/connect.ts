@@ -1,5 +1,5 @@
+import type { Link } from "@coterie/client-protocol/internal";
 import { type Logger, plainValue, splitList, TimeoutError, type Wait } from "@coterie/host";
-import type { Link } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../node/services.ts";

@@ -1,5 +1,5 @@
+import { AccessDeniedError, type ErrorClasses, type Link } from "@coterie/client-protocol/internal";
 import { type Cancel, Events, sleep, type Wait, withoutContext } from "@coterie/host";
-import { AccessDeniedError, type ErrorClasses, type Link } from "@coterie/service-kit/remote";
 import type { ClusterEvents, ClusterHandle, ClusterStatus } from "../cluster.ts";
 import { ClusterBackupError, ClusterMemberError, ClusterOptionError } from "../errors.ts";
 import type { Operated, SentDecision, View } from "../gateway/operator-methods.ts";

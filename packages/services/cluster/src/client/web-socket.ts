@@ -1,8 +1,8 @@
 import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { AccessDeniedError, type Carrier } from "@coterie/client-protocol/internal";
 import { emitWarning, Patience } from "@coterie/host";
-import { AccessDeniedError, type Carrier } from "@coterie/service-kit/remote";
 import type { WebSocket } from "ws";
 import { sharedLookup } from "./name-lookup.ts";
 

@@ -1,7 +1,6 @@
 import { addAbortListener, setMaxListeners } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { errorText, isBytes, withoutContext } from "@coterie/host";
-import { validTraceContext } from "@coterie/service-kit";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import {
   type Access,
   fieldsOf,
@@ -10,7 +9,8 @@ import {
   type Methods,
   optional,
   text,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { errorText, isBytes, withoutContext } from "@coterie/host";
 import {
   type ApiAnswer,
   type ApiKeys,
@@ -25,8 +25,8 @@ import {
   type Routes,
   runRoute,
   storeKeys,
-} from "@coterie/service-kit/http-api";
-import { AccessDeniedError } from "@coterie/service-kit/remote";
+} from "@coterie/server-shell/internal/http";
+import { validTraceContext } from "@coterie/service-blocks/internal";
 import type { Cluster } from "../cluster.ts";
 import { HttpBudget } from "../http/budget.ts";
 import {

@@ -1,9 +1,8 @@
 import { createHash } from "node:crypto";
+import type { Access } from "@coterie/client-protocol/internal/gateway";
 import { errorText, type Wait } from "@coterie/host";
 import type { ChildOutcome, LifeState, MessageLife, Queues } from "@coterie/queue";
 import { recordsHistory } from "@coterie/queue/remote";
-import { continuing, traceIdIn } from "@coterie/service-kit";
-import type { Access } from "@coterie/service-kit/gateway";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -11,7 +10,8 @@ import {
   Problem,
   problemOf,
   wholeNumber,
-} from "@coterie/service-kit/http-api";
+} from "@coterie/server-shell/internal/http";
+import { continuing, traceIdIn } from "@coterie/service-blocks/internal";
 import type { TasksHandle } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { jobStates } from "./http-description.ts";

@@ -3,7 +3,7 @@
 import type { Wait } from "@coterie/host";
 import type { ChildOutcome, Queues } from "@coterie/queue";
 import { numberOfPut } from "@coterie/queue/remote";
-import { untraced } from "@coterie/service-kit";
+import { untraced } from "@coterie/service-blocks/internal";
 import type { NewTask } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 

@@ -1,6 +1,6 @@
 import { addAbortListener } from "node:events";
 import type { Clock } from "@coterie/host";
-import type { ApiAnswer, ApiRequest } from "@coterie/service-kit/http-api";
+import type { ApiAnswer, ApiRequest } from "@coterie/server-shell/internal/http";
 import { nextPartHeader } from "../http/exchange.ts";
 import { plain } from "./http-values.ts";
 

@@ -1,6 +1,5 @@
 import { OptionError, parseExactJson } from "@coterie/host";
-import { type ApiRequest, Problem, wholeNumber } from "@coterie/service-kit/http-api";
-import { decodeBody } from "@coterie/service-kit/page-server";
+import { type ApiRequest, decodeBody, Problem, wholeNumber } from "@coterie/server-shell/internal/http";
 import { parameters } from "./http-description.ts";
 
 export const malformed = (message: string): Problem => new Problem(400, "MALFORMED_REQUEST", message);

@@ -1,11 +1,11 @@
 import { addAbortListener } from "node:events";
+import type { Access } from "@coterie/client-protocol/internal/gateway";
 import { Deadline, type Wait } from "@coterie/host";
 import type { Objects } from "@coterie/objects";
 import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/remote";
 import type { RunInfo } from "@coterie/objects/workflows";
-import { continuing } from "@coterie/service-kit";
-import type { Access } from "@coterie/service-kit/gateway";
-import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service-kit/http-api";
+import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/server-shell/internal/http";
+import { continuing } from "@coterie/service-blocks/internal";
 import type { Cluster } from "../cluster.ts";
 import { nextPartHeader } from "../http/exchange.ts";
 import { streamPart } from "./http-streams.ts";

@@ -1,5 +1,3 @@
-import { OptionError, type Wait } from "@coterie/host";
-import { defaultPrefix, type Views } from "@coterie/objects/remote";
 import {
   type Call,
   type Check,
@@ -11,7 +9,9 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { OptionError, type Wait } from "@coterie/host";
+import { defaultPrefix, type Views } from "@coterie/objects/remote";
 import type { ClientsQuery, Inspector } from "../inspector.ts";
 
 /** Counts against a client's rate. A scan reads thousands of keys. */

@@ -1,11 +1,17 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
+import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/client-protocol/internal";
+import {
+  type Access,
+  Gateway,
+  type GatewayLimits,
+  type Methods,
+  oneOf,
+} from "@coterie/client-protocol/internal/gateway";
 import { coordinationMethods } from "@coterie/coordination/remote";
 import { BusyError, type Cancel, errorText, StoppedError, type Wait, within } from "@coterie/host";
 import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
 import { queuesMethods } from "@coterie/queue/remote";
-import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
-import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
 import { diskRoomOf } from "@coterie/storage";
 import { storeMethods } from "@coterie/store/remote";
 import { type Scheduler, tasksMethods } from "@coterie/tasks/remote";

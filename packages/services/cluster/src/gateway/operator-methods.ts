@@ -1,5 +1,5 @@
 // What a client needs for `status`, `ready`, `backup` and the other members of a handle that are about the nodes.
-import { BusyError, sleepUntil, withoutContext } from "@coterie/host";
+
 import {
   type Call,
   type Caller,
@@ -11,7 +11,8 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { BusyError, sleepUntil, withoutContext } from "@coterie/host";
 import type { Cluster, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";

@@ -1,5 +1,7 @@
 import { timingSafeEqual } from "node:crypto";
 import { setMaxListeners } from "node:events";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { Access } from "@coterie/client-protocol/internal/gateway";
 import {
   allowingForLinks,
   type Cancel,
@@ -9,8 +11,6 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { Access } from "@coterie/service-kit/gateway";
-import { AccessDeniedError } from "@coterie/service-kit/remote";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { hasExpired } from "../core/token-table.ts";
 import type { KnownToken } from "./token-options.ts";

@@ -1,4 +1,4 @@
-import type { Deadline, Wait } from "@coterie/host";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import {
   type Access,
   type Check,
@@ -7,8 +7,8 @@ import {
   type Methods,
   optional,
   text,
-} from "@coterie/service-kit/gateway";
-import { AccessDeniedError } from "@coterie/service-kit/remote";
+} from "@coterie/client-protocol/internal/gateway";
+import type { Deadline, Wait } from "@coterie/host";
 import { tokensMax } from "../core/token-table.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { deadlineOf } from "../handle.ts";

@@ -1,5 +1,5 @@
+import { defaultLimits, type GatewayLimits } from "@coterie/client-protocol/internal/gateway";
 import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/host";
-import { defaultLimits, type GatewayLimits } from "@coterie/service-kit/gateway";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { hashOf, type TokenInfo } from "../tokens.ts";

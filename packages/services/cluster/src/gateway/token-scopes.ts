@@ -1,4 +1,4 @@
-import type { Right, Scope } from "@coterie/service-kit/gateway";
+import type { Right, Scope } from "@coterie/client-protocol/internal/gateway";
 import { ClusterOptionError } from "../errors.ts";
 
 /** The scope that allows everything, also in the services of later releases. */

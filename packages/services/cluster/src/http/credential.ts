@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import { hasFixedHost, isFromPage, isLocalRequest } from "@coterie/node-kit/web-server";
-import { AccessDeniedError } from "@coterie/service-kit/remote";
 import { hashOf } from "../tokens.ts";
 
 /** The hash of a request's token; undefined for a program on this machine that has sent none. Throws `AccessDeniedError`. */

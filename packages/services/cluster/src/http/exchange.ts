@@ -1,19 +1,24 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { activeTracer, type TraceContext, traceIdIn, validTraceContext } from "@coterie/service-kit";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import {
   type ApiAnswer,
   answerSafely,
   bodyBytesMax,
+  checkUtf8,
   demandBody,
   json,
   nodeBody,
   Problem,
   sendAnswer,
   wellFormed,
-} from "@coterie/service-kit/http-api";
-import { checkUtf8 } from "@coterie/service-kit/page-server";
-import { AccessDeniedError } from "@coterie/service-kit/remote";
+} from "@coterie/server-shell/internal/http";
+import {
+  activeTracer,
+  type TraceContext,
+  traceIdIn,
+  validTraceContext,
+} from "@coterie/service-blocks/internal";
 import { credentialOf } from "./credential.ts";
 
 /** A request without its body, in a form that a client can pass on to its node. */

@@ -1,6 +1,6 @@
+import { type Link, RequestMemory } from "@coterie/client-protocol/internal";
 import { errorText } from "@coterie/host";
-import { type ApiAnswer, Problem } from "@coterie/service-kit/http-api";
-import { type Link, RequestMemory } from "@coterie/service-kit/remote";
+import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
 import { exchange, type HttpService } from "./exchange.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
+import { frameBytesMax } from "@coterie/client-protocol/internal";
 import { errorText, type Host, withoutContext } from "@coterie/host";
-import { frameBytesMax } from "@coterie/service-kit/remote";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { releaseFormerProcess } from "./former-process.ts";

@@ -2,7 +2,7 @@
 // not in the folder: the folder's path may be too long or its file system unfit, and a socket stops programs that copy the folder.
 import { chmod, chown, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Carrier } from "@coterie/service-kit/remote";
+import type { Carrier } from "@coterie/client-protocol/internal";
 import { connectLocally, type Endpoint } from "./local-socket.ts";
 import type { SharedSettings } from "./shared-settings.ts";
 import { socketCarrier } from "./socket-carrier.ts";

@@ -1,5 +1,5 @@
+import { type Carrier, carrierPair } from "@coterie/client-protocol/internal";
 import type { Wait } from "@coterie/host";
-import { type Carrier, carrierPair } from "@coterie/service-kit/remote";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { Endpoint } from "./local-socket.ts";
 

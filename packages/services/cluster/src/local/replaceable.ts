@@ -2,7 +2,7 @@
 import type { Coordination, Work } from "@coterie/coordination";
 import { errorText, type Host, isError, StoppedError, type Wait } from "@coterie/host";
 import type { Consumer, Queue } from "@coterie/queue";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Handlers } from "./handles.ts";
 
 /** Wraps a consumer that has started. `start` begins another one like it. */

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
+import type { Carrier, Link } from "@coterie/client-protocol/internal";
 import {
   emitWarning,
   errorText,
@@ -11,7 +12,6 @@ import {
   systemClock,
   type Wait,
 } from "@coterie/host";
-import type { Carrier, Link } from "@coterie/service-kit/remote";
 import { FolderInUseError } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import { createLink } from "../client/client-host.ts";

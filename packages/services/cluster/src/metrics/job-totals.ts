@@ -1,5 +1,5 @@
 import type { JobListener, QueueLoad } from "@coterie/queue/remote";
-import { Histogram, type HistogramData } from "@coterie/service-kit/node";
+import { Histogram, type HistogramData } from "@coterie/server-shell/internal";
 import { isReserved } from "../gateway/reserved-queues.ts";
 import { emptyJobSample, type JobSample, jobFields, otherName } from "./samples.ts";
 

@@ -1,5 +1,5 @@
 // The `# HELP` text of each metric, by type. A test compares these tables with docs/reference/metrics.md.
-import { hostCounters, hostGauges } from "@coterie/service-kit/node";
+import { hostCounters, hostGauges } from "@coterie/server-shell/internal";
 
 export const gauges: Readonly<Record<string, string>> = {
   ...hostGauges,

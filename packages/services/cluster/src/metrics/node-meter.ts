@@ -7,7 +7,7 @@ import {
   measureGroup,
   measureRoundTrips,
   type OpenGroups,
-} from "@coterie/service-kit/node";
+} from "@coterie/server-shell/internal";
 import type { WorkProblem } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { Inspector } from "../inspector.ts";

@@ -1,4 +1,4 @@
-import { addGroupMetrics, addRoundTrips, labelsOf, MetricsText } from "@coterie/service-kit/node";
+import { addGroupMetrics, addRoundTrips, labelsOf, MetricsText } from "@coterie/server-shell/internal";
 import type { WorkProblem } from "../cluster.ts";
 import type { JobMeasurement } from "./job-totals.ts";
 import { counters, gauges } from "./metric-descriptions.ts";

@@ -16,7 +16,7 @@ import { createObjects, type Definitions, type Objects } from "@coterie/objects"
 import { reachClients } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/service-kit/node";
+import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";

@@ -1,4 +1,4 @@
-import { type Group, statusOf } from "@coterie/service-kit/node";
+import { type Group, statusOf } from "@coterie/server-shell/internal";
 
 /** The group whose state is the cluster's record. Each other group has the name of its service. */
 export const recordGroup = "cluster";

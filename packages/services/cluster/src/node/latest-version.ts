@@ -1,5 +1,5 @@
 import { withoutContext } from "@coterie/host";
-import type { Group } from "@coterie/service-kit/node";
+import type { Group } from "@coterie/server-shell/internal";
 import type { RecordLog } from "../core/record.ts";
 
 /** The versions of the services in the first release with each version of the record. Later versions need a later record. */

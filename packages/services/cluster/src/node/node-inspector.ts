@@ -1,6 +1,6 @@
 import { type Deadline, type Host, type NodeId, OptionError, type Wait, withoutContext } from "@coterie/host";
 import { defaultPrefix, ObjectsInspector, ownKeysOf, prefixesOn, type Views } from "@coterie/objects/remote";
-import { nodeCall } from "@coterie/service-kit/node";
+import { nodeCall } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import type { Method, Rpc } from "@coterie/transport";
 import { deadlineOf } from "../handle.ts";

@@ -1,5 +1,5 @@
 import { errorText, type Host, StoppedError, sleep, withoutContext } from "@coterie/host";
-import type { Group } from "@coterie/service-kit/node";
+import type { Group } from "@coterie/server-shell/internal";
 import type { ServiceName } from "../cluster.ts";
 import type { RecordLog } from "../core/record.ts";
 import { groupsOf } from "../core/shard-nodes.ts";

@@ -1,7 +1,7 @@
 import type { Member, Membership } from "@coterie/gossip";
 import type { Cancel, Deadline, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import type { OpenGroups } from "@coterie/service-kit/node";
+import type { OpenGroups } from "@coterie/server-shell/internal";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import { awaitsVote } from "./groups.ts";
 import { publish } from "./metadata.ts";

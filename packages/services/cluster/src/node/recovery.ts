@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { type GroupsRecoveryReport, recoverGroups } from "@coterie/raft";
-import { Marker } from "@coterie/service-kit";
-import { recovering, recoverNode } from "@coterie/service-kit/node";
+import { recovering, recoverNode } from "@coterie/server-shell/internal";
+import { Marker } from "@coterie/service-blocks/internal";
 import type { Disk } from "@coterie/storage";
 import { hasLeftShard, recoveredShards, shardNames } from "@coterie/store/face";
 import { ClusterOptionError } from "../errors.ts";

@@ -1,5 +1,6 @@
 import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
 import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
+import { realStateDisk } from "@coterie/disk-state/internal";
 import {
   endsWithin,
   errorText,
@@ -13,9 +14,8 @@ import { type Consensus, hastenFirstElection, presumeVersion } from "@coterie/lo
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import { committedLogOf } from "@coterie/raft/leader";
-import type { GroupOptions } from "@coterie/service-kit";
-import { realStateDisk } from "@coterie/service-kit/disk";
-import type { Group } from "@coterie/service-kit/node";
+import type { Group } from "@coterie/server-shell/internal";
+import type { GroupOptions } from "@coterie/service-blocks/internal";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
 import { Scheduler } from "@coterie/tasks/remote";

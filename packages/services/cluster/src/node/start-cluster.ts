@@ -8,7 +8,7 @@ import {
   type RaftGroupsOptions,
 } from "@coterie/raft";
 import { placeLeaders } from "@coterie/raft/leader";
-import { type Group, openCalls } from "@coterie/service-kit/node";
+import { type Group, openCalls } from "@coterie/server-shell/internal";
 import { isUnused } from "../backup/auto-restore.ts";
 import { firstRevisionAt } from "../backup/policy.ts";
 import { type BackupSource, type Restore, restoreBackup } from "../backup/restore.ts";

@@ -1,6 +1,6 @@
 import type { MessagePort } from "node:worker_threads";
+import { sentError } from "@coterie/client-protocol/internal";
 import type { Logger, LogLevel } from "@coterie/host";
-import { sentError } from "@coterie/service-kit/remote";
 import type { Endpoint } from "../local/local-socket.ts";
 import { after } from "../local/timers.ts";
 import { openNode } from "../node/open-node.ts";

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { MessageChannel, Worker } from "node:worker_threads";
+import { receivedError } from "@coterie/client-protocol/internal";
 import {
   errorText,
   ForeignFolderError,
@@ -12,7 +13,6 @@ import {
   StoppedError,
   withoutContext,
 } from "@coterie/host";
-import { receivedError } from "@coterie/service-kit/remote";
 import { FolderInUseError } from "@coterie/storage";
 import { AddressInUseError, InsecureAddressError } from "@coterie/transport";
 import { clusterErrors } from "../client/node-view.ts";

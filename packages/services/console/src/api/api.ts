@@ -1,4 +1,5 @@
 import { emitWarning, errorText } from "@coterie/host";
+import { isFromPage } from "@coterie/node-kit/web-server";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -6,8 +7,7 @@ import {
   Problem,
   type Routes,
   runRoute,
-} from "@coterie/service-kit/http-api";
-import { isFromPage } from "@coterie/service-kit/page-server";
+} from "@coterie/server-shell/internal/http";
 import { type Access, type ConsoleRequest, rightsOf } from "../access.ts";
 
 /** A request as it arrives from a server. */

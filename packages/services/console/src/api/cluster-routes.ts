@@ -9,7 +9,7 @@ import {
   type Routes,
   storeKeys,
   stream,
-} from "@coterie/service-kit/http-api";
+} from "@coterie/server-shell/internal/http";
 import type { ConsoleCluster } from "../console-cluster.ts";
 
 /** The group that knows the members. All nodes have it. */

@@ -25,4 +25,4 @@ export {
   type Write,
   type WriteResult,
   wholeNumber,
-} from "@coterie/service-kit/http-api";
+} from "@coterie/server-shell/internal/http";

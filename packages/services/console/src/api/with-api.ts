@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { readChunks } from "@coterie/node-kit/web-server";
 import {
   bodyBytesMax,
   demandBody,
@@ -6,8 +7,7 @@ import {
   isStream,
   nodeBody,
   sendAnswer,
-} from "@coterie/service-kit/http-api";
-import { readChunks } from "@coterie/service-kit/page-server";
+} from "@coterie/server-shell/internal/http";
 import { localAccess } from "../access.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import type { ConsoleOptions } from "../options.ts";

@@ -10,7 +10,12 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
-import { ChangeWaiter, type SessionDemand, SessionKeeper, waitForGroup } from "@coterie/service-kit";
+import {
+  ChangeWaiter,
+  type SessionDemand,
+  SessionKeeper,
+  waitForGroup,
+} from "@coterie/service-blocks/internal";
 import type { Listener } from "../core/machine.ts";
 import type { LocksPage, SessionsPage } from "../core/overview.ts";
 import type { Renewal } from "../core/sessions.ts";

@@ -1,6 +1,6 @@
 import type { NodeId, Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { insist } from "@coterie/service-kit";
+import { insist } from "@coterie/service-blocks/internal";
 import type { Content } from "../core/state.ts";
 import { EphemeralError } from "../errors.ts";
 import type { Files } from "../files.ts";

@@ -1,5 +1,5 @@
 import { chooseOptions, type Host } from "@coterie/host";
-import { openGroup } from "@coterie/service-kit";
+import { openGroup } from "@coterie/service-blocks/internal";
 import { coordinationMachine } from "../core/machine.ts";
 import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";
 import { clientRequests } from "./client-requests.ts";

@@ -1,6 +1,6 @@
+import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
 import { Deadline, StoppedError, sleep, TimeoutError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
-import { type Link, RemoteLog } from "@coterie/service-kit/remote";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import type { News } from "../core/news.ts";
 import { urgencyOf } from "../core/urgency.ts";

@@ -1,5 +1,5 @@
+import { AccessDeniedError, type Link } from "@coterie/client-protocol/internal";
 import { chooseOptions, type Host, OptionError, type Wait } from "@coterie/host";
-import { AccessDeniedError, type Link } from "@coterie/service-kit/remote";
 import { leaveBarrier } from "../node/barrier.ts";
 import { type Coordination, CoordinationNode, type Work } from "../node/coordination.ts";
 import { type LockOptions, type TimeOptions, type Times, timesOf, timeTable } from "../options.ts";

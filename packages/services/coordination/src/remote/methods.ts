@@ -1,4 +1,3 @@
-import { OptionError } from "@coterie/host";
 import {
   type Call,
   type Caller,
@@ -11,7 +10,8 @@ import {
   type Methods,
   type ServedLog,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { OptionError } from "@coterie/host";
 import type { Answer, Command, Query, Result, Revocation } from "../core/machine.ts";
 import { type Coordination, CoordinationNode } from "../node/coordination.ts";
 import type { CoordinationLog } from "../options.ts";

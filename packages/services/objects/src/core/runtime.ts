@@ -1,6 +1,6 @@
 // What workflows and the node know of each other, beyond the public types.
 import { StoppedError } from "@coterie/host";
-import type { StandardSchema, TraceContext } from "@coterie/service-kit";
+import type { StandardSchema, TraceContext } from "@coterie/service-blocks/internal";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
 import { shareClass } from "./copies.ts";

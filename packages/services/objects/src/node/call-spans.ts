@@ -5,7 +5,7 @@ import {
   type SpanAttributes,
   type TraceContext,
   traceOption,
-} from "@coterie/service-kit";
+} from "@coterie/service-blocks/internal";
 import { connectMethod, disconnectMethod } from "../core/connections.ts";
 import type { Request } from "../core/messages.ts";
 import { errorOf, isFailure, type Outcome } from "../core/outcome.ts";

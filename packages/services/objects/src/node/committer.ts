@@ -1,5 +1,5 @@
 import { asRunningWork, BusyError, type Wait } from "@coterie/host";
-import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-kit";
+import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-blocks/internal";
 import type { Commit } from "../core/draft.ts";
 import { shares } from "../core/shares.ts";
 import type { Parts } from "./parts.ts";

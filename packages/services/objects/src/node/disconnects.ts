@@ -1,5 +1,5 @@
 import { errorText } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { ConnectionKeys, disconnectMethod, type StoredConnection } from "../core/connections.ts";
 import { isNamed } from "../core/copies.ts";
 import { decode } from "../core/json.ts";

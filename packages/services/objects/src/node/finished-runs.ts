@@ -1,5 +1,5 @@
 import { errorText } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { fullnessOf } from "@coterie/store/face";
 import { isClient } from "../core/addresses.ts";
 import { Draft } from "../core/draft.ts";

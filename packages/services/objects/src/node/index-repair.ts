@@ -1,6 +1,6 @@
 // Earlier releases store and change runs without their index. One worker of each type repairs it once none of them is left.
 import { asRunningWork, errorText } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { StoreLimitError } from "@coterie/store";
 import { runsPrefix } from "../core/keys.ts";
 import { entriesOf, idAt, markKey, readMark, readRun, scanRuns } from "../workflows/run-index.ts";

@@ -9,7 +9,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { ChangeWaiter, ClockJumps } from "@coterie/service-kit";
+import { ChangeWaiter, ClockJumps } from "@coterie/service-blocks/internal";
 import type { Store } from "@coterie/store";
 import { isClient, sessionOf } from "../core/addresses.ts";
 import { hasConnectionHooks } from "../core/connections.ts";

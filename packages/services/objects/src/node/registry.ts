@@ -1,5 +1,5 @@
 import { type Cancel, errorText, sleep, type Wait, withoutContext } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { type Lease, StoreLimitError } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";

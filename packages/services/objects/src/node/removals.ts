@@ -1,4 +1,4 @@
-import { Batcher } from "@coterie/service-kit";
+import { Batcher } from "@coterie/service-blocks/internal";
 import type { Condition } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { type ObjectKeys, removedKey } from "../core/keys.ts";

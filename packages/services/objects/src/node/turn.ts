@@ -1,5 +1,5 @@
 import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
-import { type Span, validTraceContext } from "@coterie/service-kit";
+import { type Span, validTraceContext } from "@coterie/service-blocks/internal";
 import { audienceLine } from "../core/audience.ts";
 import { hasConnectionHooks, type OuterKeys, outerKeysKey } from "../core/connections.ts";
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";

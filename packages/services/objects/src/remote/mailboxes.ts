@@ -1,6 +1,6 @@
+import type { Caller } from "@coterie/client-protocol/internal/gateway";
 import type { Clock } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
-import type { Caller } from "@coterie/service-kit/gateway";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { clientAddress } from "../core/addresses.ts";
 import type { Message } from "../core/messages.ts";
 import { type Clients, placeMs } from "../node/relay.ts";

@@ -1,4 +1,3 @@
-import { OptionError, sleep } from "@coterie/host";
 import {
   type Call,
   type Caller,
@@ -9,7 +8,8 @@ import {
   type Methods,
   text,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { OptionError, sleep } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import { duePrefix, type KeyRange } from "../core/keys.ts";

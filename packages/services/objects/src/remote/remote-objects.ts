@@ -1,5 +1,5 @@
+import { AccessDeniedError, type CallOptions, type Link } from "@coterie/client-protocol/internal";
 import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
-import { AccessDeniedError, type CallOptions, type Link } from "@coterie/service-kit/remote";
 import { type Store, StoreLimitError } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import type { KeyRange } from "../core/keys.ts";

@@ -1,6 +1,5 @@
 // Rebuilds what a client has sent from valid fields. The functions throw `OptionError`.
-import { OptionError } from "@coterie/host";
-import { validTraceContext } from "@coterie/service-kit";
+
 import {
   type Check,
   type Fields,
@@ -10,7 +9,9 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { OptionError } from "@coterie/host";
+import { validTraceContext } from "@coterie/service-blocks/internal";
 import { clientOf } from "../core/addresses.ts";
 import { demandName } from "../core/keys.ts";
 import { idLengthMax, messageBytesMax } from "../core/limits.ts";

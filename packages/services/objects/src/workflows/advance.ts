@@ -1,5 +1,5 @@
 import { messagesOf } from "@coterie/host";
-import { validateInput } from "@coterie/service-kit";
+import { validateInput } from "@coterie/service-blocks/internal";
 import { encode } from "../core/json.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import {

@@ -1,5 +1,5 @@
 import { type Chosen, describeError, OptionError, type OptionRule, type OptionTable } from "@coterie/host";
-import { isStandardSchema } from "@coterie/service-kit";
+import { isStandardSchema } from "@coterie/service-blocks/internal";
 import { decode, encodePart } from "../core/json.ts";
 import { WorkflowUsageError } from "./errors.ts";
 import type { ErrorInfo, StartOptions, StepOptions, WorkflowSettings } from "./types.ts";

@@ -1,5 +1,5 @@
 import { messagesOf } from "@coterie/host";
-import { continuing } from "@coterie/service-kit";
+import { continuing } from "@coterie/service-blocks/internal";
 import { removedKey, typePrefix } from "../core/keys.ts";
 import { limiterName, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";

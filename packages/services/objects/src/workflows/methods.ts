@@ -1,6 +1,6 @@
 // The methods of a run that also work without the workflow's code.
 import { chooseOptions, OptionError } from "@coterie/host";
-import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-kit";
+import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-blocks/internal";
 import { hooksKey, limiterName, runtimeOf, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";

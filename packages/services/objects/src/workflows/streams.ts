@@ -1,6 +1,6 @@
 // The output of steps is stored as broadcasts of their run. The last broadcast of a run that has ended is its status.
 import { OptionError, sleep } from "@coterie/host";
-import { abortableStream, type StreamEvent } from "@coterie/service-kit";
+import { abortableStream, type StreamEvent } from "@coterie/service-blocks/internal";
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";

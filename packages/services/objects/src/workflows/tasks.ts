@@ -1,5 +1,5 @@
 import { type ErrorInfo, OptionError } from "@coterie/host";
-import { continuing, keyedBy, type TraceContext, untraced } from "@coterie/service-kit";
+import { continuing, keyedBy, type TraceContext, untraced } from "@coterie/service-blocks/internal";
 import type { Objects } from "../definition.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";

@@ -1,5 +1,5 @@
 import type { ErrorInfo as CauseInfo, NoFaults, Storable } from "@coterie/host";
-import type { StandardSchema } from "@coterie/service-kit";
+import type { StandardSchema } from "@coterie/service-blocks/internal";
 import type { Objects } from "../definition.ts";
 
 /** What the work of a step gets. */

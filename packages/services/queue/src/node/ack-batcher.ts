@@ -7,7 +7,7 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
-import { type BatchSize, takeFitting } from "@coterie/service-kit";
+import { type BatchSize, takeFitting } from "@coterie/service-blocks/internal";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { DeliveryLostError, isDenial, isTooLarge } from "../errors.ts";

@@ -1,5 +1,5 @@
+import { SqliteFile, StateFiles } from "@coterie/disk-state/internal";
 import type { Host, StateDisk } from "@coterie/host";
-import { SqliteFile, StateFiles } from "@coterie/service-kit/disk";
 import type {
   FileTransfer,
   FullDiskSteps,

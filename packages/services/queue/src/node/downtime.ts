@@ -1,6 +1,6 @@
+import { isUnavailable } from "@coterie/disk-state/internal";
 import { type Host, StoppedError } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
-import { isUnavailable } from "@coterie/service-kit/disk";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { pagesOf } from "../core/collections.ts";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";

@@ -1,6 +1,6 @@
+import { ifAvailable } from "@coterie/disk-state/internal";
 import { type Host, StoppedError } from "@coterie/host";
-import { LeaderDuty, type Task } from "@coterie/service-kit";
-import { ifAvailable } from "@coterie/service-kit/disk";
+import { LeaderDuty, type Task } from "@coterie/service-blocks/internal";
 import { CallTimeoutError, RemoteError, UnreachableError } from "@coterie/transport";
 import { bytesOf } from "../core/body.ts";
 import type { Passed } from "../core/commands.ts";

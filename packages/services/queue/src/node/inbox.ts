@@ -1,5 +1,5 @@
 import { type Cancel, type Chosen, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
-import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
+import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-blocks/internal";
 import type { Result, Wanted } from "../core/commands.ts";
 import { hasKeyLimits } from "../core/key-limits.ts";
 import { hasLimits, type QueueSettings } from "../core/settings.ts";

@@ -1,5 +1,5 @@
+import { ifAvailable, isUnavailable } from "@coterie/disk-state/internal";
 import type { Clock, Wait } from "@coterie/host";
-import { ifAvailable, isUnavailable } from "@coterie/service-kit/disk";
 import type { QueuesMachine } from "../core/machine.ts";
 import { bytesMaxOf } from "../core/quota.ts";
 import { usesReserve } from "../core/reserve.ts";

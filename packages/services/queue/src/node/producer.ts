@@ -1,6 +1,6 @@
 import { type Clock, reserveShare, TimeoutError, type Wait } from "@coterie/host";
 import type { ReplicatedLog, Session } from "@coterie/log-engine";
-import { Admission, ChangeWaiter } from "@coterie/service-kit";
+import { Admission, ChangeWaiter } from "@coterie/service-blocks/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
 import { tagBytesOf } from "../core/history/life.ts";

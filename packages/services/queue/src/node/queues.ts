@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { ifAvailable } from "@coterie/disk-state/internal";
 import {
   type Cancel,
   type Chosen,
@@ -11,8 +12,7 @@ import {
   Waiting,
 } from "@coterie/host";
 import { MembersBehindError } from "@coterie/log-engine";
-import { LogClock, type LogTime, openGroup } from "@coterie/service-kit";
-import { ifAvailable } from "@coterie/service-kit/disk";
+import { LogClock, type LogTime, openGroup } from "@coterie/service-blocks/internal";
 import type { Command } from "../core/commands.ts";
 import { Machine, type QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";

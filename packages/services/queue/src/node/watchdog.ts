@@ -1,5 +1,5 @@
+import { ifAvailable } from "@coterie/disk-state/internal";
 import { type Cancel, Events, type Host } from "@coterie/host";
-import { ifAvailable } from "@coterie/service-kit/disk";
 import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";

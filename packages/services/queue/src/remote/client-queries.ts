@@ -1,6 +1,6 @@
+import { type Caller, denied, fieldsByType } from "@coterie/client-protocol/internal/gateway";
 import { OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { type Caller, denied, fieldsByType } from "@coterie/service-kit/gateway";
 import type { Answer, Found, Query } from "../core/commands.ts";
 import {
   askHistory,

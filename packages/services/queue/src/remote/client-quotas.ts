@@ -1,5 +1,5 @@
+import { ifAvailable } from "@coterie/disk-state/internal";
 import type { Clock } from "@coterie/host";
-import { ifAvailable } from "@coterie/service-kit/disk";
 import type { Put } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import { GroupLimitError } from "../errors.ts";

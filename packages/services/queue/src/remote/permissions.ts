@@ -1,5 +1,5 @@
-import { type Caller, denied } from "@coterie/service-kit/gateway";
-import { AccessDeniedError } from "@coterie/service-kit/remote";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { type Caller, denied } from "@coterie/client-protocol/internal/gateway";
 
 /**
  * - `read`: counts, lists and messages. Needs a scope with the right `read`; the other uses need `write`.

@@ -1,5 +1,5 @@
 // The arguments and results of the gateway's methods. Clients of earlier releases use them too, so fields may only be added.
-import type { RemoteLog } from "@coterie/service-kit/remote";
+import type { RemoteLog } from "@coterie/client-protocol/internal";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { Delivered } from "../node/delivery.ts";

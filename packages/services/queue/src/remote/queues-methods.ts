@@ -1,6 +1,3 @@
-import { OptionError } from "@coterie/host";
-import type { ProposeOptions, ReadOptions } from "@coterie/log-engine";
-import { ChangeWaiter } from "@coterie/service-kit";
 import {
   type Call,
   catchUp,
@@ -10,7 +7,10 @@ import {
   logReply,
   type Methods,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { OptionError } from "@coterie/host";
+import type { ProposeOptions, ReadOptions } from "@coterie/log-engine";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Command, Result } from "../core/commands.ts";
 import type { Queues } from "../node/base-queues.ts";
 import { hasSessions } from "../node/producer.ts";

@@ -1,6 +1,6 @@
+import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
 import { type Cancel, chooseOptions, type Host, StoppedError, type Wait, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { type Link, RemoteLog } from "@coterie/service-kit/remote";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import { urgencyOf } from "../core/urgency.ts";
 import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../errors.ts";

@@ -1,5 +1,5 @@
 import { BusyError, type Wait } from "@coterie/host";
-import { Admission } from "@coterie/service-kit";
+import { Admission } from "@coterie/service-blocks/internal";
 import { QueueFullError } from "../errors.ts";
 import type { Lack } from "../node/room.ts";
 import type { GatewayLog } from "./protocol.ts";

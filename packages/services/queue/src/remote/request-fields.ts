@@ -1,6 +1,5 @@
 // The fields that clients may send. A gateway drops all others, and adds the times, versions and defaults by itself.
 
-import { OptionError } from "@coterie/host";
 import {
   type Check,
   decoded,
@@ -12,7 +11,8 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { OptionError } from "@coterie/host";
 import type { FlowPut } from "../core/flows.ts";
 import { historyLimits, lifeStates } from "../core/history/life.ts";
 import { places, states } from "../core/inspection.ts";

@@ -1,6 +1,6 @@
+import { StateFiles } from "@coterie/disk-state/internal";
 import type { Host, StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
-import { StateFiles } from "@coterie/service-kit/disk";
 import type {
   FileTransfer,
   FullDiskSteps,

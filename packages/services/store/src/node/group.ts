@@ -1,7 +1,7 @@
+import { isUnavailable } from "@coterie/disk-state/internal";
 import type { Host, Wait } from "@coterie/host";
 import type { FollowedLog, FollowedMember, LogStatus, ReadOptions } from "@coterie/log-engine";
-import { LogClock } from "@coterie/service-kit";
-import { isUnavailable } from "@coterie/service-kit/disk";
+import { LogClock } from "@coterie/service-blocks/internal";
 import type { LogPosition } from "@coterie/state-machine";
 import { type Command, type Query, type Result, reserveVersion } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";

@@ -1,5 +1,5 @@
 import { BusyError, type Host, Patience, TimeoutError } from "@coterie/host";
-import { LeaderDuty } from "@coterie/service-kit";
+import { LeaderDuty } from "@coterie/service-blocks/internal";
 import type { Command, Result } from "../core/commands.ts";
 import type { Bytes } from "../core/key-range.ts";
 import { pieceOf } from "../core/pieces.ts";

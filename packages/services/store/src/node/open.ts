@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { type Host, type NodeId, sleep } from "@coterie/host";
-import * as kit from "@coterie/service-kit";
+import * as kit from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace.ts";
 import { Machine } from "../core/machine.ts";

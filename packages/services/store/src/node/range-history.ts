@@ -1,5 +1,5 @@
+import { ifAvailable } from "@coterie/disk-state/internal";
 import type { Cancel } from "@coterie/host";
-import { ifAvailable } from "@coterie/service-kit/disk";
 import type { KeyRange } from "../core/key-range.ts";
 import type { Keyspace } from "../core/keyspace.ts";
 import { type History, historyOf } from "../core/shard-summary.ts";

@@ -1,5 +1,5 @@
 import type { Host, Wait } from "@coterie/host";
-import { Marker } from "@coterie/service-kit";
+import { Marker } from "@coterie/service-blocks/internal";
 import { nextRepair } from "../core/owner-repair.ts";
 import { StoreOptionError } from "../errors.ts";
 import type { GroupParts } from "./group.ts";

@@ -1,5 +1,5 @@
 import type { Cancel, Host } from "@coterie/host";
-import { changeMembers, type MemberChange, uncountedVoter } from "@coterie/service-kit";
+import { changeMembers, type MemberChange, uncountedVoter } from "@coterie/service-blocks/internal";
 import { type Candidate, placeReplicas } from "../core/placement.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 import { type Changeable, nextToLeave } from "./voters.ts";

@@ -1,4 +1,4 @@
-import { Batcher } from "@coterie/service-kit";
+import { Batcher } from "@coterie/service-blocks/internal";
 import type { KeyRange } from "../core/key-range.ts";
 import { changesIn, type History } from "../core/shard-summary.ts";
 

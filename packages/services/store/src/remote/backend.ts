@@ -1,4 +1,4 @@
-import type { Call, ServedLog } from "@coterie/service-kit/gateway";
+import type { Call, ServedLog } from "@coterie/client-protocol/internal/gateway";
 import type { Command, Query, Result, Transaction } from "../core/commands.ts";
 import type { Position } from "../node/base.ts";
 import type { Cursor, Recent } from "./messages.ts";

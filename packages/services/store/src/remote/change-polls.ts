@@ -1,5 +1,5 @@
+import { type Call, logReply } from "@coterie/client-protocol/internal/gateway";
 import { errorText, StoppedError } from "@coterie/host";
-import { type Call, logReply } from "@coterie/service-kit/gateway";
 import { detached, sizeOf, type Version } from "../core/versions.ts";
 import { CompactedError } from "../errors.ts";
 import type { ChangeFeed } from "../node/change-feed.ts";

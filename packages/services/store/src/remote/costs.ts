@@ -1,5 +1,5 @@
 // Bounds the work and the size of the results that a client's request causes.
-import type { Caller } from "@coterie/service-kit/gateway";
+import type { Caller } from "@coterie/client-protocol/internal/gateway";
 import { isListing, type Operation, type Query, type Transaction } from "../core/commands.ts";
 import { isOneKey, type KeyRange, oneKey } from "../core/key-range.ts";
 import type { Keyspace } from "../core/keyspace.ts";

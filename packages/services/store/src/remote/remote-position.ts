@@ -1,5 +1,5 @@
+import type { CallOptions } from "@coterie/client-protocol/internal";
 import type { Cancel, Clock } from "@coterie/host";
-import type { CallOptions } from "@coterie/service-kit/remote";
 import type { KeyRange } from "../core/key-range.ts";
 import type { Version } from "../core/versions.ts";
 import { CompactedError } from "../errors.ts";

@@ -1,6 +1,6 @@
+import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
 import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
 import { type LogStatus, OutcomeUnknownError, type ReadOptions } from "@coterie/log-engine";
-import { type Link, RemoteLog } from "@coterie/service-kit/remote";
 import { encodePooled } from "@coterie/state-machine";
 import {
   type Command,

@@ -8,7 +8,7 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
 import { keyBytesMax } from "../bytes.ts";
 import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";

@@ -1,8 +1,8 @@
+import { remoteLimits } from "@coterie/client-protocol/internal";
+import type { Call, Caller } from "@coterie/client-protocol/internal/gateway";
 import type { Clock } from "@coterie/host";
 import { type ReadOptions, TimeoutError } from "@coterie/log-engine";
-import { Admission } from "@coterie/service-kit";
-import type { Call, Caller } from "@coterie/service-kit/gateway";
-import { remoteLimits } from "@coterie/service-kit/remote";
+import { Admission } from "@coterie/service-blocks/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
 import { type Command, isListing, type Result, type Transaction } from "../core/commands.ts";
 import { StoreOptionError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import {
   type Call,
   type Caller,
@@ -7,8 +7,8 @@ import {
   logReply,
   type Methods,
   whole,
-} from "@coterie/service-kit/gateway";
-import { AccessDeniedError } from "@coterie/service-kit/remote";
+} from "@coterie/client-protocol/internal/gateway";
+import type { Clock } from "@coterie/host";
 import type { Command, Done } from "../core/commands.ts";
 import { allKeys } from "../core/key-range.ts";
 import { onlyGroupOf } from "../node/only-group.ts";

@@ -1,5 +1,5 @@
 import { kindOfValue } from "@coterie/host";
-import { parseInput, type StandardSchema } from "@coterie/service-kit";
+import { parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import type { Entry } from "../entry.ts";
 import { StoreOptionError, StoreValueError } from "../errors.ts";
 

@@ -1,5 +1,5 @@
 import { BusyError, type Wait, warnOfUnknown } from "@coterie/host";
-import { isStandardSchema } from "@coterie/service-kit";
+import { isStandardSchema } from "@coterie/service-blocks/internal";
 import type { Keys } from "../bytes.ts";
 import type { Entry } from "../entry.ts";
 import { StoreOptionError } from "../errors.ts";

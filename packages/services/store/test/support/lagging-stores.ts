@@ -1,4 +1,4 @@
-import { LaggingLog } from "../../../../foundation/service-kit/test/lagging-log.ts";
+import { LaggingLog } from "../../../../foundation/service-blocks/test/lagging-log.ts";
 import { ManualClock } from "../../../queue/test/manual-clock.ts";
 import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";

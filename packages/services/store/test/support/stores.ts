@@ -1,6 +1,6 @@
+import { Gateway } from "@coterie/client-protocol/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import { createRaft } from "@coterie/raft";
-import { Gateway } from "@coterie/service-kit/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createStore } from "../../src/index.ts";

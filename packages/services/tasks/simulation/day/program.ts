@@ -1,7 +1,7 @@
 import type { Host, NodeId } from "@coterie/host";
 import { createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { createTasks, type ScheduleOptions, type Task, type Tasks } from "../../src/index.ts";
 import type { Attempt, History, Job, Life } from "./history.ts";
 

@@ -1,5 +1,5 @@
+import type { Link } from "@coterie/client-protocol/internal";
 import { type Deadline, endsWithin, sleepUntil, withoutContext } from "@coterie/host";
-import type { Link } from "@coterie/service-kit/remote";
 import type { Content, Reply, ReplyRoute, ReplyTo } from "../replies.ts";
 import { clientRepliesQueue } from "../reply-queues.ts";
 import type { RepliesPage } from "./reply-index.ts";

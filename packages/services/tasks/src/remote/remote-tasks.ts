@@ -1,6 +1,6 @@
+import type { Link } from "@coterie/client-protocol/internal";
 import { chooseOptions, type Host, OptionError, sleepUntil, withoutContext } from "@coterie/host";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
-import type { Link } from "@coterie/service-kit/remote";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";

@@ -1,6 +1,6 @@
 import { type Cancel, type Clock, withoutContext } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { Batcher } from "@coterie/service-kit";
+import { Batcher } from "@coterie/service-blocks/internal";
 import { messagesAfter, stale } from "../queue-tail.ts";
 import type { Reply } from "../replies.ts";
 import { clientRepliesQueue } from "../reply-queues.ts";

@@ -1,5 +1,3 @@
-import { BusyError, OptionError } from "@coterie/host";
-import type { Queues } from "@coterie/queue";
 import {
   type Caller,
   type Check,
@@ -12,7 +10,9 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/service-kit/gateway";
+} from "@coterie/client-protocol/internal/gateway";
+import { BusyError, OptionError } from "@coterie/host";
+import type { Queues } from "@coterie/queue";
 import { chooseScheduleOptions } from "../options.ts";
 import type { Content, ReplyTo } from "../replies.ts";
 import { putReply } from "../reply-queues.ts";

@@ -1,6 +1,6 @@
 import { type Cancel, type Clock, StoppedError, sleepUntil, TimeoutError } from "@coterie/host";
 import { reasonOf } from "@coterie/queue";
-import { Batcher } from "@coterie/service-kit";
+import { Batcher } from "@coterie/service-blocks/internal";
 import { isPassing } from "../passing.ts";
 import { type Declaration, titleOf } from "./declaration.ts";
 import { changesMax, declaredMax, type ScheduleStore } from "./schedule-store.ts";

@@ -1,6 +1,6 @@
 import { BusyError, type Clock, type Host, type Random, StoppedError, TimeoutError } from "@coterie/host";
 import { type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { drawKey } from "@coterie/service-kit";
+import { drawKey } from "@coterie/service-blocks/internal";
 import { CronTimes } from "../schedule.ts";
 import type { TaskMessage } from "../stored-tasks.ts";
 import { endSend, startSend, withTrace } from "../task-spans.ts";

@@ -1,6 +1,6 @@
 import type { Membership } from "@coterie/gossip";
 import { endsWithin, type Host, type NodeId, sleepUntil, TimeoutError } from "@coterie/host";
-import { nodeCall } from "@coterie/service-kit/node";
+import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import {
   type Charter,

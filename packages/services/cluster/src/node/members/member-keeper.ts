@@ -1,8 +1,8 @@
 import type { Membership } from "@coterie/gossip";
 import { type Cancel, type Channel, errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import { hasLostVote, Reconciler } from "@coterie/service-kit";
-import type { Group, OpenGroups } from "@coterie/service-kit/node";
+import type { Group, OpenGroups } from "@coterie/server-shell/internal";
+import { hasLostVote, Reconciler } from "@coterie/service-blocks/internal";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision } from "../../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../../core/next-change.ts";

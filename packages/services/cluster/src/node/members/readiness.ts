@@ -1,6 +1,6 @@
 import type { Membership } from "@coterie/gossip";
 import type { Chosen, Deadline, Host, NodeId } from "@coterie/host";
-import { collectReports, type OpenGroups } from "@coterie/service-kit/node";
+import { collectReports, type OpenGroups } from "@coterie/server-shell/internal";
 import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../../core/next-change.ts";
 import type { VotingOptions } from "../../options.ts";

@@ -1,5 +1,5 @@
 import { allowingForLinks, type Deadline, type NodeId, TimeoutError } from "@coterie/host";
-import type { Group } from "@coterie/service-kit/node";
+import type { Group } from "@coterie/server-shell/internal";
 import type { Cluster } from "../../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../../core/record.ts";
 import { ClusterMemberError } from "../../errors.ts";

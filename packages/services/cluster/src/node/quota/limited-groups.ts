@@ -1,6 +1,6 @@
 import type { NodeId, Wait } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import type { OpenGroups } from "@coterie/service-kit/node";
+import type { OpenGroups } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import { setLimit } from "@coterie/store/face";
 import type { GroupUse } from "../../core/quota.ts";

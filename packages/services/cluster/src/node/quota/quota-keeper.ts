@@ -1,7 +1,7 @@
 import { type Cancel, errorText, type NodeId, type Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
-import type { OpenGroups } from "@coterie/service-kit/node";
+import type { OpenGroups } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import { heldGroupsOf, nextChangeOf } from "@coterie/store/face";
 import type { QuotaStatus } from "../../cluster.ts";

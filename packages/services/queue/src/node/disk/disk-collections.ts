@@ -1,4 +1,4 @@
-import { type Bytes, KeyIndex, type SqliteFile } from "@coterie/service-kit/disk";
+import { type Bytes, KeyIndex, type SqliteFile } from "@coterie/disk-state/internal";
 import {
   byNumber,
   byPosting,

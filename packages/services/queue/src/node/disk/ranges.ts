@@ -1,4 +1,4 @@
-import { type Bytes, KeyIndex, type KeyIndexRoot, type SqliteFile } from "@coterie/service-kit/disk";
+import { type Bytes, KeyIndex, type KeyIndexRoot, type SqliteFile } from "@coterie/disk-state/internal";
 
 /** The entries of one collection in the index: all keys with this prefix. */
 export interface Range {

@@ -1,4 +1,3 @@
-import { NewerDataError, OptionError } from "@coterie/host";
 import {
   type FileErrors,
   keyIndexSchema,
@@ -6,7 +5,8 @@ import {
   Parts,
   partsSchema,
   SqliteFile,
-} from "@coterie/service-kit/disk";
+} from "@coterie/disk-state/internal";
+import { NewerDataError, OptionError } from "@coterie/host";
 import { type ReplicaChanges, type ReplicaRecords, values } from "@coterie/state-machine";
 import { hasKeyLimits } from "../../core/key-limits.ts";
 import type { PutIds } from "../../core/put-ids.ts";

@@ -1,6 +1,6 @@
 import { chooseOptions, isDate, OptionError, TimeoutError, type Wait, warnOfUnknown } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { abortableStream, type StreamEvent } from "@coterie/service-kit";
+import { abortableStream, type StreamEvent } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../../core/body.ts";
 import type { Query } from "../../core/commands.ts";

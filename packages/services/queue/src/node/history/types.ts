@@ -1,6 +1,6 @@
 import type { ErrorInfo, Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import type { StreamEvent } from "@coterie/service-kit";
+import type { StreamEvent } from "@coterie/service-blocks/internal";
 import type { AttemptOutcome, LifeState } from "../../core/history/life.ts";
 
 /** One delivery of a message. A time is undefined if the group did not keep the message's history then. */

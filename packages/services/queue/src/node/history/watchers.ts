@@ -1,6 +1,6 @@
+import { ifAvailable } from "@coterie/disk-state/internal";
 import type { Clock, Wait } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
-import { ifAvailable } from "@coterie/service-kit/disk";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { hasNews } from "../../core/history/lookup.ts";
 import type { QueuesMachine } from "../../core/machine.ts";
 

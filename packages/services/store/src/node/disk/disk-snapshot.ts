@@ -1,4 +1,4 @@
-import type { SqliteFile } from "@coterie/service-kit/disk";
+import type { SqliteFile } from "@coterie/disk-state/internal";
 import { type KeyValue, linked, type Piece, type Version } from "../../core/versions.ts";
 import { hashOf, VersionRows, type VersionsRoot } from "./version-rows.ts";
 

@@ -1,5 +1,5 @@
-import type { SqliteFile } from "@coterie/service-kit/disk";
-import { type IndexPage, KeyIndex, RowCache } from "@coterie/service-kit/disk";
+import type { SqliteFile } from "@coterie/disk-state/internal";
+import { type IndexPage, KeyIndex, RowCache } from "@coterie/disk-state/internal";
 import { firstWhere } from "@coterie/state-machine";
 import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
 import { withExactLease } from "../../core/lease-id.ts";

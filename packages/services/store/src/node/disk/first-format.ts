@@ -1,4 +1,4 @@
-import type { Row, SqliteFile } from "@coterie/service-kit/disk";
+import type { Row, SqliteFile } from "@coterie/disk-state/internal";
 import type { ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/codec.ts";
 import type { Counts } from "../../core/keyspace.ts";

@@ -1,4 +1,4 @@
-import type { SqliteFile } from "@coterie/service-kit/disk";
+import type { SqliteFile } from "@coterie/disk-state/internal";
 
 const rowsMax = 32;
 /** For a larger record, the cost of its own statement does not matter. */

@@ -1,6 +1,6 @@
+import type { FileErrors, OpenState } from "@coterie/disk-state/internal";
+import { keyIndexSchema, Parts, partsSchema, SqliteFile } from "@coterie/disk-state/internal";
 import { NewerDataError } from "@coterie/host";
-import type { FileErrors, OpenState } from "@coterie/service-kit/disk";
-import { keyIndexSchema, Parts, partsSchema, SqliteFile } from "@coterie/service-kit/disk";
 import type { ByteCodec, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/codec.ts";
 import type { Bytes } from "../../core/key-range.ts";

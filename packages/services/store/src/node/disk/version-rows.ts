@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { bufferOf, type KeyIndexRoot, type Row, type SqliteFile } from "@coterie/service-kit/disk";
+import { bufferOf, type KeyIndexRoot, type Row, type SqliteFile } from "@coterie/disk-state/internal";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
 import { type KeyValue, sizeOf } from "../../core/versions.ts";
 import { RowBuffer } from "./row-buffer.ts";

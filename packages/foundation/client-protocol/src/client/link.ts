@@ -1,0 +1,461 @@
+import {
+  type Cancel,
+  type Clock,
+  errorText,
+  OptionError,
+  Patience,
+  type Random,
+  StoppedError,
+  type WaitFailures,
+  Waiting,
+  withoutContext,
+} from "@coterie/host";
+import { CommandTooLargeError } from "@coterie/log-engine";
+import { encodePooled } from "@coterie/state-machine";
+import type { Carrier } from "../carrier.ts";
+import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
+import {
+  decode,
+  encode,
+  type Hello,
+  kinds,
+  type Message,
+  protocolVersion,
+  remoteLimits,
+  type Welcome,
+} from "../frames.ts";
+import { shortBytes } from "../wire.ts";
+import { Line, type LineOwner } from "./line.ts";
+import { Move } from "./move.ts";
+import { type CallOptions, kindOf, type OpenCall, OpenCalls } from "./open-calls.ts";
+import { errorIn, refusal } from "./refusals.ts";
+import { Search } from "./search.ts";
+
+export type { CallOptions };
+
+export interface LinkOptions {
+  /** Its wake-ups must not keep the process running. */
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The second part of the client's id: at most 32 small letters and digits, which no other client uses. Default: random. */
+  readonly name?: string | undefined;
+  /** Connects to a gateway, and to the next one on each call. An `AccessDeniedError` or an `OptionError` stops the link. */
+  readonly dial: (signal: AbortSignal) => Promise<Carrier>;
+  /** Called when the link begins or ceases to need the process. */
+  readonly keepAlive?: (isNeeded: boolean) => void;
+  /** Gets the reports about a lost connection, until `Link.report` is replaced. */
+  readonly warn?: (text: string) => void;
+  /** The time within which the link leaves a silent gateway while a call or a poll waits. Default: 3,000. */
+  readonly silenceMs?: number;
+  /** Whether `dial` leads to one node on this machine. The link then makes one attempt at a time, and does not pace its data. */
+  readonly isLocal?: boolean;
+}
+
+const defaultTimeoutMs = 10_000;
+const answerBytesMax = 2 ** 30;
+/** The first guess of how long one megabyte takes on a slow link. */
+const megabyteMs = 4_000;
+/** A link without a connection warns after this time, and then repeats the warning. */
+const outageMs = { first: 5_000, again: 60_000 };
+/** Ends the wait of a call whose deadline has moved. */
+const extended: Error = new Error("The call has more time.");
+
+/**
+ * A client's one connection to a cluster. If the connection ends or falls silent, the link connects again, and sends all open
+ * calls again in order. So every method must be safe to repeat. `RemoteLog` makes commands safe with a session.
+ */
+export class Link implements Disposable {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly #options: LinkOptions;
+  readonly #hello: Hello;
+  readonly #calls: OpenCalls = new OpenCalls((call, ms) => this.#refuse(call, refusal("window", ms)));
+  readonly #lineOwner: LineOwner;
+  readonly #search: Search;
+  readonly #move: Move;
+  readonly #waiting: Waiting<unknown>;
+  readonly #stop: AbortController = new AbortController();
+  /** Aborted when the link is closed, or when a gateway has refused it for good. */
+  readonly stopped: AbortSignal = this.#stop.signal;
+  /** Whether the link has stopped because it was disposed of. */
+  isClosed = false;
+  /** Gets a warning while the link cannot connect again, and a message once it has. */
+  report: (level: "warn" | "info", text: string) => void = (level, text) => {
+    if (level === "warn") this.#options.warn?.(text);
+  };
+  readonly #counts = { calls: 0, resent: 0, connections: 0, failures: 0 };
+  /** Set from the first attempt to connect again until an attempt succeeds. */
+  #outage: { readonly since: number; warnedAt?: number } | undefined;
+  #line: Line | undefined;
+  #welcome: Welcome | undefined;
+  #tripMs: number | undefined;
+  #problem = "";
+  #holds = 0;
+
+  constructor(options: LinkOptions) {
+    this.clock = options.clock;
+    this.random = options.random;
+    this.#options = options;
+    this.#waiting = new Waiting(options.clock);
+    const name = options.name ?? [0, 0, 0].map(() => options.random.uint32().toString(36)).join("");
+    const { clock, random, isLocal = false, silenceMs = 3_000 } = options;
+    const onChange = (): void => this.#sendCalls();
+    this.#hello = { version: protocolVersion, name, isPaced: true, isLocal };
+    this.#lineOwner = {
+      clock,
+      // A local client has no other node to find, so it waits for the whole time.
+      silenceMs: isLocal ? 1.5 * silenceMs : silenceMs,
+      bytesMax: answerBytesMax,
+      uploadPatience: new Patience(megabyteMs),
+      isWaiting: () => (isLocal ? this.#calls.awaitsAnswer : this.#waiting.size > 0),
+      sentBytes: () => this.#calls.sentBytes,
+      sending: (call, now) => this.#onSending(call, now),
+      refuse: (call, ms) => {
+        call.sendings--;
+        this.#refuse(call, refusal("upload", ms));
+      },
+      onMessage: (message) => this.#onMessage(message),
+      onChange,
+      onEnded: (error) => (isFinal(error) ? this.stop(error) : this.#drop(errorText(error))),
+    };
+    this.#search = new Search({
+      clock,
+      random,
+      hasChoice: !isLocal,
+      isWanted: () => this.#waiting.size > 0,
+      isHeld: () => this.#holds > 0,
+      open: (signal) => this.#open(signal, { lost: this.node }),
+      onFound: (line) => this.#use(line),
+      onFailed: (error) => (isFinal(error) ? this.stop(error) : this.#onFailedAttempt(error)),
+    });
+    this.#move = new Move({ clock, open: (signal) => this.#open(signal, { isVisit: true }), onChange });
+  }
+
+  get #isConnected(): boolean {
+    return this.#line?.isSilent === false;
+  }
+
+  /** The client's name in sessions. It is known once a call has succeeded. */
+  get id(): string {
+    return this.#welcome?.id ?? "";
+  }
+
+  /** The node of the current or the last connection. */
+  get node(): string | undefined {
+    return this.#welcome?.node;
+  }
+
+  /** Why the last connection has ended, or could not be made. */
+  get problem(): string {
+    return this.#problem;
+  }
+
+  /** The public marks of the cluster's founders, as the last gateway has told them. */
+  get marks(): readonly string[] {
+    return this.#welcome?.cluster ?? [];
+  }
+
+  metrics(): Readonly<Record<string, number>> {
+    const { calls, resent, connections, failures } = this.#counts;
+    const now = { connected: Number(this.#isConnected), calls_open: this.#waiting.size };
+    const outage = {
+      disconnected_seconds: this.#outageSeconds,
+      connection_failures_total: failures,
+    };
+    return {
+      ...now,
+      ...outage,
+      calls_total: calls,
+      calls_resent_total: resent,
+      connections_total: connections,
+    };
+  }
+
+  /** Keeps the process running until the returned function is called. A call that waits does this by itself. */
+  hold(): Cancel {
+    let isHeld = !this.stopped.aborted;
+    if (isHeld && this.#holds++ === 0) this.#options.keepAlive?.(true);
+    return () => {
+      if (isHeld && --this.#holds === 0) this.#options.keepAlive?.(false);
+      isHeld = false;
+    };
+  }
+
+  /**
+   * Calls a method of the gateway, such as `store.read`. The time limit is 10 s by default. Throws the method's errors,
+   * `TimeoutError`, `BusyError`, `StoppedError`, `AccessDeniedError`, `CommandTooLargeError`, `NotKeptError`, or the signal's reason.
+   */
+  async call<Result>(method: string, argument: unknown, options: CallOptions = {}): Promise<Result> {
+    const { timeoutMs = options.isPoll ? Number.POSITIVE_INFINITY : defaultTimeoutMs } = options;
+    if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
+      throw new OptionError(`timeoutMs must be a number of milliseconds, not ${String(timeoutMs)}.`);
+    options.signal?.throwIfAborted();
+    if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, false);
+    const value = (options.isPoll ? encode : encodePooled)([method, argument]);
+    if (value.length > remoteLimits.callBytesMax)
+      throw new CommandTooLargeError(value.length, remoteLimits.callBytesMax);
+    const now = this.clock.now();
+    const call = this.#calls.add(value, now, timeoutMs, options);
+    const release = options.isBackground ? undefined : this.hold();
+    let answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
+    this.#counts.calls++;
+    this.#calls.enqueue(call, now);
+    this.#sendCalls(now);
+    try {
+      for (;;)
+        try {
+          return (await answer) as Result;
+        } catch (error) {
+          if (error !== extended) throw error;
+          if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, mayCommit(call));
+          answer = this.#waiting.wait(call.number, options, call.deadline - this.clock.now(), this.#failures);
+        }
+    } finally {
+      release?.();
+    }
+  }
+
+  readonly #failures: WaitFailures = {
+    timedOut: (number) => {
+      const { deadline, timeoutMs } = this.#calls.get(number)!;
+      return deadline > this.clock.now() ? extended : this.timedOut(timeoutMs, this.#giveUp(number));
+    },
+    aborted: (number) => void this.#giveUp(number),
+  };
+
+  /** The log's `TimeoutError`, with what this link knows about the cause. */
+  timedOut(timeoutMs: number, mayCommit: boolean): Error {
+    const why = this.#isConnected
+      ? `Node ${this.node} is connected: is a majority of the voters up?`
+      : `No node is connected: ${this.#problem || "the client is still connecting"}.`;
+    const outcome = mayCommit ? "It may still take effect." : "It has no effect: retry it.";
+    const message = `A call was not answered within ${Math.round(timeoutMs)} ms. ${why} ${outcome}`;
+    const fields = { name: "TimeoutError", code: "LOG_TIMEOUT", message, mayCommit, leader: null };
+    return receivedError({ classes: [fields.name], fields });
+  }
+
+  /** Returns whether the call may take effect. */
+  #giveUp(number: number): boolean {
+    const call = this.#calls.get(number)!;
+    if (call.isSent && !this.#withdraw(call)) this.#line?.wire.tell({ kind: kinds.cancel, number });
+    this.#calls.delete(call);
+    // After the timer has dealt with the other calls that are due.
+    queueMicrotask(() => this.#sendCalls());
+    return mayCommit(call);
+  }
+
+  /** Takes a call back if it has not left completely. Returns true if so. */
+  #withdraw(call: OpenCall): boolean {
+    const isWithdrawn = this.#line?.wire.withdraw(call.number) === true;
+    if (isWithdrawn) call.sendings--;
+    return isWithdrawn;
+  }
+
+  #refuse(call: OpenCall, error: Error): void {
+    this.#calls.delete(call);
+    this.#waiting.refuse(call.number, error);
+  }
+
+  #sendCalls(now: number = this.clock.now()): void {
+    const line = this.#line;
+    if (this.stopped.aborted) return;
+    if (line === undefined || line.isSilent) return this.#connect(now);
+    if (this.#outage) this.#onConnected();
+    const { target } = this.#move;
+    if (target && !this.#calls.awaitsAnswer) {
+      if (!target.isClosed && this.#mayLeave(line)) {
+        line.wire.tell({ kind: kinds.move, number: 0 });
+        target.wire.probe(now);
+        return this.#use(this.#move.take());
+      }
+      this.#move.stop();
+    }
+    const isMoving = this.#move.target !== undefined;
+    for (
+      let call = this.#calls.nextToSend(now, isMoving);
+      call;
+      call = this.#calls.nextToSend(now, isMoving)
+    ) {
+      if (call.sendings > 1) this.#counts.resent++;
+      if (call.options.isPinned) line.isPinned = true;
+      call.kind = line.welcome.knowsUrgency ? kindOf(call.options) : kinds.call;
+      line.wire.send(call, now);
+    }
+    line.watch(now);
+  }
+
+  /** Returns the time limit for the gateway. */
+  #onSending(call: OpenCall, now: number): number {
+    const { isPoll, isUrgent, isPatient = isUrgent } = call.options;
+    if (isPatient && call.value.length > shortBytes && call.sendings === 1)
+      call.deadline = now + call.timeoutMs;
+    call.sentAt = now;
+    return Math.min(Math.max(0, call.deadline - now), isPoll ? Infinity : remoteLimits.callMsMax);
+  }
+
+  /**
+   * Looks for a node for as long as calls wait. An idle client connects at its next call, so a restart causes no rush. A silent
+   * connection stays open in the meantime, and continues if it answers first.
+   */
+  #connect(now: number): void {
+    if (this.#waiting.size === 0) return;
+    if (this.#line && !this.#outage) {
+      this.#problem = `node ${this.node} did not answer`;
+      this.#search.endBackoff();
+    }
+    if (this.#welcome) this.#outage ??= { since: now };
+    this.#move.stop();
+    this.#search.start(this.#line?.tripMs ?? this.#tripMs);
+  }
+
+  get #outageSeconds(): number {
+    return this.#outage ? Math.round((this.clock.now() - this.#outage.since) / 1_000) : 0;
+  }
+
+  #onFailedAttempt(error: unknown): void {
+    this.#problem = errorText(error).replace(/\.$/, "");
+    this.#counts.failures++;
+    const outage = this.#outage;
+    if (outage === undefined) return;
+    const { since, warnedAt } = outage;
+    const now = this.clock.now();
+    if (now < (warnedAt === undefined ? since + outageMs.first : warnedAt + outageMs.again)) return;
+    outage.warnedAt = now;
+    this.report(
+      "warn",
+      `The client has had no connection to the cluster for ${this.#outageSeconds} s: ${this.#problem}. Its workers, watches and calls wait while it keeps trying. Check the nodes and the network.`,
+    );
+  }
+
+  async #open(signal: AbortSignal, reason: Pick<Hello, "lost" | "isVisit">): Promise<Line> {
+    const line = new Line(this.#lineOwner, await this.#options.dial(signal));
+    if (signal.aborted) line.close();
+    signal.throwIfAborted();
+    signal.addEventListener("abort", () => line.close());
+    await line.greet({ ...this.#hello, ...reason });
+    return line;
+  }
+
+  #isSameCluster({ cluster }: Welcome): boolean {
+    return this.marks.length === 0 || this.marks.some((mark) => cluster.includes(mark));
+  }
+
+  #use(line: Line): void {
+    const { welcome } = line;
+    if (line.isClosed) return this.#sendCalls();
+    this.#leave();
+    this.#line = line;
+    // Sessions, leases and positions mean something else in another cluster.
+    if (!this.#isSameCluster(welcome))
+      return this.stop(
+        new ClusterChangedError(
+          `The client was connected to node ${this.node}, and has now reached node ${welcome.node} of another cluster. If the cluster was restored or recovered, restart the client. Otherwise, make all nodes behind the address one cluster.`,
+        ),
+      );
+    this.#welcome = welcome;
+    this.#counts.connections++;
+    line.use();
+    this.#sendCalls();
+  }
+
+  #onConnected(): void {
+    if (this.#outage?.warnedAt !== undefined)
+      this.report(
+        "info",
+        `The client is connected again after ${this.#outageSeconds} s, to node ${this.node}.`,
+      );
+    this.#outage = undefined;
+    this.#search.stop();
+  }
+
+  /** Whether the client would lose nothing with this connection, once its calls have their answers. */
+  #mayLeave({ isPinned, wire }: Line): boolean {
+    if (isPinned || wire.isReceiving || wire.queuedBytes > 0) return false;
+    return !this.#calls.all().some(({ isSent, options }) => isSent && options.isPoll && options.isChange);
+  }
+
+  #onMessage(message: Required<Message>): void {
+    const { kind, number, value } = message;
+    const call = this.#calls.get(number);
+    if (call?.isSent && kind !== kinds.cancel) this.#onAnswer(call, message);
+    else if (kind === kinds.move && this.#mayLeave(this.#line!)) {
+      const clients = decode(value) as number;
+      void this.#move.start(
+        ({ welcome }) =>
+          welcome.node !== this.node &&
+          this.#isSameCluster(welcome) &&
+          (welcome.clients ?? Infinity) < clients,
+      );
+    }
+  }
+
+  #onAnswer(call: OpenCall, message: Required<Message>): void {
+    const { number, options, sendings, deadline } = call;
+    this.#search.endBackoff();
+    const error = errorIn(message, options.errors);
+    const value = error ? undefined : decode(message.value);
+    const now = this.clock.now();
+    const wasCutShort = !options.isPoll && now - call.sentAt > 0.9 * remoteLimits.callMsMax && now < deadline;
+    const mayRepeat = !options.isOnce || (error as { readonly mayCommit?: boolean })?.mayCommit === false;
+    if (error?.name === "TimeoutError" && wasCutShort && mayRepeat) return this.#calls.enqueue(call, now);
+    this.#calls.delete(call);
+    if (error === undefined) return this.#waiting.answer(number, value);
+    // This attempt may have had no effect, but an earlier one may have had.
+    this.#waiting.refuse(number, options.isChange && sendings > 1 ? withMayCommit(error, true) : error);
+  }
+
+  #drop(problem: string): void {
+    this.#problem = problem.replace(/\.$/, "");
+    this.#leave();
+    this.#sendCalls();
+  }
+
+  /** Closes the connection, and prepares its calls for the next one. */
+  #leave(): void {
+    const line = this.#line;
+    if (line === undefined) return;
+    for (const call of this.#calls.all()) {
+      if (!call.isSent || this.#withdraw(call) || !call.options.isOnce) continue;
+      const message = `The connection has ended before the answer: ${this.#problem}. The call may have taken effect.`;
+      this.#calls.delete(call);
+      this.#waiting.refuse(call.number, new StoppedError(message, { mayCommit: true }));
+    }
+    this.#line = undefined;
+    this.#tripMs = line.tripMs;
+    this.#calls.enqueueAll(this.clock.now());
+    this.#move.stop();
+    line.close();
+  }
+
+  /** Ends the link for good. Open and later calls fail with this error. */
+  stop(error: Error): void {
+    if (this.stopped.aborted) return;
+    for (const call of this.#calls.all()) {
+      this.#withdraw(call);
+      this.#calls.delete(call);
+      this.#waiting.refuse(call.number, withMayCommit(error, mayCommit(call)));
+    }
+    this.#waiting.refuseAll(() => error);
+    this.#search.stop();
+    withoutContext(() => this.#stop.abort(error));
+    this.#leave();
+    if (this.#holds > 0) this.#options.keepAlive?.(false);
+    this.#holds = -1;
+  }
+
+  [Symbol.dispose](): void {
+    this.isClosed ||= !this.stopped.aborted;
+    this.stop(new StoppedError("The client was closed."));
+  }
+}
+
+const mayCommit = ({ options, sendings }: OpenCall): boolean => options.isChange === true && sendings > 0;
+
+/** Whether other nodes would refuse the client too. */
+const isFinal = (error: unknown): error is Error =>
+  error instanceof AccessDeniedError || error instanceof OptionError;
+
+/** Returns a copy of an error, because several calls may fail with it. */
+function withMayCommit(error: Error, mayCommit: boolean): Error {
+  return Object.assign(Reflect.construct(Error, [error.message], error.constructor), error, { mayCommit });
+}

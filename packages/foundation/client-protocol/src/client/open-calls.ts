@@ -1,0 +1,174 @@
+import type { Wait } from "@coterie/host";
+import { BusyError } from "@coterie/log-engine";
+import { DeadlineQueue, type Place, type QueueOwner } from "../deadline-queue.ts";
+import type { ErrorClasses } from "../errors.ts";
+import { type Kind, kinds, remoteLimits } from "../frames.ts";
+import { Queue } from "../queue.ts";
+import type { Parcel } from "../wire.ts";
+
+export interface CallOptions extends Wait {
+  /** Whether the call changes something. Its errors then have `mayCommit` if a gateway may have run it. */
+  readonly isChange?: boolean;
+  /** Lets the call fail if its connection ends, because sending it again could apply it twice. */
+  readonly isOnce?: boolean;
+  /** The call and its answer overtake other data. Implies `isPatient`. For renewals and acknowledgements. */
+  readonly isUrgent?: boolean;
+  /** The time limit starts again with each piece of a large call that leaves. For limits that the program has not chosen. */
+  readonly isPatient?: boolean;
+  /** Whether later calls need the same connection. The client then stays on its node, even if that is crowded. */
+  readonly isPinned?: boolean;
+  /** Whether the gateway answers only when it has news. A poll has no default time limit. */
+  readonly isPoll?: boolean;
+  /** Lets the process exit while the call waits. */
+  readonly isBackground?: boolean;
+  /** The classes of the errors that the method throws, in addition to those of a log. */
+  readonly errors?: ErrorClasses;
+}
+
+export function kindOf({ isUrgent, isChange, isPoll }: CallOptions): Kind {
+  if (isUrgent) return kinds.urgentCall;
+  return isChange || isPoll ? kinds.call : kinds.readingCall;
+}
+
+export interface OpenCall extends Parcel {
+  kind: Kind;
+  readonly timeoutMs: number;
+  deadline: number;
+  refuseAt: number;
+  readonly options: CallOptions;
+  /** Set while the call waits for room in the window. */
+  place: Place<OpenCall> | undefined;
+  /** Whether the current connection has the call. */
+  isSent: boolean;
+  /** How often the call was sent. */
+  sendings: number;
+  sentAt: number;
+}
+
+/** The calls that a client may keep open, and their size. */
+const countMax = 1_000_000;
+const bytesMax = 512 * 1024 * 1024;
+const numberMax = 0xffff_fffe;
+/** A call takes at least this share of the window. */
+const slotBytes: number = remoteLimits.windowBytes / remoteLimits.window;
+
+/** The calls that wait for an answer, and the window of those that are sent. Polls and urgent calls are outside the window. */
+export class OpenCalls {
+  /** In the order in which they were made. */
+  readonly #all: Map<number, OpenCall> = new Map();
+  #first: Queue<OpenCall> = new Queue();
+  readonly #others: DeadlineQueue<OpenCall>;
+  #number = 0;
+  #bytes = 0;
+  /** The calls that are sent, without the polls. */
+  #sent = 0;
+  sentBytes = 0;
+
+  /** `refuse` gets the calls that would wait beyond their deadlines, and must delete them. */
+  constructor(refuse: QueueOwner<OpenCall>["refuse"]) {
+    this.#others = new DeadlineQueue({
+      underWay: () => Math.max(this.#sent * slotBytes, this.sentBytes),
+      refuse(call, neededMs) {
+        call.place = undefined;
+        refuse(call, neededMs);
+      },
+    });
+  }
+
+  /** Whether the gateway should answer a call soon. */
+  get awaitsAnswer(): boolean {
+    return this.#sent > 0;
+  }
+
+  get(number: number): OpenCall | undefined {
+    return this.#all.get(number);
+  }
+
+  all(): OpenCall[] {
+    return [...this.#all.values()];
+  }
+
+  /** Call `enqueue` next. Throws `BusyError`. */
+  add(value: Uint8Array, now: number, timeoutMs: number, options: CallOptions): OpenCall {
+    if (!options.isUrgent && (this.#all.size >= countMax || this.#bytes + value.length > bytesMax))
+      throw new BusyError(`${this.#all.size} calls of this client wait for the cluster.`);
+    do this.#number = (this.#number % numberMax) + 1;
+    while (this.#all.has(this.#number));
+    const lane = options.isUrgent ? "urgent" : options.isPoll ? "side" : "main";
+    const deadline = now + timeoutMs;
+    const refuseAt = lane === "main" && !options.isPatient ? deadline : Number.POSITIVE_INFINITY;
+    const call: OpenCall = {
+      kind: kinds.call,
+      number: this.#number,
+      value,
+      lane,
+      timeoutMs,
+      deadline,
+      refuseAt,
+      options,
+      place: undefined,
+      isSent: false,
+      sendings: 0,
+      sentAt: 0,
+    };
+    this.#all.set(call.number, call);
+    this.#bytes += value.length;
+    return call;
+  }
+
+  /** Marks the next call that may be sent as sent, and returns it. */
+  nextToSend(now: number, isWindowShut: boolean): OpenCall | undefined {
+    const hasRoom =
+      !isWindowShut && this.#sent < remoteLimits.window && this.sentBytes < remoteLimits.windowBytes;
+    for (;;) {
+      const call = this.#first.take() ?? (hasRoom ? this.#takeOther(now) : undefined);
+      if (call === undefined) return undefined;
+      if (this.#all.get(call.number) !== call) continue;
+      call.sendings++;
+      this.#mark(call, true);
+      return call;
+    }
+  }
+
+  #takeOther(now: number): OpenCall | undefined {
+    const call = this.#others.first?.item;
+    if (call === undefined) return undefined;
+    call.place = undefined;
+    this.#others.drain(now);
+    return call;
+  }
+
+  /** Lets a call wait to be sent, for the first time or again. */
+  enqueue(call: OpenCall, now: number): void {
+    this.#mark(call, false);
+    // A refusal promises that the call had no effect.
+    if (call.sendings > 0 && call.options.isChange) call.refuseAt = Number.POSITIVE_INFINITY;
+    if (call.lane !== "main") this.#first.add(call);
+    else call.place = this.#others.add(call, Math.max(slotBytes, call.value.length), call.refuseAt, now);
+  }
+
+  enqueueAll(now: number): void {
+    this.#first = new Queue();
+    for (const call of this.#all.values()) this.#dequeue(call);
+    for (const call of this.#all.values()) this.enqueue(call, now);
+  }
+
+  #dequeue(call: OpenCall): void {
+    if (call.place) this.#others.remove(call.place);
+    call.place = undefined;
+  }
+
+  delete(call: OpenCall): void {
+    this.#mark(call, false);
+    this.#dequeue(call);
+    this.#all.delete(call.number);
+    this.#bytes -= call.value.length;
+  }
+
+  #mark(call: OpenCall, isSent: boolean): void {
+    const change = call.options.isPoll ? 0 : Number(isSent) - Number(call.isSent);
+    call.isSent = isSent;
+    this.#sent += change;
+    this.sentBytes += change * call.value.length;
+  }
+}

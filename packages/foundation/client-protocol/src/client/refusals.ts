@@ -1,0 +1,27 @@
+import { BusyError } from "@coterie/log-engine";
+import { type ErrorClasses, receivedError, type SentError } from "../errors.ts";
+import { decode, kinds, type Message } from "../frames.ts";
+
+const causes = {
+  window: "The client makes calls faster than the cluster answers them",
+  upload: "The client sends more than its connection can carry",
+  download: "The client reads more than its connection can carry",
+  gateway: "The client makes calls faster than its node runs them",
+} as const;
+
+/** The error for a call that cannot meet its deadline. */
+export function refusal(cause: keyof typeof causes, neededMs: number): Error {
+  return new BusyError(
+    `${causes[cause]}: this call would need about ${neededMs} ms, which is too long for its time limit.`,
+  );
+}
+
+/** Returns undefined if the answer is a result. */
+export function errorIn(
+  { kind, timeoutMs, value }: Required<Message>,
+  classes: ErrorClasses | undefined,
+): Error | undefined {
+  if (kind === kinds.busyGateway) return refusal("gateway", timeoutMs);
+  if (kind === kinds.busyConnection) return refusal("download", timeoutMs);
+  return kind === kinds.error ? receivedError(decode(value) as SentError, classes) : undefined;
+}

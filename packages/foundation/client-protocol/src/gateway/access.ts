@@ -1,0 +1,55 @@
+import { setMaxListeners } from "node:events";
+import { AccessDeniedError } from "../errors.ts";
+
+/** `write` includes `read`. */
+export type Right = "read" | "write";
+
+/** Allows calls of one service for the names that begin with a prefix: keys, queues and jobs, locks and files, or types of objects. */
+export interface Scope {
+  readonly service: string;
+  /** The empty prefix allows all names. */
+  readonly prefix: string;
+  readonly right: Right;
+}
+
+/** What the clients with one token may do. */
+export class Access {
+  /** Part of the clients' ids, so that no client can use the sessions of a client with another token. At most 24 characters. */
+  readonly name: string;
+  /** Aborted when the token expires or is revoked. Its reason is an `AccessDeniedError`. */
+  readonly ended: AbortSignal | undefined;
+  readonly #scopes: readonly Scope[] | "all";
+
+  constructor(name: string, scopes: readonly Scope[] | "all", ended?: AbortSignal) {
+    this.name = name;
+    this.ended = ended;
+    // Each connection listens, and Node.js 22 would warn of a leak.
+    if (ended) setMaxListeners(0, ended);
+    this.#scopes = scopes;
+  }
+
+  /** The prefixes of the names for which the token has this right. */
+  prefixes(service: string, right: Right): readonly string[] {
+    if (this.#scopes === "all") return [""];
+    const fits = (scope: Scope): boolean =>
+      scope.service === service && (right === "read" || scope.right === right);
+    return this.#scopes.filter(fits).map(({ prefix }) => prefix);
+  }
+
+  allows(service: string, right: Right, name: string): boolean {
+    return this.#scopes === "all" || this.prefixes(service, right).some((prefix) => name.startsWith(prefix));
+  }
+
+  /** Throws `AccessDeniedError`. With the empty name, the token must allow all names. */
+  demand(service: string, right: Right, name: string): void {
+    if (!this.allows(service, right, name)) throw denied(service, right, name);
+  }
+}
+
+/** The error for a call that needs the scope `service:right:name`. */
+export function denied(service: string, right: Right, name: string): AccessDeniedError {
+  const scope = [service, right, ...(name === "" ? [] : [name.slice(0, 200)])].join(":");
+  return new AccessDeniedError(
+    `The client's token does not allow this call. It needs a scope such as ${scope}${right === "read" ? ", or the right write to make changes" : ""}.`,
+  );
+}

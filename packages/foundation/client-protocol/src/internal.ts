@@ -1,0 +1,15 @@
+// A client's end of the protocol between clients and nodes.
+export { type Carrier, type CarrierListener, carrierPair } from "./carrier.ts";
+export { type CallOptions, Link, type LinkOptions } from "./client/link.ts";
+export { type LogReply, RemoteLog, type RemoteLogOptions } from "./client/remote-log.ts";
+export {
+  AccessDeniedError,
+  ClusterChangedError,
+  type ErrorClasses,
+  receivedError,
+  type SentError,
+  sentError,
+} from "./errors.ts";
+export { frameBytesMax, protocolVersion, remoteLimits } from "./frames.ts";
+export { type MemoryShare, RequestMemory } from "./gateway/request-memory.ts";
+export { publicMarkOf } from "./public-mark.ts";

@@ -1,0 +1,35 @@
+// Bugs that the tests must find, each by changing one place: `npm run simulate -- disk-state --planted`.
+export const planted = [
+  {
+    name: "unsynced-copy-part",
+    what: "does not sync a large copy of a state in parts",
+    file: "src/file-copies.ts",
+    find: "file.sync()",
+    replace: "Promise.resolve()",
+    test: "test/syncs.cases.ts",
+  },
+  {
+    name: "unsynced-drive-cache",
+    what: "does not sync the drive's cache on macOS",
+    file: "src/checkpoint-thread.ts",
+    find: "checkpoint_fullfsync = ON",
+    replace: "checkpoint_fullfsync = OFF",
+    test: "test/syncs.cases.ts",
+  },
+  {
+    name: "unsynced-real-copy",
+    what: "does not sync a real copy of a state",
+    file: "src/real-state-disk.ts",
+    find: "promisify(fsync)(file.fd),",
+    replace: "Promise.resolve(),",
+    test: "test/syncs.cases.ts",
+  },
+  {
+    name: "unsynced-state-path",
+    what: "does not sync the path to a new state folder",
+    file: "src/real-state-disk.ts",
+    find: 'fileDisk(path).createFolder("")',
+    replace: "Promise.resolve()",
+    test: "test/syncs.cases.ts",
+  },
+];

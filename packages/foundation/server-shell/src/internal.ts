@@ -1,0 +1,40 @@
+// What every running node needs, whatever it serves.
+export {
+  collectReports,
+  confirmLeader,
+  type NodeReport,
+  nodeCall,
+  openCalls,
+  report,
+  serveGroups,
+  transfer,
+} from "./node/calls.ts";
+export { runServer, type ServerCommand, type ServerProcess } from "./node/command.ts";
+export { linkOptions } from "./node/encryption.ts";
+export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
+export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
+export { listenOn } from "./node/listen.ts";
+export { ListenerCertificates, type ListenerTls, readTlsFiles } from "./node/listener-certificates.ts";
+export { type NodeOptions, RunningNode } from "./node/node.ts";
+export {
+  addGroupMetrics,
+  addServerMetrics,
+  type GroupMeasurement,
+  hostCounters,
+  hostGauges,
+  type MeasuredLog,
+  measureGroup,
+} from "./node/node-metrics.ts";
+export { addProcessMetrics, processMetrics } from "./node/process-metrics.ts";
+export {
+  doubling,
+  Histogram,
+  type HistogramData,
+  labelsOf,
+  MetricsText,
+  type Series,
+} from "./node/prometheus.ts";
+export { whyNotReady } from "./node/readiness.ts";
+export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";
+export { surviveReloadSignal } from "./node/reload-signal.ts";
+export { addRoundTrips, measureRoundTrips } from "./node/round-trips.ts";

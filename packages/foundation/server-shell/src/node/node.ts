@@ -1,0 +1,174 @@
+import { rm } from "node:fs/promises";
+import { createServer, type RequestListener } from "node:http";
+import { join, posix } from "node:path";
+import { createHost, type Host, type HostOptions, OptionError, OutdatedFolderError } from "@coterie/host";
+import { Marker, openReports } from "@coterie/service-blocks/internal";
+import { isDamage } from "@coterie/storage";
+import type { Rpc } from "@coterie/transport";
+import { openCalls, serveGroups } from "./calls.ts";
+import { beginsWithMajority, watchFounding } from "./founding.ts";
+import { awaitGoodCopy } from "./good-copy.ts";
+import type { Group } from "./groups.ts";
+import { listenOn } from "./listen.ts";
+import { recovering } from "./recovery.ts";
+
+const discarding: Marker = new Marker("cluster", "discarding");
+
+export interface NodeOptions {
+  readonly host: HostOptions;
+  /** The group that every member has, and whose members are the cluster's. */
+  readonly group: string;
+  /** The folders inside the node's folder whose content the other members have too. Damage in one of them discards all. */
+  readonly replicated: readonly string[];
+  /** How the operator recovers a node, such as `run coterie-etcd recover`. */
+  readonly recovery: string;
+  /** Ends the wait for a good copy of damaged data. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+type OpenLog = (host: Host, options: never) => Promise<object>;
+
+/** A host, its groups, and the parts that run on them. Disposing of it closes the parts in reverse order, and then the host. */
+export class RunningNode implements AsyncDisposable {
+  readonly host: Host;
+  /** The groups that other nodes may ask about. `logs` adds to them. */
+  readonly groups: Map<string, Group> = new Map();
+  readonly #options: NodeOptions;
+  readonly #rpc: Rpc;
+  readonly #closers: (() => unknown)[] = [];
+  /** Set from the deletion of damaged data until the first group has a new log. */
+  #isDiscarded = false;
+  #closed: Promise<void> | undefined;
+
+  /**
+   * Opens a host, and lets `openParts` open everything else. If that finds damaged data, waits until the other members have a good
+   * copy, deletes the node's own, and begins again. Throws the errors of `createHost` and `openParts`, and then nothing stays open.
+   */
+  static async start(
+    options: NodeOptions,
+    openParts: (node: RunningNode) => Promise<void>,
+  ): Promise<RunningNode> {
+    for (let wasDiscarded = false; ; ) {
+      const node = new RunningNode(await createHost({ ...options.host, undecided: true }), options);
+      const { disk, failed } = node.host;
+      try {
+        if (await recovering.isSet(disk))
+          throw new OptionError(
+            `The recovery of this node's folder was interrupted. First ${options.recovery} again.`,
+          );
+        if (await discarding.isSet(disk)) await node.#discard();
+        await openParts(node);
+        await node.#endDiscard();
+        return node;
+      } catch (error) {
+        await using _node = node;
+        // The folder is now marked, so the next start catches up.
+        if (failed.reason instanceof OutdatedFolderError) continue;
+        if (!isDamage(error) || wasDiscarded) throw error;
+        await node.#giveUpData(error as Error);
+        wasDiscarded = true;
+      }
+    }
+  }
+
+  private constructor(host: Host, options: NodeOptions) {
+    this.host = host;
+    this.#options = options;
+    this.#rpc = openCalls(host);
+    serveGroups(this.#rpc, this.groups);
+  }
+
+  /** Wraps a function such as `createRaft`, so that the node knows the groups that it opens, and guards the cluster's founding. */
+  logs<Open extends OpenLog>(open: Open): Open {
+    return (async (host: Host, options: { readonly group: string; readonly voters?: readonly string[] }) => {
+      const isFirst = options.group === this.#options.group;
+      const guard = isFirst && !beginsWithMajority() && { needsAllFounders: true };
+      const joins = isFirst && options.voters && { voters: await this.founders(options.voters) };
+      const group = (await open(host, { ...options, ...guard, ...joins } as never)) as Group;
+      this.groups.set(options.group, group);
+      if (isFirst) this.defer(watchFounding(this.host, group, this.#options.recovery));
+      if (isFirst) await this.#endDiscard();
+      return group;
+    }) as OpenLog as Open;
+  }
+
+  /**
+   * Returns the initial voters of this node's groups. The only founder asks no other node. If its cluster has grown and it has lost its
+   * data, it must not begin a second log, so it gets no voters, like a node that joins.
+   */
+  async founders(voters: readonly string[]): Promise<readonly string[]> {
+    if (voters.join() !== this.host.id) return voters;
+    return this.#isDiscarded || !(await this.host.beginCluster!()) ? [] : voters;
+  }
+
+  /** Closes a part with the node. */
+  use<Part extends AsyncDisposable | Disposable>(part: Part): Part {
+    this.defer(() => (Symbol.asyncDispose in part ? part[Symbol.asyncDispose]() : part[Symbol.dispose]()));
+    return part;
+  }
+
+  /** Serves HTTP on 127.0.0.1 until the node closes. Resolves with the URL. Throws the system's error if the port is in use. */
+  async serve(handler: RequestListener, port: number): Promise<string> {
+    const server = createServer(handler);
+    this.defer(() => server.close().closeAllConnections());
+    return `http://${await listenOn(server, port, "127.0.0.1")}/`;
+  }
+
+  defer(close: () => unknown): void {
+    this.#closers.push(close);
+  }
+
+  async #giveUpData(damage: Error): Promise<void> {
+    const { host } = this;
+    const { group, recovery, signal = new AbortController().signal } = this.#options;
+    await this.#closeParts();
+    const others = new Set(Object.keys(this.#options.host.peers ?? {}).filter((id) => id !== host.id));
+    // A node that has joined later may know the members only from its log.
+    using reports = openReports(host, group);
+    reports.receive((from) => void others.add(from));
+    await awaitGoodCopy(damage, {
+      ...{ host, rpc: this.#rpc, group, needsAll: true, recovery, signal },
+      others: () => [...others],
+      isAlone: () => others.size === 0,
+      warn: (text) => host.warn?.(text),
+    });
+    await discarding.set(host.disk);
+  }
+
+  async #discard(): Promise<void> {
+    const { disk, id } = this.host;
+    const { host, replicated } = this.#options;
+    for (const folder of replicated) await rm(join(host.directory, folder), { recursive: true, force: true });
+    for (const parent of new Set(replicated.map((path) => posix.dirname(path))))
+      await disk.syncFolder(parent === "." ? "" : parent);
+    this.#isDiscarded = true;
+    this.host.warn?.(
+      `Node ${id} has deleted its damaged data, and fetches a good copy from the other nodes.`,
+    );
+  }
+
+  async #endDiscard(): Promise<void> {
+    if (this.#isDiscarded) await discarding.clear(this.host.disk);
+    this.#isDiscarded = false;
+  }
+
+  /** Closes every part even if one of them throws. */
+  async #closeParts(): Promise<void> {
+    this.groups.clear();
+    const close = this.#closers.pop();
+    if (close === undefined) return;
+    try {
+      await close();
+    } finally {
+      await this.#closeParts();
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#closed ??= this.#closeParts().finally(() => {
+      this.#rpc[Symbol.dispose]();
+      return this.host[Symbol.asyncDispose]();
+    });
+    return this.#closed;
+  }
+}

@@ -1,0 +1,42 @@
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Marker } from "@coterie/service-blocks/internal";
+import { fileDisk } from "@coterie/storage";
+import test from "ava";
+import { CrashDisk } from "../../storage/test/support/crash-disk.ts";
+import { realSyncs, syncsFolders } from "../../storage/test/support/real-syncs.ts";
+import { RunningNode } from "../src/node/node.ts";
+
+const withFolders = test.serial.runIf(syncsFolders);
+
+function folderFor(t) {
+  const root = mkdtempSync(join(tmpdir(), "syncs-"));
+  t.teardown(() => rmSync(root, { recursive: true }));
+  return root;
+}
+
+test("a marker stays set, and stays cleared, after a power failure", async (t) => {
+  const marker = new Marker("cluster", "busy");
+  let disk = new CrashDisk(() => 1);
+  for (const change of ["set", "clear"]) {
+    await marker[change](disk);
+    disk = disk.restart();
+    t.is(await marker.isSet(disk), change === "set");
+  }
+});
+
+withFolders("damaged data is durably deleted before the marker of the deletion", async (t) => {
+  const directory = folderFor(t);
+  const host = { id: "a", listen: "tcp://127.0.0.1:*", directory };
+  const run = async () =>
+    (await RunningNode.start({ host, replicated: ["raft/log"] }, async () => {}))[Symbol.asyncDispose]();
+  await run();
+  mkdirSync(join(directory, "raft/log"), { recursive: true });
+  await new Marker("cluster", "discarding").set(fileDisk(directory));
+  const syncs = await realSyncs(directory, run);
+  t.deepEqual(
+    syncs.filter((sync) => /^(raft|cluster)/.test(sync)),
+    ["raft: ", "cluster: "],
+  );
+});

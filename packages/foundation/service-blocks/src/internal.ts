@@ -1,0 +1,56 @@
+export { Admission, type AdmissionOptions } from "./admission.ts";
+export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
+export { ChangeWaiter } from "./change-waiter.ts";
+export { ClockJumps } from "./clock-jumps.ts";
+export { drawKey, keyedBy, keyOption } from "./idempotency-key.ts";
+export {
+  type InputIssue,
+  InvalidInputError,
+  isStandardSchema,
+  parseInput,
+  type StandardSchema,
+  validateInput,
+} from "./input-schema.ts";
+export { insist } from "./insist.ts";
+export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
+export { LeaseDeadline } from "./lease-deadline.ts";
+export { LogClock, type LogTime } from "./log-clock.ts";
+export { Marker } from "./marker.ts";
+export {
+  type ChangeableGroup,
+  changeMembers,
+  isChanging,
+  type MemberChange,
+  type MemberChangeOptions,
+  type MemberPolicy,
+  Reconciler,
+} from "./members/reconciler.ts";
+export { uncountedVoter } from "./members/uncounted.ts";
+export { hasLostVote, openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
+export {
+  type GroupOptions,
+  type OpenedGroup,
+  type OpenGroupOptions,
+  type OpenLog,
+  openGroup,
+} from "./open-group.ts";
+export {
+  type SessionCommands,
+  type SessionDemand,
+  type SessionEvents,
+  SessionKeeper,
+  type SessionKeeperOptions,
+} from "./session-keeper.ts";
+export { SessionRequests } from "./session-requests.ts";
+export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
+export { abortableStream, eventStream, type StreamEvent } from "./streams/event-stream.ts";
+export {
+  continuing,
+  type TraceContext,
+  traceIdIn,
+  traceOption,
+  untraced,
+  validTraceContext,
+} from "./tracing/trace-context.ts";
+export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
+export { waitForGroup } from "./wait-for-group.ts";
