@@ -5,7 +5,7 @@ export default {
   extensions: ["ts"],
   nodeArguments: [
     "--conditions=@coterie/source",
-    `--import=${new URL("tools/ci/properties.ts", import.meta.url).href}`,
+    `--import=${new URL("tools/test-support/src/properties.ts", import.meta.url).href}`,
   ],
   // `npm test` sets this variable to learn which failed tests it may repeat.
   require: process.env.COTERIE_TEST_RECORD

@@ -363,6 +363,9 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1
@@ -487,6 +490,9 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
       '@opentelemetry/sdk-trace-node':
         specifier: 'catalog:'
         version: 2.12.1(@opentelemetry/api@1.10.0)
@@ -533,6 +539,9 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
       '@types/markdown-it':
         specifier: 'catalog:'
         version: 14.1.2
@@ -630,6 +639,10 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../packages/foundation/transport
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
 
   apps/notes:
     dependencies:
@@ -670,6 +683,9 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1
@@ -747,6 +763,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../packages/testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
 
   packages/coterie:
     dependencies:
@@ -1078,6 +1097,9 @@ importers:
       '@coterie/host':
         specifier: workspace:*
         version: link:../../foundation/host
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@types/react':
         specifier: 'catalog:'
         version: 19.3.4
@@ -1133,6 +1155,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.1
@@ -1236,6 +1261,10 @@ importers:
       '@coterie/storage':
         specifier: workspace:^
         version: link:../storage
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
 
   packages/foundation/host:
     dependencies:
@@ -1255,6 +1284,9 @@ importers:
         specifier: workspace:^
         version: link:../transport
     devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -1283,6 +1315,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1302,6 +1337,9 @@ importers:
         specifier: 'catalog:'
         version: 8.23.4
     devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.1
@@ -1333,6 +1371,10 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../transport
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
 
   packages/foundation/service-blocks:
     dependencies:
@@ -1355,6 +1397,9 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
@@ -1382,6 +1427,9 @@ importers:
 
   packages/foundation/state-machine:
     devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1398,6 +1446,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1426,6 +1477,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1435,6 +1489,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1472,6 +1529,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
@@ -1500,6 +1560,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../foundation/transport
@@ -1537,6 +1600,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1568,6 +1634,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1581,6 +1650,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@types/asciichart':
         specifier: 'catalog:'
         version: 1.5.8
@@ -1624,6 +1696,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1658,6 +1733,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1757,6 +1835,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       amqplib:
         specifier: ^2.0.1
         version: 2.4.4
@@ -1809,6 +1890,9 @@ importers:
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@grpc/grpc-js':
         specifier: ^1.14.7
         version: 1.14.7
@@ -1861,6 +1945,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -1950,6 +2037,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
@@ -2002,6 +2092,9 @@ importers:
       '@coterie/store':
         specifier: workspace:^
         version: link:../store
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fastify:
         specifier: 'catalog:'
         version: 5.12.8
@@ -2036,6 +2129,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../foundation/transport
@@ -2073,6 +2169,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2125,6 +2224,9 @@ importers:
       '@coterie/tasks':
         specifier: workspace:^
         version: link:../tasks
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.1
@@ -2159,6 +2261,9 @@ importers:
       '@coterie/cluster':
         specifier: workspace:^
         version: link:../cluster
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
@@ -2226,6 +2331,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2269,6 +2377,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2312,6 +2423,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2346,6 +2460,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2374,6 +2491,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2409,6 +2529,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
 
   packages/teaching/mutex:
     dependencies:
@@ -2434,6 +2557,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2453,12 +2579,18 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/transport
     devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
   tools/bench:
     dependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       cli-progress:
         specifier: 'catalog:'
         version: 3.12.0
@@ -2484,6 +2616,9 @@ importers:
 
   tools/bundle:
     devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -2505,6 +2640,9 @@ importers:
       '@changesets/cli':
         specifier: 'catalog:'
         version: 3.0.3
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       '@types/cross-spawn':
         specifier: 'catalog:'
         version: 6.0.6
@@ -2517,9 +2655,6 @@ importers:
       cross-spawn:
         specifier: 'catalog:'
         version: 7.0.6
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
       nx:
         specifier: 'catalog:'
         version: 24.0.6
@@ -2818,8 +2953,16 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
-  tools/frameworks: {}
+  tools/frameworks:
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
   tools/mutate:
     dependencies:
@@ -2917,6 +3060,9 @@ importers:
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../packages/foundation/storage
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../packages/foundation/transport
@@ -2950,6 +3096,10 @@ importers:
       '@nx/devkit':
         specifier: 'catalog:'
         version: 24.0.0(nx@24.0.6)
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
   tools/products:
     dependencies:
@@ -2968,12 +3118,19 @@ importers:
       amqplib:
         specifier: ^2.0.1
         version: 2.4.4
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
   tools/release:
     devDependencies:
       '@arethetypeswrong/core':
         specifier: 'catalog:'
         version: 0.18.5
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       '@types/cross-spawn':
         specifier: 'catalog:'
         version: 6.0.6
@@ -3011,6 +3168,12 @@ importers:
       '@types/cli-progress':
         specifier: 'catalog:'
         version: 3.11.6
+
+  tools/test-support:
+    dependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   tools/typing:
     dependencies:

@@ -15,7 +15,7 @@ export interface Project {
 const pageReaders = ["apps/docs", "tools/doc-examples", "tools/frameworks"];
 /** All projects are built or tested with these files. */
 const shared =
-  /^(ava\.config\.js|tsconfig\.base\.json|pnpm-workspace\.yaml|packages\/buf\.yaml|tools\/(ci|launch|bundle)\/(?!test\/).*)$/;
+  /^(ava\.config\.js|tsconfig\.base\.json|pnpm-workspace\.yaml|packages\/buf\.yaml|tools\/(ci|launch|bundle|test-support)\/(?!test\/).*)$/;
 
 /** The folders of the projects that contain one of the files, and of the projects that depend on them. */
 export function affectedBy(files: readonly string[], projects: readonly Project[]): Set<string> {

@@ -1,5 +1,5 @@
 // Rejects import cycles between source files, including type-only imports. In apps/cluster, rejects product files that import
-// the laboratory.
+// the laboratory. Rejects packages that import a tool by its path, and sources that import the code for tests.
 //
 //   node tools/ci/imports.ts                  checks all apps, packages and tools
 //   node tools/ci/imports.ts packages/protocols/raft    checks one folder
@@ -11,6 +11,7 @@ import { pathsToCheck, sourceFiles } from "./source-files.ts";
 /** The folder of the product. Its files must not import the laboratory; only `main.ts` imports both. */
 const product = "apps/cluster/src/";
 const lab = `${product}lab/`;
+const testSupport = "tools/test-support/";
 
 /** The files that each file imports, with the line of the import. */
 export type Imports = ReadonlyMap<string, ReadonlyMap<string, number>>;
@@ -65,17 +66,41 @@ function findLabImports(imports: Imports): readonly string[] {
   });
 }
 
+/**
+ * Finds wrong uses of the tools in a file, whose path is relative to the repository. An import by path hides a dependency from
+ * pnpm and nx. Scripts that build are exempt: `tools/launch`, `tools/bundle` and `packages/coterie`.
+ */
+export function findToolImports(from: string, text: string): readonly string[] {
+  const isPackage = /^packages\/(?!coterie\/)/.test(from);
+  const isForbidden = (target: string): boolean =>
+    isPackage
+      ? /^tools\/(?!launch\/|bundle\/)/.test(target)
+      : target.startsWith(testSupport) && !from.startsWith(testSupport);
+  const found = [...importsOf(resolve(root, from), text)]
+    .filter(([target]) => isForbidden(pathOf(target)))
+    .map(
+      ([, line]) => `${from}:${line} imports a tool by its path: add it to devDependencies, and use its name`,
+    );
+  if (/^(apps|packages\/[^/]+)\/[^/]+\/src\//.test(from) && text.includes('"@coterie/test-support'))
+    found.push(`${from} must not import @coterie/test-support, which is not published`);
+  return found;
+}
+
 if (import.meta.main) {
   const imports = new Map<string, Map<string, number>>();
+  const toolImports: string[] = [];
   for (const path of pathsToCheck(["apps", "packages", "tools"]))
-    for (const file of sourceFiles(path, /\.[cm]?[jt]s$/))
-      imports.set(file, importsOf(file, readFileSync(file, "utf8")));
+    for (const file of sourceFiles(path, /\.[cm]?[jt]s$/)) {
+      const text = readFileSync(file, "utf8");
+      imports.set(file, importsOf(file, text));
+      toolImports.push(...findToolImports(pathOf(file), text));
+    }
   const cycles = findCycles(imports).map((cycle) =>
     cycle
       .map((file, i) => `${relative(root, file)}:${imports.get(file)!.get(cycle[(i + 1) % cycle.length]!)}`)
       .join(" -> "),
   );
-  const found = [...cycles.map((cycle) => `a cycle: ${cycle}`), ...findLabImports(imports)];
+  const found = [...cycles.map((cycle) => `a cycle: ${cycle}`), ...findLabImports(imports), ...toolImports];
   for (const line of found) console.error(`imports: ${line}`);
   console.log(found.length > 0 ? `imports: ${found.length} found` : "imports: ok");
   process.exitCode = found.length > 0 ? 1 : 0;

@@ -1,12 +1,11 @@
 // Real processes and a real browser: the auction, and the chat of the objects' documentation.
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { freePortRange } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import { type Browser, chromium as browser } from "playwright-core";
@@ -18,15 +17,6 @@ test.before(() => {
   if (chromium) running = browser.launch({ executablePath: chromium, args: [...chromiumFlags] });
 });
 test.after.always(async () => (await running)?.close());
-
-/** The first of six free ports, below the range that the system gives to outgoing connections. */
-async function freePorts(): Promise<number> {
-  const first = 10_000 + Math.floor(Math.random() * 20_000);
-  const servers = [0, 1, 2, 3, 4, 5].map((i) => createServer().listen(first + i, "127.0.0.1"));
-  const results = await Promise.allSettled(servers.map((server) => once(server, "listening")));
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return results.every(({ status }) => status === "fulfilled") ? first : freePorts();
-}
 
 async function setting(t: ExecutionContext) {
   const folder = await mkdtemp(join(tmpdir(), "auction-"));
@@ -58,7 +48,7 @@ async function setting(t: ExecutionContext) {
     await page.goto(address);
     return page;
   }
-  return { folder, port: await freePorts(), errors, start, open, output: () => output };
+  return { folder, port: await freePortRange(6), errors, start, open, output: () => output };
 }
 
 inBrowser("an auction goes on to its payment after the winner's process is killed", async (t) => {

@@ -1,7 +1,7 @@
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test, { type ExecutionContext } from "ava";
-import { realSyncs, syncsFolders } from "../../../packages/foundation/storage/test/support/real-syncs.ts";
 import { StoreClient } from "../src/client/client.ts";
 import { backup } from "../src/commands/backup.ts";
 import { restore } from "../src/commands/restore.ts";

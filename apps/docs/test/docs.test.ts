@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { groups, packageFolders } from "../../../tools/launch/projects.mjs";
 import { checkSite } from "../src/check.ts";
@@ -18,8 +18,7 @@ const pages = [...written, ...listPages(publishedPackages(), written)];
 const rendered = (markdown: string) => render(markdown, { resolve: (href) => href });
 
 function folderWith(t: ExecutionContext, files: Record<string, string>): string {
-  const folder = mkdtempSync(join(tmpdir(), "coterie-docs-"));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), text);

@@ -1,31 +1,16 @@
 // The examples that run in several processes.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { promisify } from "node:util";
 import { auditLedger } from "@coterie/ledger";
+import { freePortRange } from "@coterie/test-support";
 import test from "ava";
 import { programOf } from "./programs.ts";
 
-let nextPort = 12_000 + (process.pid % 15_000);
-
-/** The first of several consecutive free ports, below the ephemeral ones. Each test gets different ports. */
-async function freePort(count = 3): Promise<number> {
-  for (;;) {
-    const port = nextPort;
-    nextPort += count;
-    const servers = Array.from({ length: count }, (_, i) => createServer().listen(port + i, "127.0.0.1"));
-    const free = await Promise.all(servers.map((server) => once(server, "listening"))).catch(() => undefined);
-    await Promise.all(servers.map((server) => server.listening && promisify(server.close.bind(server))()));
-    if (free) return port;
-  }
-}
-
 test("cron.ts: one process runs the job, and another one takes over when it is killed", async (t) => {
   const { cwd, args } = await programOf(t, "cron");
-  const env = { ...process.env, PORT: String(await freePort()) };
+  const env = { ...process.env, PORT: String(await freePortRange(3)) };
   const lines: string[] = [];
   const children = new Map(
     ["a", "b", "c"].map((id) => {
@@ -56,7 +41,7 @@ test("cron.ts: one process runs the job, and another one takes over when it is k
 
 test("folder.ts: no file is lost when all processes are replaced one by one", async (t) => {
   const { cwd, args } = await programOf(t, "folder");
-  const port = await freePort(20);
+  const port = await freePortRange(20);
   const env = { ...process.env, PORT: String(port) };
   const children = new Map<number, ReturnType<typeof spawn>>();
   const stop = async (number: number): Promise<void> => {
@@ -88,7 +73,7 @@ test("folder.ts: no file is lost when all processes are replaced one by one", as
 
 test("audit.ts: every request is in the log, and has a valid receipt", async (t) => {
   const { cwd, args } = await programOf(t, "audit");
-  const port = await freePort(1);
+  const port = await freePortRange(1);
   const child = spawn(process.execPath, args, {
     cwd,
     env: { ...process.env, PORT: String(port) },
@@ -111,7 +96,7 @@ test("audit.ts: every request is in the log, and has a valid receipt", async (t)
 
 test("supply-chain.ts: four companies sign the same ledger", async (t) => {
   const { cwd, args } = await programOf(t, "supply-chain");
-  const env = { ...process.env, PORT: String(await freePort(4)) };
+  const env = { ...process.env, PORT: String(await freePortRange(4)) };
   const child = spawn(process.execPath, args, { cwd, env, stdio: ["ignore", "pipe", "inherit"] });
   // The companies' processes stop after their parent, and close the pipe.
   t.teardown(async () => {

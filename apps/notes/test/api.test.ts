@@ -1,8 +1,6 @@
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { memoryDisk } from "@coterie/storage";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { newPrivateName } from "../src/api.ts";
 import { openStored } from "../src/server/stored.ts";
@@ -10,8 +8,7 @@ import { server } from "./server.ts";
 
 test("the server checks passwords, sessions and owners, also after a crash", async (t) => {
   t.timeout(300_000);
-  const folder = await mkdtemp(join(tmpdir(), "notes-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const { port, child } = await server(t, folder, 0);
   const post = (action: string, body: object, cookie = "") =>
     fetch(`http://127.0.0.1:${port}/api/${action}`, {

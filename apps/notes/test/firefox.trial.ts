@@ -1,8 +1,6 @@
-// Repeats the most important steps in Firefox, whose WebSockets and IndexedDB behave differently.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { firefox } from "@coterie/browser";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import puppeteer, { type Page } from "puppeteer-core";
 import { server } from "./server.ts";
@@ -23,8 +21,7 @@ async function add(page: Page, text: string): Promise<void> {
 
 inFirefox("what is typed in Firefox is kept while the server is down, and through a reload", async (t) => {
   t.timeout(300_000);
-  const folder = await mkdtemp(join(tmpdir(), "notes-firefox-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const { port, child } = await server(t, join(folder, "server"), 0);
   const browser = await puppeteer.launch({ browser: "firefox", executablePath: firefox!, headless: true });
   t.teardown(() => browser.close());

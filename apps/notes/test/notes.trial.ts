@@ -1,8 +1,5 @@
-// Two people in a real browser, with a server that is killed and a network that is cut.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { type Browser, type BrowserContext, chromium as browser, type Page } from "playwright-core";
 import { connection, server } from "./server.ts";
@@ -51,8 +48,7 @@ async function bothShow(pages: readonly Page[], wanted: readonly string[]): Prom
 
 inBrowser("two people write through cuts and a killed server, and nothing typed is lost", async (t) => {
   t.timeout(300_000);
-  const folder = await mkdtemp(join(tmpdir(), "notes-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const errors: string[] = [];
   const { port, child } = await server(t, folder, 0);
   const [annsConnection, bobsConnection] = [await connection(t, port), await connection(t, port)];
@@ -91,8 +87,7 @@ inBrowser("two people write through cuts and a killed server, and nothing typed 
 
 inBrowser("Enter, Backspace and pasted lists change items, and a silent server is noticed", async (t) => {
   t.timeout(300_000);
-  const folder = await mkdtemp(join(tmpdir(), "notes-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const errors: string[] = [];
   const { port, child } = await server(t, folder, 0);
   const page = await opened(await person(errors), `http://127.0.0.1:${port}/`);
@@ -168,8 +163,7 @@ const kept = (page: Page): Promise<string[]> =>
 
 inBrowser("an owner shares a list, restores a version, withdraws access and deletes the list", async (t) => {
   t.timeout(300_000);
-  const folder = await mkdtemp(join(tmpdir(), "notes-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const errors: string[] = [];
   const address = `http://127.0.0.1:${(await server(t, folder, 0)).port}/`;
   const [ann, bob] = [
@@ -229,8 +223,7 @@ inBrowser("an owner shares a list, restores a version, withdraws access and dele
 
 inBrowser("signing out warns of unsent changes in any list, and clears the browser offline", async (t) => {
   t.timeout(300_000);
-  const folder = await mkdtemp(join(tmpdir(), "notes-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const errors: string[] = [];
   const { address, cut, heal } = await connection(t, (await server(t, folder, 0)).port);
   const page = await opened(await person(errors), address);

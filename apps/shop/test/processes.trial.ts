@@ -1,14 +1,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 
 test("the web process takes orders without a worker, and a later worker completes them", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "shop-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const others = Object.entries(process.env).filter(([name]) => !name.startsWith("COTERIE_"));
   const env = { ...Object.fromEntries(others), COTERIE_DATA: folder, PORT: "0" };
 

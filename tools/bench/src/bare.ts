@@ -9,9 +9,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, createServer, type TLSSocket } from "node:tls";
+import { freePorts } from "@coterie/test-support";
 import { type Figures, load } from "./group/load.ts";
 import { serve } from "./group/orders.ts";
-import { freePorts } from "./ports.ts";
 
 type Order =
   | { readonly do: "lead" | "follow"; readonly file: string; readonly port: number; readonly key: string }

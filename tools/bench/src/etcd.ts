@@ -4,8 +4,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePorts } from "@coterie/test-support";
 import { type Figures, load } from "./group/load.ts";
-import { freePorts } from "./ports.ts";
 import type { LinkProxy } from "./proxy/link-proxy.ts";
 import { listening } from "./servers.ts";
 

@@ -2,7 +2,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chownSync, existsSync, globSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePort, type Servers } from "./servers.ts";
+import { freePort } from "@coterie/test-support";
+import { type Servers } from "./servers.ts";
 
 /** The folder of PostgreSQL's programs, which Debian keeps off the path. */
 function programs(): string | undefined {

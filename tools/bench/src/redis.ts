@@ -1,5 +1,6 @@
 import { spawnSync } from "node:child_process";
-import { freePort, listening, type Servers } from "./servers.ts";
+import { freePort } from "@coterie/test-support";
+import { listening, type Servers } from "./servers.ts";
 
 /** The version of `redis-server` on the path, if there is one. */
 export function redisVersion(): string | undefined {

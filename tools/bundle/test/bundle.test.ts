@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import { packageFolders, root } from "../../launch/projects.mjs";
@@ -15,8 +15,7 @@ const entry = (name: string) => ({ node: `./dist/${name}.bundle.js`, default: `.
 
 /** Bundles a package with the entries `example` and `example/other`, and the command `src/run/main.ts`. */
 async function bundled(t: ExecutionContext, given: Record<string, string>) {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-bundle-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const manifest = {
     name: "example",
     type: "module",

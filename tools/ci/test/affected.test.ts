@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { affectedBy, changedFiles, readProjects } from "../affected.ts";
 
@@ -27,14 +27,13 @@ test("a changed page selects only the projects that test the pages", (t) => {
 });
 
 test("a shared file or an update of dependencies selects all projects", (t) => {
-  for (const file of ["ava.config.js", "tools/ci/properties.ts", "pnpm-lock.yaml"])
+  for (const file of ["ava.config.js", "tools/test-support/src/properties.ts", "pnpm-lock.yaml"])
     t.is(affected(file).length, projects.length, file);
   t.deepEqual(affected("pnpm-lock.yaml", "packages/raft/package.json"), ["packages/raft"]);
 });
 
 test("the changes are those of the branch and of the working tree, but not later ones of main", (t) => {
-  const cwd = mkdtempSync(join(tmpdir(), "coterie-affected-"));
-  t.teardown(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder(t);
   const settings = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "commit.gpgsign=false"];
   const git = (...args: string[]) => execFileSync("git", [...settings, ...args], { cwd, stdio: "pipe" });
   const commit = (...files: string[]): void => {

@@ -1,5 +1,5 @@
 import test from "ava";
-import { findCycles, importsOf } from "../imports.ts";
+import { findCycles, findToolImports, importsOf } from "../imports.ts";
 
 const text = `import { a } from "./a.ts";
 import type {
@@ -20,6 +20,17 @@ test("relative imports of every form are found with their line", (t) => {
       ["/x/y/d.ts", 6],
     ],
   );
+});
+
+test("packages import tools by name, and only their tests import the code for tests", (t) => {
+  for (const [file, target, count] of [
+    ["packages/protocols/raft/test/a.ts", "../../../../tools/ci/links.ts", 1],
+    ["packages/protocols/raft/test/a.ts", "@coterie/test-support", 0],
+    ["packages/protocols/raft/src/a.ts", "@coterie/test-support/leaks", 1],
+    ["packages/protocols/raft/bench/a.ts", "../../../../tools/launch/projects.mjs", 0],
+    ["tools/bench/src/a.ts", "../../test-support/src/ports.ts", 1],
+  ])
+    t.is(findToolImports(file, `import "${target}";`).length, count, `${file}: ${target}`);
 });
 
 const graph = (imports: Record<string, readonly string[]>) =>

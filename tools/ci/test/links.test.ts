@@ -1,12 +1,11 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { brokenLinks } from "../links.ts";
 
 test("a link must lead to a file, and its anchor to a heading outside of code blocks", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "links-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   await mkdir(join(folder, "other"));
   await writeFile(
     join(folder, "other/README.md"),

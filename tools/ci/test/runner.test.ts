@@ -1,6 +1,6 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { Results } from "../runner/results.ts";
 import { isListedSkip } from "../runner/skips.ts";
@@ -25,8 +25,7 @@ const quiet = { prefix: "tiny: ", print() {} };
 
 /** Runs a project with these test files. `twice` names what has run twice. */
 async function runProject(t, files, rules = lenient) {
-  const cwd = mkdtempSync(join(tmpdir(), "coterie-runner-"));
-  t.teardown(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder(t);
   mkdirSync(join(cwd, "test"));
   writeFileSync(join(cwd, "package.json"), '{ "type": "module" }');
   writeFileSync(join(cwd, "ava.config.js"), `export { default } from ${url("../../../ava.config.js")};`);

@@ -1,8 +1,8 @@
 // Follows a guide as a reader would: saves its files in a project, and runs its commands there.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { setTimeout } from "node:timers/promises";
+import { freePorts } from "@coterie/test-support";
 import type { ExecutionContext } from "ava";
 import { type Block, blocksOf } from "../src/blocks.ts";
 import { createProject } from "../src/run.ts";
@@ -29,14 +29,6 @@ export interface Guide {
   run(command: string, folder?: string): Terminal;
   /** Resolves with the first truthy result of `check`. */
   until<T>(check: () => T | Promise<T>): Promise<NonNullable<T>>;
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
 }
 
 /** The only change to the page is that each of `addresses`, a port or `HOST:PORT`, becomes a free port on loopback. */

@@ -1,23 +1,15 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { openCluster } from "@coterie/cluster";
+import { freePort } from "@coterie/test-support";
 import test from "ava";
 import { blocksOf } from "../src/blocks.ts";
 import { createProject } from "../src/run.ts";
 
 const codeOf = (page) => blocksOf(`docs/operations/${page}`).find((block) => block.test).code;
-
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  await once(server.close(), "close");
-  return port;
-}
 
 // Windows has no signals.
 test.skipIf(process.platform === "win32")(

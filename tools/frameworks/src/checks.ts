@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "../../bench/src/ports.ts";
+import { freePort } from "@coterie/test-support";
 import { listens, type Project, request, type Terminal, until } from "./project.ts";
 
 export interface Check {
@@ -12,7 +12,6 @@ export interface Check {
   run(project: Project): Promise<void>;
 }
 
-const freePort = async (): Promise<number> => (await freePorts(1))[0]!;
 const prints = (terminal: Terminal, text: string): Promise<void> =>
   until(`a process prints "${text}"`, () => terminal.output.includes(text));
 

@@ -2,10 +2,11 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePorts } from "@coterie/test-support";
 import { transformSync } from "esbuild";
 import { root } from "../../launch/projects.mjs";
 import { publishedPackages } from "../../release/packages.ts";
-import { freePorts, type Testbed } from "./testbed.ts";
+import { type Testbed } from "./testbed.ts";
 
 /** Writes `readme-1.mjs` and `readme-2.mjs`. Only their types are removed. */
 export function writeExamples(folder: string): void {

@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect as connectTcp } from "node:net";
+import { freePorts } from "@coterie/test-support";
 import { connect as connectAmqp } from "amqplib";
 import { Etcd3 } from "etcd3";
 import { connectAsync as connectMqtt } from "mqtt";
-import { freePorts, type Testbed } from "./testbed.ts";
+import { type Testbed } from "./testbed.ts";
 
 interface Server {
   readonly file: string;

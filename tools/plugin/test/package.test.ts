@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { temporaryFolder } from "@coterie/test-support";
 import type { Tree } from "@nx/devkit";
 import { createTreeWithEmptyWorkspace } from "@nx/devkit/testing";
 import test from "ava";
@@ -122,8 +122,7 @@ inCopy(
   "in a copy of this workspace the package generates, passes lint and layers, typechecks and passes its tests",
   async (t) => {
     t.timeout(900_000);
-    const copy = await mkdtemp(join(tmpdir(), "coterie-plugin-"));
-    t.teardown(() => rm(copy, { recursive: true, force: true }));
+    const copy = temporaryFolder(t);
     await copyWorkspace(copy);
     // With the variables of nx and ava, which run this test, child processes would work on the original workspace.
     const inherited = Object.entries(process.env).filter(

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import type { Daemon, Testbed } from "./testbed.ts";
 
 export type Server = "etcd" | "zookeeper" | "broker";

@@ -1,6 +1,6 @@
 import { chmodSync, chownSync, existsSync, globSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import { etcdVersionOf, leaderOf, startCluster } from "./cluster.ts";
 import { requireProgram, versionIn } from "./programs.ts";
 import { type Daemon, type Scenario, signalProcess, type Testbed } from "./testbed.ts";

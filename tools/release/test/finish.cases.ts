@@ -1,6 +1,6 @@
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { create, list } from "tar";
 import { withoutGroups } from "../assemble.ts";
@@ -65,8 +65,7 @@ const manifest = { name: "@coterie/raft", version: "1.0.0" };
 const raft = { manifest, folder: join(workspace, "packages/protocols/raft") };
 
 async function tarballOf(t: ExecutionContext, files: Record<string, string>): Promise<string> {
-  const cwd = await mkdtemp(join(tmpdir(), "coterie-finish-"));
-  t.teardown(() => rm(cwd, { recursive: true, force: true }));
+  const cwd = temporaryFolder(t);
   for (const [path, text] of Object.entries({ ...files, "package.json": JSON.stringify(manifest) })) {
     const file = join(cwd, "package", path);
     await mkdir(dirname(file), { recursive: true });

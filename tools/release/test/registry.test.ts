@@ -1,13 +1,12 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { run } from "../command.ts";
 import { startRegistry } from "../registry.ts";
 
 test("the registry runs until it is disposed of, and a release requires the repository's address", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-registry-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   let url: string;
   {
     await using registry = await startRegistry(folder, "http://127.0.0.1:9/");

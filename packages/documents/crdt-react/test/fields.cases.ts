@@ -1,12 +1,13 @@
 // biome-ignore-all lint/correctness/noComponentHookFactories: each test defines its components once.
 import "./dom.ts";
 import { createText } from "@coterie/crdt";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { createElement as h } from "react";
 import { FieldBinding } from "../src/field-binding.ts";
 import { Handle } from "../src/handle.ts";
 import { type SharedDocument, type SharedText, useDocument, useText } from "../src/index.ts";
-import { app, board, page, serve, until } from "./pages.ts";
+import { app, board, page, serve } from "./pages.ts";
 
 const fire = (field: Element, type: string) =>
   field.dispatchEvent(new window.Event(type, { bubbles: true, cancelable: true }));

@@ -1,5 +1,6 @@
 // biome-ignore-all lint/correctness/noComponentHookFactories: each test defines its components once.
 import "./dom.ts";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { createElement as h } from "react";
 import { hydrateRoot } from "react-dom/client";
@@ -15,7 +16,7 @@ import {
   useUndo,
   useValue,
 } from "../src/index.ts";
-import { app, board, page, serve, until } from "./pages.ts";
+import { app, board, page, serve } from "./pages.ts";
 
 type Board = SharedDocument<typeof board>;
 

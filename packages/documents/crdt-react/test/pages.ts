@@ -5,7 +5,6 @@ import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { createDocument, schema } from "@coterie/crdt";
 import { serveDocuments } from "@coterie/crdt-sync";
 import { connectDocuments } from "@coterie/crdt-sync/client";
@@ -21,13 +20,6 @@ export const board = schema.map({
   items: schema.record(schema.map({ what: schema.text(), done: schema.enableWinsFlag() })),
   steps: schema.listOf(schema.text()),
 });
-
-export async function until(is: () => unknown): Promise<void> {
-  for (let tries = 0; !is(); tries++) {
-    if (tries > 6_000) throw new Error(`This never became true: ${is}`);
-    await sleep(5);
-  }
-}
 
 /** Starts a server. Pages cannot reach it at `url` while `isCut` is set. */
 export async function serve(t: ExecutionContext) {

@@ -1,10 +1,11 @@
 // Rights that change, deleted documents and attachments, as pages see them.
 import { readdir, readFile } from "node:fs/promises";
 import { createText } from "@coterie/crdt";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { attachmentsOf } from "../src/attachments/client.ts";
 import { connectDocuments } from "../src/client.ts";
-import { serve, temporary, until } from "./served.ts";
+import { serve } from "./served.ts";
 
 async function open(t, url, token, name = "plans") {
   const text = createText({ replica: crypto.randomUUID() });
@@ -18,7 +19,7 @@ async function open(t, url, token, name = "plans") {
 test("reauthorize on one server withdraws and changes the rights of pages on another", async (t) => {
   const rights = { ann: "write", bob: "write", eve: "write" };
   const authorize = ({ token }) => rights[token] && { rights: rights[token], user: token };
-  const start = async (id) => serve(t, await temporary(t), { id, peers: ["a", "b"], authorize });
+  const start = async (id) => serve(t, temporaryFolder(t), { id, peers: ["a", "b"], authorize });
   const [a, b] = [await start("a"), await start("b")];
   a.host.transport.connect("b", b.host.transport.address);
   b.host.transport.connect("a", a.host.transport.address);
@@ -55,7 +56,7 @@ test("a numeric user is accepted, and an invalid grant is rejected", async (t) =
   const asked = [];
   const authorize = ({ token, document }) =>
     asked.push(document) && (invalid[token] ?? { rights: "write", user: 7 });
-  const { url, documents } = await serve(t, await temporary(t), { authorize });
+  const { url, documents } = await serve(t, temporaryFolder(t), { authorize });
   t.true((await open(t, url, "")).room.status.isConnected);
   for (const token of Object.keys(invalid))
     t.is((await open(t, url, token)).room.status.error.code, "forbidden");
@@ -75,7 +76,7 @@ test("a numeric user is accepted, and an invalid grant is rejected", async (t) =
 
 test("a grant that expires makes the page bring a new token", async (t) => {
   const authorize = ({ token }) => (token === "3" ? undefined : { rights: "write", expiresInMs: 100 });
-  const { url } = await serve(t, await temporary(t), { authorize });
+  const { url } = await serve(t, temporaryFolder(t), { authorize });
   let tokens = 0;
   const { room } = await open(t, url, () => String(++tokens));
   await until(() => room.status.error !== undefined);
@@ -83,7 +84,7 @@ test("a grant that expires makes the page bring a new token", async (t) => {
 });
 
 test("delete closes the pages, rejects later ones, and removes the files", async (t) => {
-  const folder = await temporary(t);
+  const folder = temporaryFolder(t);
   const first = await serve(t, folder);
   const author = await open(t, first.url, "");
   author.text.insert(0, "a secret");
@@ -106,7 +107,7 @@ test("delete closes the pages, rejects later ones, and removes the files", async
 
 test("attachments follow the rights of their document, and their limits leave it open", async (t) => {
   const options = { authorize: ({ token }) => token, attachmentBytesMax: 3e6, attachmentsBytesMax: 4e6 };
-  const { url } = await serve(t, await temporary(t), options);
+  const { url } = await serve(t, temporaryFolder(t), options);
   const [writer, reader, other] = [
     await open(t, url, "write"),
     await open(t, url, "read"),

@@ -1,9 +1,10 @@
 // Versions and authors, as pages see them.
 import { createDocument, createText, schema } from "@coterie/crdt";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { connectDocuments } from "../src/client.ts";
 import { historyOf } from "../src/history/index.ts";
-import { serve, temporary, until } from "./served.ts";
+import { serve } from "./served.ts";
 
 const authorize = ({ token }) => ({ rights: token === "reader" ? "read" : "write", user: token });
 
@@ -19,7 +20,7 @@ const credits = async (history) => (await history.authors())[0].pieces.map(({ te
 
 test("pages without a history of their own save, compare and restore versions, also after a restart", async (t) => {
   const content = schema.map({ body: schema.richText(), due: schema.lwwRegister() });
-  const [directory, options] = [await temporary(t), { content, authorize, history: true }];
+  const [directory, options] = [temporaryFolder(t), { content, authorize, history: true }];
   const page = (url, user) => open(t, url, user, createDocument(content, { replica: crypto.randomUUID() }));
   const first = await serve(t, directory, options);
   const ann = await page(first.url, "ann");
@@ -73,7 +74,7 @@ test("pages without a history of their own save, compare and restore versions, a
 });
 
 test("words are credited to the user who sent them, whatever replica id they have", async (t) => {
-  const { url } = await serve(t, await temporary(t), { authorize, history: true });
+  const { url } = await serve(t, temporaryFolder(t), { authorize, history: true });
   const ann = await open(t, url, "ann", createText({ replica: "ann's" }));
   ann.content.insert(0, "own ");
   const tab = createText({ replica: "her other tab" });
@@ -92,7 +93,7 @@ test("words are credited to the user who sent them, whatever replica id they hav
 });
 
 test("a page reads any earlier state, unless the server kept no history then", async (t) => {
-  const directory = await temporary(t);
+  const directory = temporaryFolder(t);
   const first = await serve(t, directory);
   const ann = await open(t, first.url, "ann");
   ann.content.insert(0, "lost kept");
@@ -119,7 +120,7 @@ test("a page reads any earlier state, unless the server kept no history then", a
 test("authors survive forgetAfter, and are deleted with their document", async (t) => {
   const content = schema.richText();
   const options = { content, authorize, history: true, forgetAfter: 1, idleMs: 1 };
-  const { url, documents } = await serve(t, await temporary(t), options);
+  const { url, documents } = await serve(t, temporaryFolder(t), options);
   const page = (user) => open(t, url, user, createDocument(content, { replica: user }));
   for (const user of ["ann", "bob"]) {
     const { content, room, leave } = await page(user);
@@ -142,7 +143,7 @@ test("authors survive forgetAfter, and are deleted with their document", async (
 });
 
 test("a page with its own history reads the states since the server's history was turned on", async (t) => {
-  const [content, directory] = [schema.lwwRegister(), await temporary(t)];
+  const [content, directory] = [schema.lwwRegister(), temporaryFolder(t)];
   const set = (value) => (document) => {
     document.root.set(value);
     return document.version();

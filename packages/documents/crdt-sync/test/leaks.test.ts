@@ -1,14 +1,15 @@
 import { createText } from "@coterie/crdt";
+import { temporaryFolder } from "@coterie/test-support";
+import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
-import { findLeaks } from "../../../../tools/ci/leaks.ts";
 import { connectDocuments } from "../src/client.ts";
-import { serve, temporary } from "./served.ts";
+import { serve } from "./served.ts";
 
 const until = (room, holds) =>
   new Promise((resolve) => room.onStatus((status) => holds(status) && resolve()));
 
 test.serial("pages leave nothing behind", async (t) => {
-  const { url, documents } = await serve(t, await temporary(t), {
+  const { url, documents } = await serve(t, temporaryFolder(t), {
     authorize: ({ token, document }) =>
       document === "forbidden" ? undefined : { rights: "write", user: token, expiresInMs: 600_000 },
     onChange() {},

@@ -5,13 +5,14 @@ import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import type { Text } from "@coterie/crdt";
+import { temporaryFolder, until } from "@coterie/test-support";
 import anyTest, { type ExecutionContext, type TestFn } from "ava";
 import { build } from "esbuild";
 import { type Browser, chromium as browser, type Page } from "playwright-core";
 import type { ConnectOptions, DocumentClient, Room } from "../src/client.ts";
 import type { ServeOptions } from "../src/index.ts";
 import { nginx, startNginx } from "./nginx.ts";
-import { serve, temporary, until } from "./served.ts";
+import { serve } from "./served.ts";
 
 interface Context {
   readonly browser: Browser;
@@ -117,7 +118,7 @@ const served = async (
   t: ExecutionContext<Context>,
   options: ServeOptions & { port?: number } = {},
   folder?: string,
-) => serve(t, folder ?? (await temporary(t)), { origins: ["*"], ...options });
+) => serve(t, folder ?? temporaryFolder(t), { origins: ["*"], ...options });
 
 inBrowser(
   "a real browser keeps copies until it or the program deletes them, and then writes them again",
@@ -163,7 +164,7 @@ inBrowser(
 (nginx === undefined ? test.skip : inBrowser)(
   "behind nginx, the site's own pages connect, and other pages and a missing upgrade are reported",
   async (t) => {
-    const { port: server, host } = await serve(t, await temporary(t));
+    const { port: server, host } = await serve(t, temporaryFolder(t));
     const warnings: string[] = [];
     Object.assign(host, { warn: (text: string) => warnings.push(text) });
     const port = await startNginx(t, server, Number(new URL(t.context.address).port));

@@ -6,8 +6,8 @@ import { writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import type { ExecutionContext } from "ava";
-import { temporary } from "./served.ts";
 
 /** The path of nginx; undefined if it is not installed. */
 export const nginx: string | undefined = [...(process.env.PATH ?? "").split(delimiter), "/usr/sbin"]
@@ -16,7 +16,7 @@ export const nginx: string | undefined = [...(process.env.PATH ?? "").split(deli
 
 /** `/sync/` has the WebSocket settings of nginx's documentation, `/plain/` has none, and `/` has the pages. Returns the port. */
 export async function startNginx(t: ExecutionContext, documents: number, pages: number): Promise<number> {
-  const folder = await temporary(t);
+  const folder = temporaryFolder(t);
   const free = createServer();
   await once(free.listen(0, "127.0.0.1"), "listening");
   const { port } = free.address() as AddressInfo;

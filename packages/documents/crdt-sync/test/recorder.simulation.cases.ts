@@ -2,8 +2,8 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { inflateRawSync } from "node:zlib";
 import { createDocument, createText, decodeText } from "@coterie/crdt";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { Archive, archiveSchema } from "../src/history/archive.ts";
 import { usersFrom } from "../src/history/claims.ts";
 import { Recorder } from "../src/history/recorder.ts";

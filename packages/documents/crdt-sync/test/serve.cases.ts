@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { createText } from "@coterie/crdt";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { type ConnectOptions, connectDocuments } from "../src/client.ts";
 import { serveDocuments } from "../src/index.ts";
-import { serve, temporary, until } from "./served.ts";
+import { serve } from "./served.ts";
 
 /** Connects a page to a text. */
 function page(t: ExecutionContext, url: string, replica: string, options: ConnectOptions = {}) {
@@ -15,7 +16,7 @@ function page(t: ExecutionContext, url: string, replica: string, options: Connec
 }
 
 test("changes reach the other pages, and survive a restart of the server", async (t) => {
-  const folder = await temporary(t);
+  const folder = temporaryFolder(t);
   const first = await serve(t, folder);
   const [ann, bob] = [page(t, first.url, "ann"), page(t, first.url, "bob")];
   ann.text.insert(0, "hello");
@@ -36,7 +37,7 @@ test("changes reach the other pages, and survive a restart of the server", async
 
 test("a server without room refuses attachments, and gets the changes of a page later", async (t) => {
   let hasRoom = false;
-  const { url, documents } = await serve(t, await temporary(t), { hasRoom: () => hasRoom });
+  const { url, documents } = await serve(t, temporaryFolder(t), { hasRoom: () => hasRoom });
   const { room, text } = page(t, url, "ann");
   const stored = () => documents.use("notes", String);
   await until(() => room.status.isConnected);
@@ -50,7 +51,7 @@ test("a server without room refuses attachments, and gets the changes of a page 
 });
 
 test("a page without the right to write can read, and a page without rights gets an error", async (t) => {
-  const { url } = await serve(t, await temporary(t), {
+  const { url } = await serve(t, temporaryFolder(t), {
     authorize: ({ token }) =>
       token === "owner" ? { rights: "write", user: "Olga" } : token === "guest" ? "read" : undefined,
   });
@@ -70,7 +71,7 @@ test("a page without the right to write can read, and a page without rights gets
 });
 
 test("a second server on one host is rejected, and the first one keeps working", async (t) => {
-  const { url, host, documents } = await serve(t, await temporary(t));
+  const { url, host, documents } = await serve(t, temporaryFolder(t));
   await t.throwsAsync(serveDocuments(host), { code: "ERR_CHANNEL_IN_USE" });
   const ann = page(t, url, "ann");
   ann.text.insert(0, "hello");
@@ -82,7 +83,7 @@ test("a second server on one host is rejected, and the first one keeps working",
 });
 
 test("a long document is sent in parts", async (t) => {
-  const { url } = await serve(t, await temporary(t));
+  const { url } = await serve(t, temporaryFolder(t));
   const ann = page(t, url, "ann");
   ann.text.insert(0, "long ".repeat(400_000));
   await until(() => ann.room.status.isStored);
@@ -95,8 +96,8 @@ test("a long document is sent in parts", async (t) => {
 
 test("two servers share a document and its presences", async (t) => {
   const peers = ["a", "b"];
-  const a = await serve(t, await temporary(t), { id: "a", peers });
-  const b = await serve(t, await temporary(t), { id: "b", peers });
+  const a = await serve(t, temporaryFolder(t), { id: "a", peers });
+  const b = await serve(t, temporaryFolder(t), { id: "b", peers });
   a.host.transport.connect("b", b.host.transport.address);
   b.host.transport.connect("a", a.host.transport.address);
   const [ann, bob] = [page(t, a.url, "ann"), page(t, b.url, "bob")];
@@ -111,7 +112,7 @@ test("two servers share a document and its presences", async (t) => {
 });
 
 test("a server that is stopping rejects connections and opens no documents", async (t) => {
-  const { documents, port } = await serve(t, await temporary(t));
+  const { documents, port } = await serve(t, temporaryFolder(t));
   const stopped = documents[Symbol.asyncDispose]();
   const headers = { connection: "Upgrade", upgrade: "websocket", "sec-websocket-version": "13" };
   const asked = request({
@@ -128,7 +129,7 @@ test("a server that is stopping rejects connections and opens no documents", asy
 });
 
 test("pages of other sites may connect only if origins lists them", async (t) => {
-  const { port } = await serve(t, await temporary(t), { origins: ["https://example.org"] });
+  const { port } = await serve(t, temporaryFolder(t), { origins: ["https://example.org"] });
   const upgrade = { connection: "Upgrade", upgrade: "websocket", "sec-websocket-version": "13" };
   const statusOf = async (origin?: string, host = `localhost:${port}`): Promise<number | undefined> => {
     const headers = { ...upgrade, host, "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==" };

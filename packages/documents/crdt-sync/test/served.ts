@@ -1,20 +1,10 @@
 // Starts a document server in this process.
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { createHost, type Host } from "@coterie/host";
 import type { ExecutionContext } from "ava";
 import { type DocumentServer, type ServeOptions, serveDocuments } from "../src/index.ts";
-
-export async function temporary(t: ExecutionContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "crdt-sync-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 export interface Served {
   readonly url: string;
@@ -45,12 +35,4 @@ export async function serve(
   };
   t.teardown(stop);
   return { url: `ws://127.0.0.1:${bound}`, port: bound, host, documents, stop };
-}
-
-/** Resolves once a condition is true. */
-export async function until(is: () => boolean): Promise<void> {
-  for (let tries = 0; !is(); tries++) {
-    if (tries > 6_000) throw new Error(`This never became true: ${is}`);
-    await sleep(10);
-  }
 }

@@ -1,23 +1,18 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { realSyncs, syncsFolders } from "../../storage/test/support/real-syncs.ts";
+import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import { writeCopy } from "../src/file-copies.ts";
 import { realStateDisk, StateFiles } from "../src/internal.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);
 
-function folderFor(t) {
-  const root = mkdtempSync(join(tmpdir(), "syncs-"));
-  t.teardown(() => rmSync(root, { recursive: true }));
-  return root;
-}
 
 withFolders(
   "a new state's folder is durable, and SQLite empties the drive's cache at checkpoints",
   async (t) => {
-    const root = folderFor(t);
+    const root = temporaryFolder(t);
     const files = new StateFiles(join(root, "a/b/state"), { open: (file) => ({ file, closeReaders() {} }) });
     t.like(await realSyncs(root, () => files.open()), ["a: b", ".: a"]);
     t.is(files.opened.file.get("PRAGMA checkpoint_fullfsync").checkpoint_fullfsync, 1);
@@ -26,7 +21,7 @@ withFolders(
 );
 
 test.serial("a large copy of a state is synced in parts", async (t) => {
-  const root = folderFor(t);
+  const root = temporaryFolder(t);
   const copy = () =>
     writeCopy(realStateDisk, join(root, "copy"), [new Uint8Array(2 ** 24), Uint8Array.of(1)]);
   t.deepEqual(await realSyncs(root, copy), [`copy: ${2 ** 24} bytes`]);

@@ -1,6 +1,6 @@
+import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { ClusterGuard } from "../src/cluster-guard.ts";
 import {
   type ClusterIdentity,

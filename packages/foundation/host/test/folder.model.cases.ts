@@ -1,13 +1,13 @@
 // A node starts again and again on a folder that is copied, adopted, found to be outdated, recovered and damaged in between.
 import assert from "node:assert/strict";
-import { cp, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { seededRandom } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
+import { temporaryFolder } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { identityOfBranch, identityOfCopy, isSameCluster, newIdentity } from "../src/cluster-identity.ts";
 import { birthOf, claim, noteRecovery } from "../src/folder.ts";
 import { adoptFolder, createHost, folderOwner } from "../src/index.ts";
@@ -89,8 +89,7 @@ const interludes = [
 ];
 
 test("only the first start after a copy or an adoption skips epochs and delays the stored addresses", async (t) => {
-  const root = await mkdtemp(join(tmpdir(), "coterie-folder-"));
-  t.teardown(() => rm(root, { recursive: true }));
+  const root = temporaryFolder(t);
   let directory = join(root, "original");
   let names = { cluster: "c", id: "a" };
   let [epoch, restoredAt, lineage, born] = [0, 0, undefined, undefined];

@@ -1,16 +1,11 @@
 // The settings that commands pass to a host: the data folder, the secret file and the options.
-import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { homedir, tmpdir } from "node:os";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import { keysFromSecret } from "@coterie/transport";
 import test from "ava";
 import { createHost, dataFolderOf, keysFromSecretFile } from "../src/index.ts";
-
-async function folder(t) {
-  const path = await mkdtemp(join(tmpdir(), "coterie-settings-"));
-  t.teardown(() => rm(path, { recursive: true }));
-  return path;
-}
 
 /** Returns the path, whether it is new, and the kinds of warnings. */
 function read(given) {
@@ -22,7 +17,7 @@ function read(given) {
 }
 
 test("a new data folder is read without quotes and comments, and is refused in an accidental place", async (t) => {
-  const root = await folder(t);
+  const root = temporaryFolder(t);
   const absent = root.split(/[/\\]/).at(-1);
   for (const [given, path, warning] of [
     [root, root, ""],
@@ -38,7 +33,7 @@ test("a new data folder is read without quotes and comments, and is refused in a
 
 test("a node keeps the folder that has its data, even if only one copy of its identity is left", async (t) => {
   for (const name of ["identity", "identity.mirror"]) {
-    const meant = join(await folder(t), "data");
+    const meant = join(temporaryFolder(t), "data");
     const given = `${meant} # comment`;
     for (const [used, warning] of [
       [meant, "read as"],
@@ -52,7 +47,7 @@ test("a node keeps the folder that has its data, even if only one copy of its id
 });
 
 test("a secret file gives the keys of its text without white space, and never those of no secret", async (t) => {
-  const [file, secret] = [join(await folder(t), "secret"), "correct horse battery stäple"];
+  const [file, secret] = [join(temporaryFolder(t), "secret"), "correct horse battery stäple"];
   await t.throwsAsync(keysFromSecretFile(file), { name: "HostOptionError" });
   await writeFile(file, " \n");
   await t.throwsAsync(keysFromSecretFile(file), { name: "HostOptionError" });
@@ -61,7 +56,7 @@ test("a secret file gives the keys of its text without white space, and never th
 });
 
 test("invalid options are refused before the folder belongs to a node", async (t) => {
-  const directory = await folder(t);
+  const directory = temporaryFolder(t);
   const options = { id: "a", listen: "tcp://127.0.0.1:*", directory };
   const wrong = [
     { directory: "" },

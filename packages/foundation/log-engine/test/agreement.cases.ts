@@ -1,10 +1,10 @@
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { Agreement, presumeVersion } from "../src/node/agreement.ts";
 
 function scene(others, stateMachine = {}) {
-  const [clock, asked, said] = [new HandClock(), [], []];
+  const [clock, asked, said] = [new ManualClock(1_000_000), [], []];
   const replica = { version: 2, level: 0, digest: () => "x" };
   const agreement = new Agreement({
     ...{ clock, errors, replica, stateMachine, others: () => [...others] },

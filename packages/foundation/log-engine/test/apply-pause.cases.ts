@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { EntryKind } from "../src/gen/log.ts";
 import { ApplyPause } from "../src/node/apply-pause.ts";
 import { forEachSeed } from "./draws.ts";

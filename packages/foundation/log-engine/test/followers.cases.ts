@@ -1,8 +1,8 @@
 // The parts of a node without a vote, with members whose answers the test gives.
 import { memoryDisk } from "@coterie/storage";
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import { RemoteError, UnreachableError } from "@coterie/transport";
 import test from "ava";
-import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import { AskedMembers } from "../src/follow/asked-members.ts";
 import { followLog } from "../src/follow/follower.ts";
 import { FollowerVersions } from "../src/follow/follower-versions.ts";
@@ -14,7 +14,7 @@ function hostOf(disk = memoryDisk()) {
   const tell = (text) => said.push(text);
   return {
     id: "f",
-    clock: new HandClock(),
+    clock: new ManualClock(1_000_000),
     random: { float: () => 0 },
     disk,
     transport,
@@ -86,7 +86,7 @@ test("a node pauses once all members have refused, and gives up pending requests
   t.deepEqual([signals[0].aborted, signals.at(-1).aborted], [true, false]);
   members[Symbol.dispose]();
   await host.clock.pass(0);
-  t.deepEqual([sent.is, signals.at(-1).aborted, host.clock.wakes.size], ["StoppedError", true, 0]);
+  t.deepEqual([sent.is, signals.at(-1).aborted, host.clock.alarms.size], ["StoppedError", true, 0]);
 });
 
 test("a node leaves a member that was removed or has no leader for long, and asks former members last", async (t) => {
@@ -241,7 +241,7 @@ test("a follower never shows half a copy or an older state, and its callers see 
   t.is(written.value, 5, "a command that has taken effect succeeds, although this copy is behind");
   await log[Symbol.asyncDispose]();
   await host.clock.pass(0);
-  t.deepEqual([read.is, host.clock.wakes.size], ["StoppedError", 0]);
+  t.deepEqual([read.is, host.clock.alarms.size], ["StoppedError", 0]);
 });
 
 test("a follower closes the stream of a copy that is too old, or that its state machine does not read to its end", async (t) => {

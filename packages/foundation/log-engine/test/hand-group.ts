@@ -4,7 +4,7 @@ import { getEventListeners } from "node:events";
 import { Events, jsonCodec, NodeHealth, seededRandom } from "@coterie/host";
 import { json } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
-import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import * as errors from "../src/errors.ts";
 import { bootstrap, EntryKind, LogNode, openLog } from "../src/index.ts";
 import { FixedLeaderCore } from "../src/testing/fixed-leader.ts";
@@ -154,7 +154,7 @@ export function openMember(host, { protocol: changes, ...options }, openJournal 
 
 /** Hosts with one clock. A message takes a millisecond. */
 export class Hosts {
-  clock = new HandClock();
+  clock = new ManualClock(1_000_000);
   /** Hosts that neither send nor receive. */
   cut = new Set();
   /** The open channels, by host and name. */
@@ -276,7 +276,7 @@ export class Group extends Hosts {
   async close() {
     await this.result(Promise.all(this.members.map(({ node }) => node.close())));
     await this.clock.pass(2);
-    assert.deepEqual([[...this.channels.keys()], this.clock.wakes.size], [[], 0]);
+    assert.deepEqual([[...this.channels.keys()], this.clock.alarms.size], [[], 0]);
     for (const { host, machine } of this.members) {
       assert.deepEqual([machine.misuses ?? [], machine.state ?? "closed"], [[], "closed"]);
       assert.equal(getEventListeners(host.failed, "abort").length, 0);

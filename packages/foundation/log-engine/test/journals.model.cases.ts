@@ -1,8 +1,8 @@
 // Two groups write their logs at once, to journals of their own or to a shared one, on a slow disk that loses power.
 import assert from "node:assert/strict";
+import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { origins, Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { CrashDisk, chance } from "../../storage/test/support/crash-disk.ts";
 import { idle, slowDisk, turns } from "../../storage/test/support/slow-disk.ts";
 import { logStart } from "../src/core/log.ts";

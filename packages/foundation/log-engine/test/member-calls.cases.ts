@@ -1,6 +1,6 @@
 // What callers and the protocol get from a whole member, until it stops.
+import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import { EntryKind, protocolErrors, TimeoutError } from "../src/index.ts";
 import { damage, Group } from "./hand-group.ts";
 

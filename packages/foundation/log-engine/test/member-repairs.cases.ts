@@ -1,6 +1,6 @@
 // A whole member finds damage or a divergence, and repairs itself while callers use it.
+import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import { damage, Group, spoil } from "./hand-group.ts";
 
 /** Each function lets member `b` find damage in its state. */

@@ -1,7 +1,7 @@
 // What a member does with the data that it finds when it opens.
 import { memoryDisk, openJournal } from "@coterie/storage";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { HandClock } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { Configuration, hastenFirstElection, inStoredGroup, Log, readmitVoters } from "../src/index.ts";
 import { RequiredVersion } from "../src/journal/required-version.ts";
@@ -33,7 +33,7 @@ async function opening({ at, term = 1, base = 0, marked, snapshot, voters = "ab"
   };
   const host = {
     id: "a",
-    clock: new HandClock(),
+    clock: new ManualClock(1_000_000),
     health: { damaged() {}, repaired: () => done.push("reported") },
   };
   const configurations = later ? [entryOf(1, membersOf("a")), entryOf(2, later)] : [];
@@ -213,13 +213,13 @@ test("only the lowest voter of a new group campaigns early, until there is a ter
     ["a", 1, () => {}, 0],
     ["b", 0, () => {}, 0],
   ]) {
-    const [clock, status] = [new HandClock(), { term, voters: ["b", "a"] }];
+    const [clock, status] = [new ManualClock(1_000_000), { term, voters: ["b", "a"] }];
     let campaigns = 0;
     const stop = hastenFirstElection({ id, clock }, { status: () => status, campaign: () => campaigns++ });
     await clock.pass(100);
     interrupt(status, stop);
     await clock.pass(4_000);
-    t.deepEqual([campaigns, clock.wakes.size], [expected, 0]);
+    t.deepEqual([campaigns, clock.alarms.size], [expected, 0]);
   }
 });
 

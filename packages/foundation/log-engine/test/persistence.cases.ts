@@ -1,6 +1,6 @@
+import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { Log, logStart, positionOf } from "../src/core/log.ts";
 import { Persistence } from "../src/core/persistence.ts";
 import { Recovery } from "../src/core/recovery.ts";

@@ -1,5 +1,5 @@
+import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { idle, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { Readers } from "../src/node/readers.ts";
 

@@ -1,9 +1,9 @@
 // A member repairs its state while entries, snapshots and further damage arrive at any step.
 import assert from "node:assert/strict";
 import { NodeHealth } from "@coterie/host";
+import { ManualClock, outcomeOf } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
-import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { EntryKind } from "../src/gen/log.ts";
 import { JournalRepair } from "../src/journal/journal-repair.ts";
@@ -23,7 +23,7 @@ const commandsUpTo = (to) =>
 
 /** A member whose state is the list of its commands. Its state is at entry 4, and the core has passed on entry 7. */
 class Member {
-  clock = new HandClock();
+  clock = new ManualClock(1_000_000);
   health = new NodeHealth({ clock: this.clock, warn() {} });
   log = { base: { index: 0 } };
   state = ["damaged"];
@@ -140,7 +140,7 @@ test("a repair ends with the state of the skipped entries, whatever arrives duri
     assert.deepEqual([waited.is, member.failures, member.health.problems], ["done", [], []]);
     await clock.pass(5_000);
     assert.ok(
-      [...clock.wakes].every(({ at }) => at > clock.time + 5_000),
+      [...clock.alarms].every(({ at }) => at > clock.time + 5_000),
       "the search for a copy goes on",
     );
     assert.ok(!member.applier.isRestoring);
@@ -173,7 +173,7 @@ test("a diverged member asks the majority in turn and less and less often, and t
   repair.stop(() => new RangeError("stopped"));
   await clock.pass(0);
   t.is(calls.map(({ is }) => is).join(), "RangeError,TimeoutError,BusyError");
-  t.deepEqual([member.health.problems, clock.wakes.size], [[], 0]);
+  t.deepEqual([member.health.problems, clock.alarms.size], [[], 0]);
 });
 
 test("a member may diverge three times in an hour, and fails if no member can have a good copy", async (t) => {
@@ -191,7 +191,7 @@ test("a member may diverge three times in an hour, and fails if no member can ha
 });
 
 test("a journal has one repair at a time, can be repaired again, and reports nothing after it was closed", async (t) => {
-  const [clock, said] = [new HandClock(), []];
+  const [clock, said] = [new ManualClock(1_000_000), []];
   const health = new NodeHealth({ clock, warn() {} });
   const journal = {
     roll: async () => said.push("roll"),
@@ -213,5 +213,5 @@ test("a journal has one repair at a time, can be repaired again, and reports not
   t.is(closed.is, "pending");
   await clock.pass(1);
   await repair.repair(damage());
-  t.deepEqual([said.join(), health.metrics().repairs, clock.wakes.size], ["roll,roll,roll", 2, 0]);
+  t.deepEqual([said.join(), health.metrics().repairs, clock.alarms.size], ["roll,roll,roll", 2, 0]);
 });

@@ -1,13 +1,13 @@
 // What a member answers to nodes without a vote, with a log whose state the test sets.
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import { Members } from "../src/core/members.ts";
 import * as errors from "../src/errors.ts";
 import { openFollowed } from "../src/follow/serve.ts";
 import { Proposer } from "../src/node/proposer.ts";
 
 async function member() {
-  const [clock, handlers, status] = [new HandClock(), {}, { appliedIndex: 5, leader: "a" }];
+  const [clock, handlers, status] = [new ManualClock(1_000_000), {}, { appliedIndex: 5, leader: "a" }];
   const serve = (name, handler) => {
     handlers[name] = handler;
   };
@@ -53,7 +53,7 @@ test("a waiting follower gets all commands of a turn at once, entries without co
   const idle = call("Follow", { after: 8 });
   await clock.pass(250);
   t.like(idle.value, { upTo: 8, forgotten: false, leader: "a" });
-  t.is(clock.wakes.size, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("a member answers a client only once it has reached what the client has seen elsewhere", async (t) => {
@@ -104,7 +104,7 @@ test("a follower is told of changed members once: old and new voters, but no wit
 });
 
 test("proposals may fill each limit exactly, and free their room however they end", async (t) => {
-  const [clock, forgotten] = [new HandClock(), []];
+  const [clock, forgotten] = [new ManualClock(1_000_000), []];
   let id = 0;
   const core = { inspection: {}, propose: () => ++id, forgetProposal: (one) => forgotten.push(one) > 0 };
   const limits = { commandBytesMax: 10, pendingMax: 4, pendingBytesMax: 25, timeoutMs: 100 };

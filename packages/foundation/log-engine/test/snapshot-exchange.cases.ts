@@ -1,8 +1,8 @@
 // A leader serves more followers than it has transfers, while it loses the leadership and its copies fail.
 import assert from "node:assert/strict";
+import { ManualClock } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
-import { HandClock } from "../../node-kit/test/hand-clock.ts";
 import { Snapshots } from "../src/snapshots/exchange.ts";
 import { forEachSeed } from "./draws.ts";
 
@@ -17,7 +17,7 @@ const situations = new Situations(
 );
 
 class Leader {
-  clock = new HandClock();
+  clock = new ManualClock(1_000_000);
   applied = 10;
   log = { base: { index: 5 } };
   /** For each follower that waits for the end of its transfer: the index that it needs. */
@@ -151,7 +151,7 @@ test("each transfer ends and is reported, within the limit of transfers and with
       for (const to of followers) leader.answer(to);
       await clock.pass(150);
     }
-    assert.deepEqual([leader.failures, [...leader.waiting.keys()], clock.wakes.size], [[], [], 0]);
+    assert.deepEqual([leader.failures, [...leader.waiting.keys()], clock.alarms.size], [[], [], 0]);
     await leader.snapshots.close();
   });
   t.deepEqual(situations.missed, []);

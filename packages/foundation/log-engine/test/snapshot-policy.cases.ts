@@ -1,11 +1,11 @@
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { SnapshotPolicy } from "../src/snapshots/policy.ts";
 
 /** A member whose entries have 10 bytes, and whose disk takes 10 ms for each operation. */
 function member({ isOnDisk = false, bytes = 0, options = { snapshotEntries: 100 }, ...limits }) {
-  const [clock, did] = [new HandClock(), []];
+  const [clock, did] = [new ManualClock(1_000_000), []];
   const slowly = async (what) => {
     await clock.sleep(10);
     did.push(what);

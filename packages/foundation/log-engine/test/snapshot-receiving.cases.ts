@@ -1,8 +1,8 @@
 // Which snapshots a member accepts, and what a sender does if they are refused.
 import { crc32 } from "node:zlib";
 import { memoryDisk } from "@coterie/storage";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { HandClock } from "../../node-kit/test/hand-clock.ts";
 import { Snapshots } from "../src/snapshots/exchange.ts";
 import { GroupSnapshots } from "../src/snapshots/group-snapshots.ts";
 
@@ -11,7 +11,7 @@ const metaAt = (index) => ({ index, term: 1, time: 0, configurationIndex: 0 });
 
 /** Member `m`, whose log is committed up to 5. `done` lists what it does. */
 async function member({ leader = "a", repair, holds, disk = memoryDisk() } = {}) {
-  const [clock, done, self] = [new HandClock(), [], {}];
+  const [clock, done, self] = [new ManualClock(1_000_000), [], {}];
   const channel = {
     receive: (receiver) => Object.assign(self, { receiver }),
     send(_to, { body }) {

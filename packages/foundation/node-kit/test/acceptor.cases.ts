@@ -2,13 +2,13 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { PassThrough } from "node:stream";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { WebSocket } from "ws";
 import { WebSocketAcceptor } from "../src/web/server.ts";
-import { HandClock } from "./hand-clock.ts";
 
 async function serve(t, settings = {}) {
-  const [clock, warnings, opened, received] = [new HandClock(), [], [], []];
+  const [clock, warnings, opened, received] = [new ManualClock(1_000_000), [], [], []];
   const open = (socket) => opened.push(socket.on("message", (data) => received.push(String(data))));
   const acceptor = new WebSocketAcceptor(
     { clock, warn: (text) => warnings.push(text) },
@@ -82,7 +82,7 @@ test("a page behind a proxy is served once it has named the cookie of its own ha
   own.send("first");
   own.ping();
   await once(own, "pong");
-  t.deepEqual([received, clock.wakes.size], [["first"], 0]);
+  t.deepEqual([received, clock.alarms.size], [["first"], 0]);
   acceptor.close();
   t.is(opened[0].readyState, WebSocket.OPEN, "a served page belongs to its service");
 });
@@ -95,7 +95,7 @@ test("a page that proves nothing is dropped after 15 seconds or with the server,
   const [waiting, leaving] = [await connect(proxied), await connect(proxied)];
   leaving.close();
   await leaving.ending;
-  while (clock.wakes.size > 2) await clock.pass(0);
+  while (clock.alarms.size > 2) await clock.pass(0);
   await clock.pass(1);
   t.deepEqual([await silent.ending, waiting.readyState], [1006, WebSocket.OPEN]);
   acceptor.close();

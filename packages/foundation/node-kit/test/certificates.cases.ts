@@ -1,19 +1,17 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { ManualClock, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { CertificateWatch } from "../src/certificates/index.ts";
 import { dayMs } from "../src/certificates/validity.ts";
-import { HandClock } from "./hand-clock.ts";
 
 const withOpenssl = test.runIf(spawnSync("openssl", ["version"]).status === 0);
 
 /** The result issues a certificate, which is valid from now. */
 function issuer(t) {
-  const cwd = mkdtempSync(join(tmpdir(), "coterie-certificates-"));
-  t.teardown(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder(t);
   const read = (file) => readFileSync(join(cwd, file), "utf8");
   return (name, days, by) => {
     const signer = by ? ` -CA ${by}.pem -CAkey ${by}.key` : "";
@@ -24,7 +22,7 @@ function issuer(t) {
 }
 
 function watching(first, { day = 0, isForPeers = true } = {}) {
-  const [clock, said, used, start] = [new HandClock(), [], [], Date.now()];
+  const [clock, said, used, start] = [new ManualClock(1_000_000), [], [], Date.now()];
   let files = first;
   clock.wall = () => start + day * dayMs;
   const read = async () => files ?? Promise.reject(new Error("It is missing."));
@@ -77,7 +75,7 @@ withOpenssl("a bad renewal causes one warning, and the earlier certificates stay
     certificateExpiring: 0,
   });
   watch[Symbol.dispose]();
-  t.is(clock.wakes.size, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 for (const short of ["leaf", "middle", "root"])

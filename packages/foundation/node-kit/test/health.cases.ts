@@ -1,9 +1,9 @@
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { journalExtent, NodeHealth, reportRepair } from "../src/health.ts";
-import { HandClock, outcomeOf } from "./hand-clock.ts";
 
 function scene(options) {
-  const clock = new HandClock();
+  const clock = new ManualClock(1_000_000);
   const [warnings, steps, start] = [[], [], clock.time];
   const health = new NodeHealth({ clock, warn: (text) => warnings.push(text), ...options });
   /** Adds a check that reads these numbers of bytes. */
@@ -29,7 +29,7 @@ test("background checks keep to their rate, rest in proportion to a pass, and re
   await clock.pass(501);
   t.deepEqual(steps.splice(0), ["b 2600", "b 3100"]);
   endB();
-  t.is(clock.wakes.size, 0);
+  t.is(clock.alarms.size, 0);
   add("c", 1);
   await clock.pass(1_000);
   t.deepEqual(steps, ["c 3600", "c 4100"]);
@@ -42,7 +42,7 @@ test("a check that is removed during a pass ends there, and a new check gets onl
   for (const end of ends) end();
   add("c", 1);
   await clock.pass(1_100);
-  t.deepEqual([steps, clock.wakes.size], [["a 500", "c 1005", "c 1505"], 1]);
+  t.deepEqual([steps, clock.alarms.size], [["a 500", "c 1005", "c 1505"], 1]);
 });
 
 test("verify hurries a pass that is under way, and then runs each check again from its start", async (t) => {
@@ -62,7 +62,7 @@ test("a check that fails is reported and does not stop the others, and an aborte
   const { clock, health, steps, warnings, add } = scene({ bytesPerSecond: 0 });
   add("a", new Error("no disk"));
   add("b", 1, 1);
-  t.is(clock.wakes.size, 0);
+  t.is(clock.alarms.size, 0);
   await health.verify();
   t.deepEqual([steps.length, warnings], [3, ["Stored data could not be verified: no disk"]]);
   await t.throwsAsync(health.verify(AbortSignal.abort(new Error("enough"))), { message: "enough" });

@@ -1,11 +1,11 @@
 // A page's WebSocket, in a browser whose sockets, timers and events the test controls.
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { addListener, notify, POLICY, WebSocketLink } from "../src/web/client.ts";
-import { HandClock } from "./hand-clock.ts";
 
 /** Replaces the globals of a page until the end of the test, which must be serial. Each pause is as long as it can be. */
 function browser(t, settings = {}) {
-  const clock = Object.assign(new HandClock(), { time: 0 });
+  const clock = Object.assign(new ManualClock(1_000_000), { time: 0 });
   const page = {
     clock,
     sockets: [],
@@ -133,16 +133,16 @@ test.serial(
     for (const type of ["resume", "pageshow"]) emit(type);
     await fail(100);
     emit("freeze");
-    t.deepEqual([sockets.length, clock.wakes.size], [2, 0]);
+    t.deepEqual([sockets.length, clock.alarms.size], [2, 0]);
     emit("visibilitychange");
     await fail(100);
     emit("online");
-    t.deepEqual([sockets.length, clock.wakes.size], [4, 1]);
+    t.deepEqual([sockets.length, clock.alarms.size], [4, 1]);
     await fail(100);
     link.close();
     link.wake();
     link.reconnect();
-    t.deepEqual([sockets.length, clock.wakes.size, listeners.size], [4, 0, 0]);
+    t.deepEqual([sockets.length, clock.alarms.size, listeners.size], [4, 0, 0]);
   },
 );
 

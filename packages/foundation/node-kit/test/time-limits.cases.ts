@@ -1,7 +1,7 @@
 import { getEventListeners } from "node:events";
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { Deadline, endsWithin, sleep, within, withTimeLimit } from "../src/index.ts";
-import { HandClock, outcomeOf } from "./hand-clock.ts";
 
 const late = () => new RangeError("Late.");
 const waits = {
@@ -21,7 +21,11 @@ test("time limits: a wait ends with its work, time or signal, and leaves no time
   ])
     for (const [i, ending] of endings.entries()) {
       if (wanted[i] === null) continue;
-      const [clock, stop, work] = [new HandClock(), new AbortController(), Promise.withResolvers()];
+      const [clock, stop, work] = [
+        new ManualClock(1_000_000),
+        new AbortController(),
+        Promise.withResolvers(),
+      ];
       const end = () => {
         if (ending.includes("answer")) work.resolve(7);
         if (ending === "failure") work.reject(new TypeError());
@@ -33,7 +37,7 @@ test("time limits: a wait ends with its work, time or signal, and leaves no time
       t.is(outcome.is === "pending", !ending.startsWith("earlier"), `${name}, ${ending}`);
       end();
       await clock.pass(ending === "time" ? 1 : 0);
-      const left = [clock.wakes.size, getEventListeners(stop.signal, "abort").length];
+      const left = [clock.alarms.size, getEventListeners(stop.signal, "abort").length];
       t.deepEqual([outcome.value ?? outcome.is, left], [wanted[i], [0, 0]], `${name}, ${ending}`);
       // A failure after the caller has given up must not become an unhandled rejection.
       if (name !== "sleep") work.reject(new TypeError());
@@ -41,13 +45,13 @@ test("time limits: a wait ends with its work, time or signal, and leaves no time
 });
 
 test("time limits: a wait without a timeout sets no timer", (t) => {
-  const clock = new HandClock();
+  const clock = new ManualClock(1_000_000);
   for (const name of ["within", "endsWithin", "race"]) void waits[name](clock, new Promise(() => {}), {});
-  t.is(clock.wakes.size, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("time limits: the signal of the work is aborted only at the limit", async (t) => {
-  const [clock, signals] = [new HandClock(), []];
+  const [clock, signals] = [new ManualClock(1_000_000), []];
   const run = (work, timedOut) =>
     outcomeOf(withTimeLimit(clock, 2_000, (signal) => signals.push(signal) && work(signal), timedOut));
   const outcomes = [
@@ -69,7 +73,7 @@ test("time limits: the signal of the work is aborted only at the limit", async (
 });
 
 test("deadline: all steps share the time and the signal", async (t) => {
-  const [clock, stop] = [new HandClock(), new AbortController()];
+  const [clock, stop] = [new ManualClock(1_000_000), new AbortController()];
   const { signal } = stop;
   const deadline = new Deadline(clock, { signal, timeoutMs: 250 }, 9_000);
   await clock.pass(100);
@@ -88,7 +92,7 @@ test("deadline: all steps share the time and the signal", async (t) => {
 });
 
 test("deadline: pauses end at the deadline, and the next one throws", async (t) => {
-  const clock = new HandClock();
+  const clock = new ManualClock(1_000_000);
   const [deadline, begun, tries] = [new Deadline(clock, {}, 250), clock.time, []];
   const retry = async () => {
     for (;;) {

@@ -1,7 +1,7 @@
 // Compares `Waiting` with a list of callers, in random sequences of answers, timeouts and aborts.
 import { getEventListeners } from "node:events";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { seededRandom, Waiting } from "../src/index.ts";
 
 /** A clock that the test advances. Alarms run in the order of their times. */

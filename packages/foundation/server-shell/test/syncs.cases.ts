@@ -1,20 +1,15 @@
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, } from "node:fs";
 import { join } from "node:path";
 import { Marker } from "@coterie/service-blocks/internal";
 import { fileDisk } from "@coterie/storage";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { CrashDisk } from "../../storage/test/support/crash-disk.ts";
-import { realSyncs, syncsFolders } from "../../storage/test/support/real-syncs.ts";
+import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import { RunningNode } from "../src/node/node.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);
 
-function folderFor(t) {
-  const root = mkdtempSync(join(tmpdir(), "syncs-"));
-  t.teardown(() => rmSync(root, { recursive: true }));
-  return root;
-}
 
 test("a marker stays set, and stays cleared, after a power failure", async (t) => {
   const marker = new Marker("cluster", "busy");
@@ -27,7 +22,7 @@ test("a marker stays set, and stays cleared, after a power failure", async (t) =
 });
 
 withFolders("damaged data is durably deleted before the marker of the deletion", async (t) => {
-  const directory = folderFor(t);
+  const directory = temporaryFolder(t);
   const host = { id: "a", listen: "tcp://127.0.0.1:*", directory };
   const run = async () =>
     (await RunningNode.start({ host, replicated: ["raft/log"] }, async () => {}))[Symbol.asyncDispose]();

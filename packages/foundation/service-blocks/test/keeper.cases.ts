@@ -1,6 +1,6 @@
 import { StoppedError, seededRandom, TimeoutError } from "@coterie/host";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { SessionKeeper } from "../src/internal.ts";
 import { TestClock } from "./clock.ts";

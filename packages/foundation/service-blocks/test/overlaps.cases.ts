@@ -2,7 +2,7 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { callAuthorize, Heartbeat } from "@coterie/node-kit/web-server";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
+import { Situations } from "@coterie/test-support/situations";
 import {
   Admission,
   Batcher,

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import {
   type AppliedPosition,
   encodeCommand,

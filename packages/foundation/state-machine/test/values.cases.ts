@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { runInNewContext } from "node:vm";
+import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { anyCharacter } from "../../../../tools/ci/situations.ts";
 import { json, NotKeptError, ValueFormatError, values } from "../src/index.ts";
 
 const codec = values<unknown>();

@@ -1,7 +1,7 @@
 // The contract must reject disks that break it, and the layers above must pass a disk's errors on.
-import { mkdtemp, open, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { diskContract } from "../src/contract.ts";
 import * as errors from "../src/errors.ts";
@@ -157,8 +157,7 @@ test("appends of one turn that continue in the next segment get the positions of
 });
 
 test.serial("a real disk completes short writes, and names the call and the file if one fails", async (t) => {
-  const root = await mkdtemp(join(tmpdir(), "coterie-disk-"));
-  t.teardown(() => rm(root, { recursive: true }));
+  const root = temporaryFolder(t);
   const disk = fileDisk(root);
   await using file = await disk.open("a", { create: true });
   const handle = await open(join(root, "a"));

@@ -1,7 +1,7 @@
 // A map with a few busy keys and many idle ones, whose state fills several parts and segments.
 import assert from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { memoryDisk, openCompactingJournal } from "../src/index.ts";
 import { CrashDisk, chance } from "./support/crash-disk.ts";
 import { idle, slowDisk, turns } from "./support/slow-disk.ts";

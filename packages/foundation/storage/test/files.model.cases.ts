@@ -1,8 +1,8 @@
 // Snapshots, atomic files, mirrored files and compacting journals on a slow disk that fails and loses power.
 import assert from "node:assert/strict";
+import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { openAtomicFile, openCompactingJournal, openMirroredFile, openSnapshots } from "../src/index.ts";
 import { CrashDisk, chance } from "./support/crash-disk.ts";
 import { idle, slowDisk, turns } from "./support/slow-disk.ts";

@@ -1,8 +1,8 @@
 // Calls all methods of a journal at once, on a slow disk that fills up, fails and loses power.
 import assert from "node:assert/strict";
+import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { origins, Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { peekJournal } from "../src/index.ts";
 import { frameBytes } from "../src/journal/format.ts";
 import { createSegment } from "../src/journal/segment.ts";

@@ -1,11 +1,8 @@
-// The syncs whose absence random crashes rarely show.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
+import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
 import { fileDisk, openHealingJournal, openSnapshots } from "../src/index.ts";
 import { CrashDisk } from "./support/crash-disk.ts";
-import { realSyncs, syncsFolders } from "./support/real-syncs.ts";
 import { openNumbered, record } from "./support/records.ts";
 import { idle } from "./support/slow-disk.ts";
 
@@ -113,7 +110,6 @@ test("a large snapshot is synced in parts", async (t) => {
 });
 
 test.serial.runIf(syncsFolders)("a real disk syncs a folder", async (t) => {
-  const root = mkdtempSync(join(tmpdir(), "syncs-"));
-  t.teardown(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder(t);
   t.deepEqual(await realSyncs(root, () => fileDisk(root).syncFolder("")), [".: "]);
 });

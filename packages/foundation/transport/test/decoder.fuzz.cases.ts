@@ -1,7 +1,7 @@
 import { channelId } from "@coterie/node-kit/wire";
+import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { anyCharacter } from "../../../../tools/ci/situations.ts";
 import { envelope, envelopeCodec } from "../../node-kit/src/rpc/envelope.ts";
 import { Channels } from "../src/channels.ts";
 import { Counters } from "../src/metrics.ts";

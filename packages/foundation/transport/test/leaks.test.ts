@@ -1,3 +1,4 @@
+import { findLeaks } from "@coterie/test-support/leaks";
 import {
   createRpc,
   createStreams,
@@ -7,7 +8,6 @@ import {
   systemClock,
 } from "@coterie/transport";
 import test from "ava";
-import { findLeaks } from "../../../../tools/ci/leaks.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { listenOnLoopback } from "./support/zmq.ts";
 

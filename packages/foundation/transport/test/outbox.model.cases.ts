@@ -1,9 +1,9 @@
 // Compares an outbox with a list of its records, in random sequences of calls.
 import { setImmediate as turn } from "node:timers/promises";
 import { channelId } from "@coterie/node-kit/wire";
+import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { Counters } from "../src/metrics.ts";
 import { Outbox, outboxLimits } from "../src/outbox.ts";
 import { frameBytes } from "../src/wire/frame.ts";

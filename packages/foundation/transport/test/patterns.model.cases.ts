@@ -1,10 +1,10 @@
 // Calls, streams and pipelines with small limits, on a network that loses and delays messages, between nodes that restart.
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
+import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import { createPusher, createRpc, createStreams, createWorker } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
-import { origins, Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { fault, flow, HandNetwork, settled, step, time } from "./support/hand-network.ts";
 import { text, textMethod } from "./support/text.ts";
 

@@ -1,7 +1,7 @@
 // What a pusher does with tasks that are lost, late or refused.
+import { outcomeOf } from "@coterie/test-support";
 import { createPusher, createWorker } from "@coterie/transport";
 import test from "ava";
-import { outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import { HandNetwork } from "./support/hand-network.ts";
 import { text } from "./support/text.ts";
 

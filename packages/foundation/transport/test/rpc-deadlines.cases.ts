@@ -1,10 +1,10 @@
 // When calls are repeated and given up, and which handlers learn of it.
 
 import { failureOf } from "@coterie/node-kit/rpc";
+import { outcomeOf } from "@coterie/test-support";
 import { createRpc, exportObject, followReference } from "@coterie/transport";
 import test from "ava";
 import { kinds } from "../../node-kit/src/rpc/envelope.ts";
-import { outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import { HandNetwork, settled } from "./support/hand-network.ts";
 import { text, textMethod } from "./support/text.ts";
 

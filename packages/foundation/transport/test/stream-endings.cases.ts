@@ -1,8 +1,8 @@
 // However a stream ends, its source is closed, and neither end keeps anything.
+import { outcomeOf } from "@coterie/test-support";
 import { createStreams } from "@coterie/transport";
 import test from "ava";
 import { StreamKind } from "../../node-kit/src/gen/stream.ts";
-import { outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import { HandNetwork, settled } from "./support/hand-network.ts";
 
 const limits = { windowBytes: 100, chunkBytes: 50, silenceMs: 100, resumesMax: 1, outgoingMax: 2 };

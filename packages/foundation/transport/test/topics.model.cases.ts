@@ -1,9 +1,9 @@
 // Publications on a network that loses and delays messages, from a publisher that restarts.
 import assert from "node:assert/strict";
+import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import { createTopics } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
-import { origins, Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { HandNetwork, step } from "./support/hand-network.ts";
 import { text } from "./support/text.ts";
 

@@ -1,6 +1,6 @@
+import { origins } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { origins } from "../../../../tools/ci/situations.ts";
 import {
   compare,
   createHybridClock,

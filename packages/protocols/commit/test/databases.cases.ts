@@ -1,5 +1,6 @@
 // The participants for PostgreSQL and MySQL, with a fault at each statement. The servers are fakes in virtual time.
 import { deepEqual, equal } from "node:assert/strict";
+import { idle } from "@coterie/test-support";
 import test from "ava";
 import { mysql, postgres } from "../src/index.ts";
 import { isConflict } from "../src/node/task-runner.ts";
@@ -7,7 +8,7 @@ import { isServerError } from "../src/participants/postgres/server.ts";
 import { checkStatements } from "../src/participants/postgres/statements.ts";
 import { checkQuery } from "../src/participants/query.ts";
 import { FakeMysql, FakePostgres, faults } from "./support/fake-servers.ts";
-import { id, tick } from "./support/virtual-time.ts";
+import { id } from "./support/virtual-time.ts";
 
 const open = (server, name = "db") =>
   (server instanceof FakeMysql ? mysql : postgres)({ name, pool: server.pool });
@@ -121,7 +122,7 @@ for (const [name, Server] of Object.entries({ PostgreSQL: FakePostgres, MySQL: F
     };
     clock.time += 1_000;
     const found = recover(server, participant);
-    await tick();
+    await idle();
     await participant.commit(id(1));
     t.deepEqual(await clock.until(found), [{ transaction: id(2) }]);
 

@@ -1,14 +1,15 @@
 // Transactions that overlap in one store: locks, turns of readers, and writes that are not durable yet.
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
 import { collectionSizes } from "@coterie/simulation";
+import { idle } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { keyValues, openReplicatedKeyValues } from "../src/index.ts";
 import { Locks } from "../src/participants/key-values/locks.ts";
 import { ReadTurns } from "../src/participants/key-values/read-turns.ts";
 import { Store } from "../src/participants/key-values/store.ts";
-import { id, stateOf, tick, VirtualTime } from "./support/virtual-time.ts";
+import { id, stateOf, VirtualTime } from "./support/virtual-time.ts";
 
 const get = (key = "x") => ({ op: "get", key });
 const put = (value, key = "x") => ({ op: "put", key, value });
@@ -94,7 +95,7 @@ async function play(deadlocks, steps) {
         () => events.push(step),
         () => {},
       );
-    await tick();
+    await idle();
   }
   return events.join(" ");
 }

@@ -1,7 +1,7 @@
 // A journal's snapshot counts only once the older segments are gone. So these tests fill or damage segments.
 import { deepEqual, equal } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { openKeyValues } from "../src/index.ts";

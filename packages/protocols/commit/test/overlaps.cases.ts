@@ -1,6 +1,6 @@
 // Answers that arrive late, and changes that arrive while a node waits for an answer.
+import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { ManualClock, tick } from "../../../services/queue/test/manual-clock.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { fingerprint } from "../src/node/fingerprint.ts";
 import { RunningTransaction } from "../src/node/running-transaction.ts";
@@ -70,7 +70,7 @@ test("an answer that comes after its time limit is handed over for clean-up", as
       );
     await clock.pass(afterMs);
     answer.resolve();
-    await tick();
+    await idle();
     t.deepEqual([events, clock.alarms.size], [wanted, 0]);
   }
 });
@@ -100,7 +100,7 @@ test("a transaction waits for operations that other operations start, and keeps 
   for (const end of [() => answers[0][0](), () => answers[2][1]("first"), () => answers[1][1]("second")]) {
     t.false(isSettled);
     end();
-    await tick();
+    await idle();
   }
   t.deepEqual([isSettled, running.failure], [true, { target: "c", error: "first" }]);
   running.end();
@@ -127,13 +127,13 @@ test("a task is not started twice at a time, runs again after a failure, and rep
   t.is(answers.length, 3);
   answers[0][1](new Error("down"));
   answers[1][0]();
-  await tick();
+  await idle();
   runAll();
   t.is(answers.length, 5);
   runner.stop();
   answers[3][0]();
   answers[4][1](new Error("down"));
-  await tick();
+  await idle();
   t.deepEqual(events, ["trouble a 1", "followed a 2"]);
 });
 

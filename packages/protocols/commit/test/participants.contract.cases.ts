@@ -1,7 +1,6 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { participantContract } from "../src/contract.ts";
 import {
@@ -38,8 +37,7 @@ for (const { name, run, durable } of participantContract) {
 
 for (const { name, run } of participantContract)
   test(`SQLite: ${name}`, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), "commit-"));
-    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     await run<PostgresSession>({
       host: access.host,
       async open() {

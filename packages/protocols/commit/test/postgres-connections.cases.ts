@@ -1,7 +1,5 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createHost } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { Client, Pool } from "pg";
 import { transactionId } from "../src/core/transaction-id.ts";
@@ -121,8 +119,7 @@ onPostgres(
 
 onPostgres("a transaction that the server prepares late is found and ended as decided", async (t) => {
   const { pool } = await withServer(t);
-  const directory = await mkdtemp(join(tmpdir(), "commit-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
   const west = postgres({ name: "west", pool });
   const other = keyValues({ name: "other" });
@@ -237,8 +234,7 @@ onPostgres("weak durability settings are overridden or cause a warning", async (
 
 onPostgres("a prepared transaction that the server has lost is reported as damage", async (t) => {
   const { pool } = await withServer(t);
-  const directory = await mkdtemp(join(tmpdir(), "commit-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
   const west = postgres({ name: "west", pool });
   const commit = west.commit.bind(west);
@@ -257,8 +253,7 @@ onPostgres("a prepared transaction that the server has lost is reported as damag
 
 onPostgres("serialization failures on one row are retried without calling the work again", async (t) => {
   const { pool } = await withServer(t);
-  const directory = await mkdtemp(join(tmpdir(), "commit-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
   const west = postgres({ name: "west", pool });
   await using coordinator = await createCoordinator(host, { participants: [west], timeoutMs: patienceMs });

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createHost } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import type { Pool } from "pg";
 import { moneyOfEach, openBank, phases, trapped } from "./support/bank.ts";
@@ -96,8 +97,7 @@ onPostgres("the example moves money until the balance is too low", async (t) => 
   t.timeout(patienceMs);
   const servers = await sharedServers();
   for (const server of servers) await server.pool().query("CREATE DATABASE example");
-  const directory = await mkdtemp(join(tmpdir(), "commit-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   const urls = servers.map(({ folder }) => `postgres://coterie@/example?host=${encodeURIComponent(folder)}`);
   const example = join(import.meta.dirname, "../examples/bank.ts");
   const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, example, ...urls], {

@@ -3,14 +3,15 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { BusyError } from "@coterie/host";
 import { collectionSizes } from "@coterie/simulation";
+import { idle } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { ConflictError } from "../src/index.ts";
 import { ReplayedWork } from "../src/node/replayed-work.ts";
 import { Retries } from "../src/node/retries.ts";
 import { RunningTransaction } from "../src/node/running-transaction.ts";
-import { id, tick, VirtualTime } from "./support/virtual-time.ts";
+import { id, VirtualTime } from "./support/virtual-time.ts";
 
 const target = { name: "store", session: (perform) => perform };
 const conflict = (name = "store") => ({
@@ -187,7 +188,7 @@ test("a result or an error that comes from an earlier attempt does not reach the
     await t.throwsAsync(first);
     const second = replayed.run(attempt(2));
     answers[0][end]("old");
-    for (const index of [2, 3]) await tick().then(() => answers[index].resolve("new"));
+    for (const index of [2, 3]) await idle().then(() => answers[index].resolve("new"));
     t.deepEqual(await second, ["new", "new"]);
   }
 });

@@ -1,5 +1,5 @@
+import { search } from "@coterie/test-support/search/search";
 import test from "ava";
-import { search } from "../../../../tools/ci/search/search.ts";
 import { commitScope } from "./search/commit-scope.ts";
 import { small } from "./search/scopes.ts";
 

@@ -1,8 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { sqlite } from "../src/index.ts";
@@ -93,8 +92,7 @@ const families = `CREATE TABLE parent (id INTEGER PRIMARY KEY);
 
 /** A database file, and a program with an unfinished read. */
 async function whileRead(t: ExecutionContext, schema: string) {
-  const folder = await mkdtemp(join(tmpdir(), "commit-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const file = join(folder, "shop.db");
   const all = await open(t, schema, file);
   const reader = new DatabaseSync(file);

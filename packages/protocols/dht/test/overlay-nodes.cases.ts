@@ -1,7 +1,7 @@
 // What a ring and a multicast ask of their host, and how their calls end.
 import { jsonCodec } from "@coterie/host";
+import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { idle, outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 import { HandHosts } from "../../gossip/test/hand-hosts.ts";
 import { identifierOf } from "../src/core/identifiers.ts";
 import { createChord, createMulticast } from "../src/index.ts";

@@ -1,8 +1,8 @@
 // Writes of one key overlap in every way, also those of one node. No value may go unless a writer has seen it.
 import assert from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { Table } from "../simulation/table.ts";
 import { contextOf, Dots, join, replacing, seenIn, siblingsIn } from "../src/core/storage/siblings.ts";
 

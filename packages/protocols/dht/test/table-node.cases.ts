@@ -1,7 +1,7 @@
 // What a table promises its callers about disks, limits, timeouts and stopping.
 import { jsonCodec } from "@coterie/host";
+import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { idle, outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 import { HandHosts } from "../../gossip/test/hand-hosts.ts";
 import { createDht, createKademlia } from "../src/index.ts";
 
@@ -76,7 +76,7 @@ for (const kind of Object.keys(kinds)) {
       t.is(host.b.failed.aborted, how !== "is disposed of");
       await b[Symbol.asyncDispose]().catch(() => {});
       await idle();
-      t.deepEqual([clock.wakes.size, host.b.channels.size], [0, 0]);
+      t.deepEqual([clock.alarms.size, host.b.channels.size], [0, 0]);
     });
 
   test(`${kind}: a call that is aborted or times out is forgotten at once, although no node answers`, async (t) => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { origins, Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { Table } from "./cores.ts";
 
 const kinds = ["members", "ring", "kademlia"];

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Bench } from "@coterie/bench";
 import { createHost } from "@coterie/host";
+import { freePort } from "@coterie/test-support";
 import { keysFromSecret } from "@coterie/transport";
 import { createMembership, type GossipMembership } from "../src/index.ts";
 
@@ -85,9 +86,4 @@ function forward(client: Socket, port: number, traffic: Traffic): void {
 async function listen(server: Server): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");
   return (server.address() as AddressInfo).port;
-}
-
-async function freePort(): Promise<number> {
-  await using server = createServer();
-  return await listen(server);
 }

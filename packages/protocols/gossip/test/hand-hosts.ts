@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import { FileNotFoundError } from "@coterie/storage";
-import { HandClock, idle } from "../../../foundation/node-kit/test/hand-clock.ts";
+import { idle, ManualClock } from "@coterie/test-support";
 import { areZeros, SparseBytes } from "../../../testing/simulation/src/disk/bytes.ts";
 
 /** A disk in memory that does not store zeros, because a journal begins with 16 MiB of them. */
@@ -67,7 +67,7 @@ const errorWith = (code) => Object.assign(new Error(code), { code });
 
 /** Hosts in virtual time that record what a node asks of them. Messages are encoded, and arrive without delay. */
 export class HandHosts {
-  clock = new HandClock();
+  clock = new ManualClock(1_000_000);
   /** Every message that was sent. */
   sent = [];
   /** Decides which messages are lost. */

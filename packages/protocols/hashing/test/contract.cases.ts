@@ -1,6 +1,6 @@
+import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { anyCharacter } from "../../../../tools/ci/situations.ts";
 import {
   CapacityError,
   DuplicateNodeError,

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
 import { EntryKind } from "@coterie/log-engine";
 import { commands } from "@coterie/raft/testing";
-import { Situations } from "../../../../tools/ci/situations.ts";
+import { Situations } from "@coterie/test-support/situations";
 
 const weighted = (...weights) => weights.map(([set, weight]) => ({ set, weight }));
 

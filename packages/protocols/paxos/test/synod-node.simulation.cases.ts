@@ -1,7 +1,7 @@
 // The node that runs an agreement: what it keeps on its disk, and how it ends.
 import { World } from "@coterie/simulation";
+import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 import { createSynod } from "../src/index.ts";
 
 const acceptors = ["n1", "n2", "n3"];

@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { stripTypeScriptTypes } from "node:module";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Figures } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 
 /*
  * zmq-raft 0.5.0 needs native code that is prebuilt for no Node that lives, and builds up to Node 20 alone. So it is
@@ -18,14 +18,6 @@ import type { Figures } from "@coterie/bench";
  *   npm_config_zmq_external=true npm install                  # with Node 20
  *   npm run bench -- raft --zmq-raft peer --zmq-raft-node /usr/bin/node
  */
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as { port: number }).port);
-  for (const server of servers) server.close();
-  return ports;
-}
 
 const server = `
 const { id, peers, pub, path } = JSON.parse(process.argv[1]);

@@ -1,8 +1,8 @@
 // The searches of group.pml with their bounds, and the planted bugs that its replay must reject.
 import { join } from "node:path";
 import type { PlantedBug } from "@coterie/simulation";
-import type { Search, Specification } from "../../../../tools/ci/specification.ts";
-import type { Defines } from "../../../../tools/ci/spin.ts";
+import type { Search, Specification } from "@coterie/test-support/specification";
+import type { Defines } from "@coterie/test-support/spin";
 import { bug } from "../simulation/bug.ts";
 import { firstMembers } from "../simulation/planted-first-members.ts";
 import { newDisk } from "../simulation/planted-new-disk.ts";

@@ -1,6 +1,6 @@
 // All checks of the specification: `npm run nx -- spec @coterie/raft`.
 import { plant } from "@coterie/simulation/plant";
-import { main } from "../../../../tools/ci/specification.ts";
+import { main } from "@coterie/test-support/specification";
 import { specification } from "./checks.ts";
 
 const bug = specification.bugs.find(({ name }) => name === process.argv[2]);

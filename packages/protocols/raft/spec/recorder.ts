@@ -1,7 +1,7 @@
 // Turns what the real cores do into the steps of group.pml. It only names the changes; the specification judges them.
 import type { NodeId } from "@coterie/host";
 import type { Members } from "@coterie/log-engine";
-import type { Step } from "../../../../tools/ci/spin.ts";
+import type { Step } from "@coterie/test-support/spin";
 import type { ConsensusProtocol } from "../src/consensus-protocol.ts";
 import type { LogEnd, Restored } from "../src/core/disk-identity.ts";
 import type { Body, State } from "../src/core/election.ts";

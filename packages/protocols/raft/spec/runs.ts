@@ -2,7 +2,7 @@
 import type { NodeId, Random } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
-import type { Step } from "../../../../tools/ci/spin.ts";
+import type { Step } from "@coterie/test-support/spin";
 import { FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";
 import { openConsensus } from "../src/node/member.ts";
 import { ids, Recorder } from "./recorder.ts";

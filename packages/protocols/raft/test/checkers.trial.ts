@@ -1,9 +1,9 @@
 // These tests judge the specification and the simulations, and not the product. Each starts a compiler or another process.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { hunt as huntByReplay, search } from "@coterie/test-support/specification";
+import { hasSpin, Verifier } from "@coterie/test-support/spin";
 import test from "ava";
-import { hunt as huntByReplay, search } from "../../../../tools/ci/specification.ts";
-import { hasSpin, Verifier } from "../../../../tools/ci/spin.ts";
 import { planted } from "../simulation/planted.ts";
 import { specification } from "../spec/checks.ts";
 import * as runs from "../spec/runs.ts";

@@ -2,8 +2,8 @@
 import { NodeHealth, withHost } from "@coterie/host";
 import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
+import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 import { RaftCore } from "../src/core/raft-core.ts";
 import * as errors from "../src/errors.ts";
 import { Message } from "../src/gen/raft.ts";

@@ -2,8 +2,8 @@
 
 import { NodeHealth } from "@coterie/host";
 import { Configuration, EntryKind, Members } from "@coterie/log-engine";
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandClock, outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { LeaderCore } from "../src/leader.ts";
 import { LeadershipTransfers } from "../src/node/leadership-transfers.ts";
@@ -17,7 +17,7 @@ const idsOf = (members) => members.map(({ id }) => id).join("");
 
 /** The leader of the voters a, b, c and the learner l. */
 function leader(voters = named("abc")) {
-  const [clock, changes, connected] = [new HandClock(), [], []];
+  const [clock, changes, connected] = [new ManualClock(1_000_000), [], []];
   const members = new Members(4, { voters, outgoing: [], learners: named("l") });
   const inspection = { id: "a", role: "leader", leader: "a", term: 3, commitIndex: 4, members };
   const state = { lag: 0, isEnough: true, never: [] };
@@ -207,7 +207,7 @@ test("a wait for answers or for a learner ends at once with the leadership or th
       if (ending === "AbortError") stop.abort();
       else inspection.role = "follower";
       await clock.pass(ending === "AbortError" ? 0 : 10);
-      t.deepEqual([outcome.is, changes, clock.wakes.size], [ending, [], 0]);
+      t.deepEqual([outcome.is, changes, clock.alarms.size], [ending, [], 0]);
     }
 });
 
@@ -280,7 +280,7 @@ test("a leader with a problem tries to hand over rarely, until the problem, its 
     else if (ending === "leadership") inspection.role = "follower";
     else member.stop();
     await clock.pass(2_000);
-    t.deepEqual([attempts, clock.wakes.size], [[0, 550], 0], ending);
+    t.deepEqual([attempts, clock.alarms.size], [[0, 550], 0], ending);
     health.impair("third");
     await clock.pass(0);
     t.is(attempts.length, ending === "problem" ? 3 : 2, ending);
@@ -298,7 +298,7 @@ test("each loss of the log is one problem, until the member has caught up or sto
     else inspection.isRestoring = false;
     await clock.pass(100);
     t.deepEqual(
-      [health.problems, health.metrics().repairs, clock.wakes.size],
+      [health.problems, health.metrics().repairs, clock.alarms.size],
       [[], Math.min(2, damageFound), 0],
     );
   }
@@ -322,7 +322,7 @@ function overheard(part) {
 }
 
 test("each time without a leader is reported once, with the voters that were silent during it", async (t) => {
-  const [clock, warnings] = [new HandClock(), []];
+  const [clock, warnings] = [new ManualClock(1_000_000), []];
   const host = { id: "a", clock, warn: (text) => warnings.push(/hears nothing from [^.]+/.exec(text)[0]) };
   const warning = new NoLeaderWarning(host, "g", 2_000, () => [..."abc"]);
   const hear = overheard(warning);

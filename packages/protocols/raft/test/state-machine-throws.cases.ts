@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Host } from "@coterie/host";
 import { json, type StateMachine, stateMachine } from "@coterie/state-machine";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { createRaft, createRaftGroups, type Raft, StateMachineError, StoppedError } from "../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
@@ -76,8 +77,7 @@ test.serial(
 );
 
 test.serial("a command that stopped a group is applied once the state machine is fixed", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-throws-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   async function life(
     machine: typeof lengths,
     live: (raft: Raft<Say, number, null, number>) => Promise<unknown>,

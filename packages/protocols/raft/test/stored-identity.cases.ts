@@ -1,8 +1,8 @@
 // What a member knows about folders must be the same after a restart, whenever that comes.
 import { deepEqual } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { DiskIdentity } from "../src/core/disk-identity.ts";
 import { storedVoteIn } from "../src/core/replication-state.ts";
 import { RunningCores, voters } from "./running-cores.ts";

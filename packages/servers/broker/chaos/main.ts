@@ -9,8 +9,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { freePorts } from "@coterie/bench";
 import { seededRandom } from "@coterie/host";
+import { freePorts } from "@coterie/test-support";
 import { type ChannelModel, connect } from "amqplib";
 
 const ids = ["a", "b", "c"] as const;

@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import type { Policy, Subject } from "./session.ts";
 
 /** Debian's own script comes first, because the one that Debian puts on the PATH changes the user. */

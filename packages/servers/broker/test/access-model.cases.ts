@@ -1,7 +1,7 @@
 // Compares `admin` with a model of users, vhosts, permissions, policies and parameters, which restored members must match too.
 import { deepEqual, equal } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { writeProperties } from "../src/amqp/properties.ts";
 import { limits } from "../src/core/access/changing.ts";

@@ -1,8 +1,8 @@
 // A member keeps working while its disk is slow or full. After a crash at any point, it has exactly the state of a checkpoint.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { DiskFullError, memoryDisk } from "@coterie/storage";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";

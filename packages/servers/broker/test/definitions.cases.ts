@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost, TimeoutError } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { loadDefinitions, readDefinitions } from "../src/run/definitions.ts";
 import { parseFlags } from "../src/run/flags.ts";
@@ -99,8 +98,7 @@ test.serial("deeply nested values are refused, and stored ones can be listed and
 
 /** Returns a function that starts a host on one folder, and returns the names of the configured users. */
 async function starter(t: ExecutionContext) {
-  const parent = await mkdtemp(join(tmpdir(), "coterie-users-"));
-  t.teardown(() => rm(parent, { recursive: true, force: true }));
+  const parent = temporaryFolder(t);
   const directory = join(parent, "new/data");
   return async (definitions?: object, ...args: string[]): Promise<string[]> => {
     const users = await configuredUsers(parseFlags(["--data", directory, ...args]), definitions, t.fail);

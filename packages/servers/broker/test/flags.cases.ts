@@ -1,7 +1,6 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost, dataFolderOf } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { parseFlags } from "../src/run/flags.ts";
 import { ignoredVariables } from "../src/run/ignored-variables.ts";
@@ -55,8 +54,7 @@ test("flags and variables that are probably not meant as they are read cause a w
 });
 
 test("the data folder is read without quotes and comments, unless the data is already there", async (t) => {
-  const parent = await mkdtemp(join(tmpdir(), "coterie-folders-"));
-  t.teardown(() => rm(parent, { recursive: true, force: true }));
+  const parent = temporaryFolder(t);
   const warnings: string[] = [];
   const read = (given: string) => dataFolderOf(given, (text) => warnings.push(text));
   const path = join(parent, "data");

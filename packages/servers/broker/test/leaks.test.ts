@@ -1,8 +1,8 @@
 import { ok } from "node:assert/strict";
 import { once } from "node:events";
+import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
 import rhea from "rhea";
-import { findLeaks } from "../../../../tools/ci/leaks.ts";
 import { Brokers, Client } from "./brokers.ts";
 import { MqttClient } from "./mqtt-client.ts";
 

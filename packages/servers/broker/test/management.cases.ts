@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { get } from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { Rates, sampleMs } from "../src/management/rates.ts";
 import { Client } from "./brokers.ts";
@@ -188,8 +188,7 @@ test.serial("a rate is the change per second in the last interval", async (t) =>
 });
 
 test.serial("the command line imports definitions at the start, and reads users from a file", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "coterie-program-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await writeFile(join(directory, "users"), "root:s3cret\n");
   const child = spawn(process.execPath, [
     ...["--conditions=@coterie/source", join(import.meta.dirname, "../src/run/main.ts")],

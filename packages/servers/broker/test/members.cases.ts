@@ -1,15 +1,10 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { recoverQuorum } from "@coterie/raft";
 import { fileDisk } from "@coterie/storage";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import type { Server } from "../src/node/server.ts";
 import { Brokers, Client } from "./brokers.ts";
 import { startApi } from "./management-api.ts";
-
-async function until(holds: () => Promise<boolean>) {
-  for (let tries = 0; !(await holds()); tries++, await sleep(50))
-    if (tries > 400) throw new Error(`never true: ${holds}`);
-}
 
 const reasonOf = (brokers, index) => (brokers.nodes[index] as Server).whyNotReady();
 const ready = (brokers, index) => until(async () => (await reasonOf(brokers, index)) === undefined);

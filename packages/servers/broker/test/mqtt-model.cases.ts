@@ -1,8 +1,8 @@
 // Compares the state machine with a model of MQTT 5's sessions, wills and retained messages, at times around each limit.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { leaseMs } from "../src/core/machine.ts";
 import { subscriptionQueue } from "../src/core/mqtt/names.ts";
 import { declare, empty, Harness, operation, subscribe } from "./harness.ts";

@@ -1,7 +1,7 @@
 // Which messages an MQTT client gets, and with which flags and properties.
 import { deepEqual, equal } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { readProperties, writeProperties } from "../src/amqp/properties.ts";
 import { FloatValue } from "../src/amqp/table.ts";

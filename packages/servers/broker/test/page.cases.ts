@@ -1,10 +1,9 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, request } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { queuePages } from "../src/run/page.ts";
 import { Brokers, Client } from "./brokers.ts";
@@ -85,8 +84,7 @@ test.serial("other web sites can neither read messages nor delete them", async (
 test.serial("the command line names the invalid option", async (t) => {
   await using brokers = await Brokers.start(1);
   const taken = brokers.nodes[0]!.address.split(":")[1]!;
-  const directory = await mkdtemp(join(tmpdir(), "coterie-program-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   const run = (...args: readonly string[]) => {
     const program = join(import.meta.dirname, "../src/run/main.ts");
     const all = ["--conditions=@coterie/source", program, "--data", directory, "--port", "0", ...args];

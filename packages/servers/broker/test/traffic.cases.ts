@@ -1,9 +1,9 @@
 // What a node does at its limits, and while its log or its clients are slow.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { calmNetwork } from "@coterie/simulation";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import rhea from "rhea";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { importDefinitions } from "../src/management/import.ts";
 import { publish, startBrokers, VirtualClient } from "./clients.ts";

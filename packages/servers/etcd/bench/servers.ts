@@ -4,7 +4,8 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Figures, freePorts, load } from "@coterie/bench";
+import { type Figures, load } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import * as wire from "../src/gen/etcd.ts";
 import { Client } from "../src/run/client.ts";
 

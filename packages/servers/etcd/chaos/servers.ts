@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 
 const mainFile = join(import.meta.dirname, "../src/run/main.ts");
 

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { connect } from "node:http2";
+import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
-import { findLeaks } from "../../../../tools/ci/leaks.ts";
 import * as wire from "../src/gen/etcd.ts";
 import { startServer } from "./server.ts";
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { EtcdError } from "../src/errors.ts";
 import { Cluster } from "./cluster.ts";

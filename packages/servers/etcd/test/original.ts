@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import * as wire from "../src/gen/etcd.ts";
 import { Client } from "./client.ts";
 

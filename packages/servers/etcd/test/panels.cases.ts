@@ -1,10 +1,8 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createConsole } from "@coterie/console";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { createStore } from "@coterie/store";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { serveEtcd } from "../src/index.ts";
 import { etcdPanels } from "../src/panels.ts";
@@ -12,8 +10,7 @@ import { Cluster } from "./cluster.ts";
 import { calls } from "./requests.ts";
 
 test.serial("the console shows keys, leases and members, deletes at a revision, and revokes", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "coterie-etcd-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
   await using store = await createStore(host, { log: createRaft, voters: ["a"] });
   await using server = await serveEtcd(host, store, { voters: ["a"], port: 0 });

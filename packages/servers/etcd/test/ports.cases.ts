@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { connect as connectSecurely } from "node:tls";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
 import { serveEtcd } from "../src/index.ts";

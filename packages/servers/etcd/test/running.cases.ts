@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import * as grpc from "@grpc/grpc-js";
 import test from "ava";
 import { connect, servers, until } from "./run.ts";

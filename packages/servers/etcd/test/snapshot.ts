@@ -1,12 +1,11 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import { addMaintenance } from "../src/service/maintenance.ts";
 
 /** Writes a file that is removed after the test, and returns its path. */
 export async function fileWith(t, bytes) {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-etcd-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   await writeFile(join(folder, "snapshot.db"), bytes);
   return join(folder, "snapshot.db");
 }

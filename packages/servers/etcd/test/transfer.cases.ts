@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import test from "ava";
 import { Acknowledged } from "../src/gen/etcd.ts";
 import { ImportRequest } from "../src/gen/transfer.ts";

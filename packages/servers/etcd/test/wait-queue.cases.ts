@@ -1,7 +1,7 @@
 // Locks and elections with several clients that wait.
 import { deepEqual, equal } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { Cluster, interject } from "./cluster.ts";
 import { bytes, calls, plain } from "./requests.ts";

@@ -1,8 +1,7 @@
 // etcd's guarantees for watches: events are ordered, unique, complete and atomic, and a client can resume after any of them.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { Cluster } from "./cluster.ts";
 import { EtcdModel, within } from "./model.ts";

@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import { Client } from "../test/client.ts";
 
 /** The path in Debian's package `zookeeper`. */

@@ -1,5 +1,5 @@
+import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
-import { findLeaks } from "../../../../tools/ci/leaks.ts";
 import { code, op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
 import { ask, Client, creating, reading, setting } from "./client.ts";

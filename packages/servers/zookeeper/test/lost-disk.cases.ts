@@ -1,15 +1,10 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { createRaft } from "@coterie/raft";
+import { until } from "@coterie/test-support";
 import { createZab } from "@coterie/zab";
 import test from "ava";
 import type { Server } from "../src/node/server.ts";
 import { Client } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
-
-async function until(holds: () => boolean | Promise<boolean>) {
-  for (let tries = 0; !(await holds()); tries++, await sleep(50))
-    if (tries > 400) throw new Error(`never true: ${holds}`);
-}
 
 async function start(options = {}) {
   const ensemble = await Ensemble.start(3, { admin: { port: 0 }, ...options });

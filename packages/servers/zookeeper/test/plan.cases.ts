@@ -1,8 +1,8 @@
 import { EventEmitter, once } from "node:events";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, readFileSync, } from "node:fs";
 import { join } from "node:path";
 import { ListenerCertificates } from "@coterie/server-shell/internal";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { settingsOf } from "../src/options.ts";
 import { certificate, plan, stores } from "./plans.ts";
@@ -129,8 +129,7 @@ test("a required scheme must be one that clients can use", async (t) => {
 });
 
 test("a renewed key store reaches the port, which keeps its CA and its lowest version", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "coterie-stores-"));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const file = join(folder, "store");
   copyFileSync(certificate("server.p12"), file);
   const { tls } = await optionsOf([

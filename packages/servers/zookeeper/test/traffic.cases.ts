@@ -1,7 +1,7 @@
 // What a server does at its limits, and while its log or its clients are slow.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { code, op } from "../src/core/codes.ts";
 import { JuteReader } from "../src/jute/reader.ts";

@@ -3,8 +3,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { MemorySocket } from "../simulation/memory-socket.ts";
 import { code, event, op } from "../src/core/codes.ts";

@@ -25,7 +25,7 @@ const orders = {
   },
   /** Resolves with puts per second. */
   async put(url, callers, durationMs) {
-    const { load } = await import("../../../../tools/bench/src/group/load.ts");
+    const { load } = await import("@coterie/bench/load");
     if (!stores.has(url)) stores.set(url, await (await openCluster({ url })).store());
     const store = stores.get(url);
     return (await load(callers, durationMs, (n) => store.put(`key/${n % 10_000}`, value))).perSecond;

@@ -1,6 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Machine } from "./network.ts";
@@ -104,14 +103,3 @@ export class SoakNode<
 
 /** This machine, for programs that need no network of their own. */
 export const thisMachine: Machine = { address: "127.0.0.1", enter: [], plug: () => {} };
-
-/** A free port below the range from which the system takes the ports of outgoing connections, so that it stays free. */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const [port, server] = [10_000 + Math.floor(Math.random() * 20_000), createServer()];
-    const isFree = await new Promise((done) =>
-      server.once("error", () => done(false)).listen(port, "127.0.0.1", () => server.close(() => done(true))),
-    );
-    if (isFree) return port;
-  }
-}

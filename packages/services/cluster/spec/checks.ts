@@ -1,7 +1,7 @@
 // The searches of founding.pml with their bounds, and the planted bugs that its replay must reject.
 import { join } from "node:path";
 import type { PlantedBug } from "@coterie/simulation";
-import type { Search, Specification } from "../../../../tools/ci/specification.ts";
+import type { Search, Specification } from "@coterie/test-support/specification";
 
 /** CHOSEN is the set of the first voters, with one bit for each node. */
 const together = { CHOSEN: 0b111, WIPES: 2 };

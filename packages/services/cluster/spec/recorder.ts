@@ -1,6 +1,6 @@
 // Turns the first starts of real nodes into the steps of founding.pml. It watches their calls and their stored decisions.
 import type { Host, NodeId } from "@coterie/host";
-import type { Step } from "../../../../tools/ci/spin.ts";
+import type { Step } from "@coterie/test-support/spin";
 import type { Charter, Introduction } from "../src/core/founding.ts";
 import { introduce } from "../src/node/founding/first-start.ts";
 import { Origin } from "../src/node/founding/origin.ts";

@@ -1,7 +1,7 @@
 // Seeded first starts of three real nodes in the simulator. Nodes stop and lose their disks between the steps of founding.pml.
 import { createMembership } from "@coterie/gossip";
 import { World } from "@coterie/simulation";
-import type { Step } from "../../../../tools/ci/spin.ts";
+import type { Step } from "@coterie/test-support/spin";
 import { type Cluster, startCluster } from "../src/index.ts";
 import { ids, Recorder } from "./recorder.ts";
 

@@ -1,7 +1,6 @@
-import { cpSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { FolderBucket } from "../src/backup/folder-bucket.ts";
 import { backupSettings, restoreSettings } from "../src/backup/settings.ts";
@@ -13,8 +12,7 @@ import "./syncs.cases.ts";
 import "./typed-settings.cases.ts";
 
 function setUp(t) {
-  const root = mkdtempSync(join(tmpdir(), "backup-"));
-  t.teardown(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder(t);
   const backup = { url: join(root, "bucket"), key, intervalMs: 20 };
   const open = async (name, more = {}) => {
     const cluster = await openCluster({
@@ -28,10 +26,6 @@ function setUp(t) {
     return Object.assign(cluster, { [Symbol.asyncDispose]: () => cluster.close({ timeoutMs: 180_000 }) });
   };
   return { root, backup, open };
-}
-
-async function until(holds) {
-  while (!holds()) await sleep(10);
 }
 
 test("a folder is a bucket", (t) => checkBucket(t, new FolderBucket(setUp(t).backup.url)));

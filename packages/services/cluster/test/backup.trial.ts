@@ -1,11 +1,10 @@
 // Continuous backup with real processes, a folder, and a real S3 server on loopback.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { branchFolder } from "../src/backup/layout.ts";
 import { archiveSettings } from "../src/backup/settings.ts";
@@ -24,17 +23,6 @@ test.after.always(() => s3?.stop());
 
 const inS3 = (prefix) => ({ ...s3.access, url: `s3://backups/${prefix}`, key });
 const log = () => {};
-
-function newFolder(t) {
-  const root = mkdtempSync(join(tmpdir(), "backup-"));
-  t.teardown(() => rmSync(root, { recursive: true }));
-  return root;
-}
-
-async function until(holds) {
-  for (const began = Date.now(); !(await holds()); await sleep(200))
-    if (Date.now() > began + 90_000) throw new Error(`Waited in vain for ${holds}`);
-}
 
 /** Kills a restored node under load once it has begun its own base, deletes its folder, and restores it again. */
 async function loseDisk(t, root, backup, thread) {
@@ -84,12 +72,12 @@ async function loseDisk(t, root, backup, thread) {
 }
 
 test.serial("a node in a thread loses its disk under load, and a folder has a prefix of its writes", (t) => {
-  const root = newFolder(t);
+  const root = temporaryFolder(t);
   return loseDisk(t, root, { url: join(root, "bucket"), key }, true);
 });
 
 withS3("a node loses its disk under load, and S3 has a prefix of its writes", (t) =>
-  loseDisk(t, newFolder(t), inS3("loss"), false),
+  loseDisk(t, temporaryFolder(t), inS3("loss"), false),
 );
 
 withS3("an S3 server is a bucket, with more names than fit a page", (t) =>
@@ -105,7 +93,7 @@ withS3("a wrong secret and a missing bucket are named", async (t) => {
 });
 
 withS3("writes continue while S3 hangs, and an earlier time is restored afterwards", async (t) => {
-  const [root, backup] = [newFolder(t), inS3("hang")];
+  const [root, backup] = [temporaryFolder(t), inS3("hang")];
   await using cluster = await openCluster({ directory: join(root, "first"), backup, log });
   const store = await cluster.store();
   const isSafe = (at) => () => Date.now() - cluster.status().backup.ageMs > at + 5;

@@ -226,7 +226,7 @@ test("node: two calls close a node once, also with an aborted signal, and leave 
     await t.throwsAsync(a.close({ timeoutMs }), { code: "CLUSTER_OPTION" });
   t.is(a.metrics().cluster_ready, 1);
   await Promise.all([a.close({ signal: AbortSignal.abort() }), a.close()]);
-  t.deepEqual([ended, clock.wakes.size, receivers.size], [["repairs", "groups"], 0, 0]);
+  t.deepEqual([ended, clock.alarms.size, receivers.size], [["repairs", "groups"], 0, 0]);
   t.is(a.metrics().cluster_ready, 0);
   record.calls.length = 0;
   for (const call of ["ready", "reports", "leave", "transferLeadership", "tasks", "documents"])

@@ -1,11 +1,9 @@
 // Real workers are killed again and again, and then get a job that kills them. LEASE_MS=10000 runs this with the default lease.
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../src/index.ts";
 
@@ -69,8 +67,7 @@ async function survive(t, workers, expiryMs) {
 }
 
 test("a single process ends all jobs, and parks only the job that kills it", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "coterie-crashes-"));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   await survive(t, [supervised(t, folder)], 0);
 });
 

@@ -1,27 +1,12 @@
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import test, { type ExecutionContext } from "ava";
+import { temporaryFolder } from "@coterie/test-support";
+import test from "ava";
 import { openCluster } from "../src/index.ts";
 
-function folder(t: ExecutionContext) {
-  const path = mkdtempSync(join(tmpdir(), "cluster-"));
-  t.teardown(() => rmSync(path, { recursive: true, force: true }));
-  return path;
-}
-
 test("the only node refuses a journal that went back, names the file, and changes nothing", async (t) => {
-  const options = { directory: folder(t), log: () => {} };
+  const options = { directory: temporaryFolder(t), log: () => {} };
   const name = "raft-groups/journal/0000000000000000.journal";
   const path = join(options.directory, name);
   let older = Buffer.alloc(0);
@@ -42,7 +27,7 @@ test("the only node refuses a journal that went back, names the file, and change
 });
 
 test("a node whose whole disk went back by several starts catches up without an operator", async (t) => {
-  const root = folder(t);
+  const root = temporaryFolder(t);
   const lines: string[] = [];
   const log = (line: string) => lines.push(line);
   await using first = await openCluster({ id: "a", directory: join(root, "a"), log });
@@ -72,7 +57,7 @@ test("a node whose whole disk went back by several starts catches up without an 
 });
 
 test("the only node does not take a folder that has vanished for a new one", async (t) => {
-  const options = { directory: folder(t), log: () => {} };
+  const options = { directory: temporaryFolder(t), log: () => {} };
   {
     await using cluster = await openCluster(options);
     await cluster.documents();
@@ -90,7 +75,7 @@ test("the only node does not take a folder that has vanished for a new one", asy
 
 test("a node repairs its journal, its store and its documents from another node, which it can then replace", async (t) => {
   t.timeout(240_000);
-  const [root, lines] = [folder(t), [] as string[]];
+  const [root, lines] = [temporaryFolder(t), [] as string[]];
   const at = (id: string) => ({
     ...{ id, directory: join(root, id), store: { folder: join(root, id, "store") } },
     log: (line: string) => lines.push(line),

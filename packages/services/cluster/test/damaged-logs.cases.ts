@@ -243,5 +243,5 @@ test("services: a service that does not open leaves no group, is reported once, 
   failure = new NewerDataError("The log has a later format", "9.0.0");
   await t.throwsAsync(services.open("store", ["a"]), { is: failure });
   await services[Symbol.asyncDispose]();
-  t.deepEqual([host.failed.reason, clock.wakes.size], [failure, 0]);
+  t.deepEqual([host.failed.reason, clock.alarms.size], [failure, 0]);
 });

@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { heldGroupsOf } from "@coterie/store/face";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import {
   fittingBytesOf,
@@ -65,8 +65,7 @@ test("budget: deleted data leaves room in a file until the file shrinks", (t) =>
 });
 
 test("budget: each kind of file counts, and foreign files do not", async (t) => {
-  const data = mkdtempSync(join(tmpdir(), "budget-"));
-  t.teardown(() => rmSync(data, { recursive: true }));
+  const data = temporaryFolder(t);
   const paths = [
     "state/store.sqlite",
     "state/store.sqlite-wal",

@@ -1,9 +1,8 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 import { founders, greeting } from "./nodes.ts";
@@ -35,8 +34,7 @@ for (const [what, settings] of [
 ])
   test(`emptied nodes ${what} join a recovered node, although they meet each other first`, async (t) => {
     const start = await starter(t);
-    const folder = mkdtempSync(join(tmpdir(), "cluster-"));
-    t.teardown(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryFolder(t);
     const directory = join(folder, "a");
     const old = await Promise.all(founders.map((id) => start(id, { founders, directory: join(folder, id) })));
     await (await old[0].store()).put("greeting", "hello");

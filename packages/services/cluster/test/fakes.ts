@@ -3,10 +3,10 @@
 import { NodeHealth, seededRandom } from "@coterie/host";
 import { report, statusOfAll } from "@coterie/server-shell/internal";
 import { memoryDisk } from "@coterie/storage";
-import { HandClock } from "../../../foundation/node-kit/test/hand-clock.ts";
+import { ManualClock } from "@coterie/test-support";
 import { ShardKeeper } from "../src/node/members/shard-keeper.ts";
 
-export { outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
+export { outcomeOf } from "@coterie/test-support";
 
 /** A member of a group. It lists the calls that it gets, and `answer` gives their outcome. */
 export class FakeGroup {
@@ -106,7 +106,7 @@ export class FakeMembership {
 
 /** The nodes in `up` are alive. Other nodes report the same groups as this one, unless `answers` has a function for them. */
 export function surroundings(up = "abc", named = { cluster: new FakeGroup() }) {
-  const [clock, membership, failure] = [new HandClock(), new FakeMembership(), new AbortController()];
+  const [clock, membership, failure] = [new ManualClock(1_000_000), new FakeMembership(), new AbortController()];
   const [sent, warnings, receivers, served, answers] = [[], [], new Map(), new Map(), {}];
   const groups = new Map(Object.entries(named));
   membership.set(up);

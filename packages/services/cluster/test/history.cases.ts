@@ -1,7 +1,7 @@
-import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { historyId } from "@coterie/store";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { type Cluster, type ClusterOptions, openCluster, recoverCluster } from "../src/index.ts";
 
@@ -10,8 +10,7 @@ const idOf = async (cluster: Cluster): Promise<string> =>
 
 async function folders(t: ExecutionContext) {
   t.timeout(120_000);
-  const folder = await mkdtemp(join(tmpdir(), "cluster-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
   const start = (name: string, options: ClusterOptions = {}): Promise<Cluster> =>
     openCluster({ id: "a", directory: at(name), steadyMs: 0, log: () => {}, ...options });

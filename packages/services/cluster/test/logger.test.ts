@@ -1,9 +1,6 @@
-// These tests watch the process's warnings, so they run one after another.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { temporaryFolder } from "@coterie/test-support";
 import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { pino } from "pino";
@@ -33,8 +30,7 @@ const fail = () => Promise.reject(new Error("no such customer"));
 
 for (const thread of [false, true])
   test.serial(`pino gets each message once, with its level and fields; thread: ${thread}`, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), "logger-"));
-    t.teardown(() => rmSync(directory, { recursive: true }));
+    const directory = temporaryFolder(t);
     const { entries, logger, find } = capture();
     const lines = [];
     const log = (...args) => lines.push(args);

@@ -108,7 +108,7 @@ test("keeper: after it is closed, it has no timer or channel, and reports no cha
     keeper[Symbol.dispose]();
     change[end](new Error("Stopped."));
     await clock.pass(0);
-    t.deepEqual([lines, decisions, clock.wakes.size, receivers.size], [[], [], 0, 0]);
+    t.deepEqual([lines, decisions, clock.alarms.size, receivers.size], [[], [], 0, 0]);
   }
 });
 

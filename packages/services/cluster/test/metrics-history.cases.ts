@@ -1,11 +1,10 @@
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { memoryDisk } from "@coterie/storage";
+import { ManualClock, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { ClusterOptionError, openCluster } from "../src/index.ts";
 import { HistoryTable, historyNamesMax } from "../src/metrics/history-table.ts";
 import { NodeMeter } from "../src/metrics/node-meter.ts";
@@ -144,8 +143,7 @@ test("history: the largest table fits into its file, and a clock that is set bac
 test.serial(
   "history: clients read it, their jobs count, and a damaged file does not stop the node",
   async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), "cluster-"));
-    t.teardown(() => rmSync(directory, { recursive: true }));
+    const directory = temporaryFolder(t);
     const completed = async (handle, period) =>
       (await handle.metricsHistory({ period })).queues.map((one) => [one.name, one.completed]);
     {

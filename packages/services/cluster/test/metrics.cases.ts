@@ -1,7 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { defineWorkflow, openCluster } from "../src/index.ts";
 import { counters, gauges } from "../src/metrics/metric-descriptions.ts";
@@ -45,8 +45,7 @@ test("the metrics reference has the types and descriptions that Prometheus gets"
 });
 
 test("the metrics reference lists exactly the metrics of a node with all services", async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
-  t.teardown(() => rmSync(directory, { recursive: true }));
+  const directory = temporaryFolder(t);
   const backup = { url: join(directory, "backup"), key: "k".repeat(32) };
   await using cluster = await openCluster({ id: "a", directory, backup });
   await cluster.services(["store", "queues", "tasks", "coordination", "documents"]);

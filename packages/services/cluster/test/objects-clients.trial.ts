@@ -1,11 +1,9 @@
 // A node without definitions, and real processes that run workflows or only start them.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../src/index.ts";
 
@@ -18,8 +16,7 @@ const opening = `
 const calling = `const objects = await cluster.objects({ order }, { runs: false });`;
 
 test("a script starts a run and exits, and a later worker stays up and finishes the run", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "coterie-objects-"));
-  t.teardown(() => rm(directory, { recursive: true }));
+  const directory = temporaryFolder(t);
   const cluster = await openCluster({ directory, listen: "tcp://127.0.0.1:*" });
   t.teardown(() => cluster.close());
   const { token } = await cluster.tokens.create({ scopes: ["objects:write:order"] });

@@ -1,7 +1,6 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Disk, fileDisk } from "@coterie/storage";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { type Cluster, type ClusterOptions, openCluster, recoverCluster } from "../src/index.ts";
 import { recoverOn } from "../src/node/recovery.ts";
@@ -12,8 +11,7 @@ const seedsOf = ({ host }: Cluster): string[] => [host.transport.address];
 /** The folders of three voters that have stopped, with a stored value. */
 async function stopped(t: ExecutionContext) {
   t.timeout(120_000);
-  const folder = mkdtempSync(join(tmpdir(), "cluster-"));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const directoryOf = (id: string): string => join(folder, id);
   const start = (id: string, options: ClusterOptions = {}): Promise<Cluster> =>
     openCluster({ id, directory: directoryOf(id), steadyMs: 0, log: () => {}, ...options });

@@ -1,16 +1,15 @@
 // A restore or a recovery must not let new work pass for lost work.
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectTasks, defineWorkflow, resultOf, streamOf } from "@coterie/objects/workflows";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 
 async function folders(t: ExecutionContext) {
   t.timeout(120_000);
-  const folder = await mkdtemp(join(tmpdir(), "cluster-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
   const start = (name: string, options = {}) =>
     openCluster({ id: "a", directory: at(name), steadyMs: 0, log: () => {}, ...options });

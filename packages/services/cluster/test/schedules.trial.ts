@@ -1,13 +1,12 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { createWriteStream } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../src/index.ts";
 
@@ -42,8 +41,7 @@ async function serve(t, options) {
 
 test("a script stores a schedule and exits, a node fires it, and a backup contains it", async (t) => {
   t.timeout(180_000);
-  const folder = await mkdtemp(join(tmpdir(), "schedules-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const first = await serve(t, { directory: join(folder, "first") });
   const declared = await first.run('tasks.every("report", "* * * * * *", "ann", { id: "daily" });');
   t.is(declared.stderr, "");

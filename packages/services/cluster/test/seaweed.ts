@@ -1,10 +1,10 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePorts } from "@coterie/test-support";
 import { AwsClient } from "aws4fetch";
 
 const installed = join(import.meta.dirname, "../../../../out/seaweedfs");
@@ -19,14 +19,6 @@ export function findWeed() {
     timeout: 120_000,
   });
   return runs(own) ? own : undefined;
-}
-
-async function freePorts(count: number) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as { port: number }).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
 }
 
 /** Starts an S3 server on loopback, with the bucket `backups`. */

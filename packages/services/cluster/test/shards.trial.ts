@@ -1,25 +1,18 @@
 // A store with shards on real sockets and files.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { openCluster, verifyBackup } from "../src/index.ts";
 
 const wait = { timeoutMs: 60_000 };
 const keys = Array.from({ length: 600 }, (_, i) => `key/${String(i).padStart(3, "0")}`);
 
-async function until(holds) {
-  while (!(await holds())) await setTimeout(100);
-}
-
 const count = async (cluster) =>
   (await Array.fromAsync((await cluster.store(wait)).entries({ prefix: "key/" }, wait))).length;
 
 test("five nodes share four shards, repair a damaged one, serve a client, and are restored from their backup", async (t) => {
-  const root = await mkdtemp(join(tmpdir(), "cluster-shards-"));
-  t.teardown(() => rm(root, { recursive: true, force: true }));
+  const root = temporaryFolder(t);
   const backup = { url: join(root, "backup"), key: "0123456789abcdef".repeat(4) };
   const nodes = new Map();
   const open = async (id) => {

@@ -1,7 +1,8 @@
 // A small part of the checks in ../../../protocols/raft/spec/README.md.
+
+import { replay } from "@coterie/test-support/specification";
+import { hasSpin, Verifier } from "@coterie/test-support/spin";
 import test from "ava";
-import { replay } from "../../../../tools/ci/specification.ts";
-import { hasSpin, Verifier } from "../../../../tools/ci/spin.ts";
 import { specification } from "../spec/checks.ts";
 import * as runs from "../spec/runs.ts";
 

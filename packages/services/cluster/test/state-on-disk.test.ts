@@ -1,9 +1,8 @@
 // The store of `openCluster` is in SQLite, unless it is asked to stay in memory.
 import { existsSync, readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 
@@ -11,19 +10,9 @@ const wait = { timeoutMs: 60_000 };
 /** The log is compacted soon, so that a state cannot be rebuilt from it. */
 const shortLog = { snapshotEntries: 10, trailingEntries: 0 };
 
-async function folderFor(t) {
-  const folder = await mkdtemp(join(tmpdir(), "cluster-state-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 const open = (directory, inMemory, more = {}) =>
   openCluster({ directory, log: () => {}, store: { ...shortLog, inMemory }, ...more });
 const fileOf = (directory) => join(directory, "state", "store.sqlite");
-
-async function until(holds) {
-  while (!holds()) await setTimeout(20);
-}
 
 /** Adds 25 keys, and waits until the log has been compacted. */
 async function write(cluster, prefix) {
@@ -43,7 +32,7 @@ async function withCluster(opening, use) {
 }
 
 test("a store in memory is converted, also after an interrupted attempt, and does not return to memory with old data", async (t) => {
-  const directory = await folderFor(t);
+  const directory = temporaryFolder(t);
   await withCluster(open(directory, true), (cluster) => write(cluster, "memory"));
   t.false(existsSync(join(directory, "state")));
   t.is(await withCluster(open(directory, false, { store: {} }), count), 25);
@@ -68,7 +57,7 @@ test("a store in memory is converted, also after an interrupted attempt, and doe
 });
 
 test("a backup is restored from memory to disk, and back", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   let restore: string | undefined;
   for (const [i, inMemory] of [true, false, true].entries()) {
     await using cluster = await open(join(folder, `${i}`), inMemory, restore && { restore });
@@ -81,7 +70,7 @@ test("a backup is restored from memory to disk, and back", async (t) => {
 });
 
 test("members in memory and on disk send each other their state, and the last one is recovered", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await using nodes = new AsyncDisposableStack();
   const start = async (id, inMemory, seed) => {
     const seeds = seed ? [seed.host.transport.address] : [];

@@ -1,16 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
+import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
-import { realSyncs, syncsFolders } from "../../../foundation/storage/test/support/real-syncs.ts";
 import { FolderBucket } from "../src/backup/folder-bucket.ts";
 import { chooseSecret } from "../src/settings/secret.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);
 
 function syncsOf(t, act) {
-  const root = mkdtempSync(join(tmpdir(), "syncs-"));
-  t.teardown(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder(t);
   return realSyncs(root, () => act(root));
 }
 

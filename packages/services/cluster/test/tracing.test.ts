@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@coterie/test-support";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
 import test from "ava";
@@ -22,10 +23,6 @@ const provider = new NodeTracerProvider({
 });
 const tracer = provider.getTracer("test");
 const own = (name) => tracer.startSpan(name).end();
-
-async function until(condition) {
-  while (!(await condition())) await sleep(5);
-}
 
 /** Calls `act` within a new trace, and returns its id. */
 const request = (act) =>

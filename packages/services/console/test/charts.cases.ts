@@ -1,7 +1,5 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { openCluster } from "@coterie/cluster";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { createConsole } from "../src/index.ts";
 import { slowSpellOf } from "../src/panels/slow-spell.ts";
@@ -10,8 +8,7 @@ import { oddName, prepareHistory } from "./prepared-history.ts";
 import { Visitor } from "./visitor.ts";
 
 test("history: the page says when a job was slow, and which times the node did not see", async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "console-"));
-  t.teardown(() => rmSync(directory, { recursive: true }));
+  const directory = temporaryFolder(t);
   const yesterday = new Date(await prepareHistory(directory)).getUTCDate();
   await using cluster = await openCluster({ id: "a", directory, log: () => {} });
   const user = await new Visitor(createConsole(cluster, { authorize: () => "read" })).open();

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { Agent, createServer, request } from "node:http";
 import { openCluster } from "@coterie/cluster";
+import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
-import { findLeaks } from "../../../../tools/ci/leaks.ts";
 import { createConsole } from "../src/index.ts";
 
 const ignore = () => {};

@@ -1,21 +1,15 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { defineObject, defineWorkflow, openCluster } from "@coterie/cluster";
 import { testCluster } from "@coterie/cluster/testing";
 import { jsonCodec } from "@coterie/host";
-import test, { type ExecutionContext } from "ava";
+import { temporaryFolder, until } from "@coterie/test-support";
+import test from "ava";
 import type { Visitor } from "./visitor.ts";
-import { reached, served, shop, until, userOf } from "./workflows.ts";
+import { reached, served, shop, userOf } from "./workflows.ts";
 
 const shows = (user: Visitor, text: RegExp): Promise<void> =>
   until(async () => text.test((await user.open()).text));
-
-async function folderOf(t: ExecutionContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "console-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 test("the overview reports a blocked run, which continues with the newest version", async (t) => {
   const { node, user } = await served(t);
@@ -117,7 +111,7 @@ test("the overview reports a node that is outdated, and one that is refused", as
 });
 
 test("the overview reports damage, and then its repair", async (t) => {
-  const directory = await folderOf(t);
+  const directory = temporaryFolder(t);
   await using cluster = await openCluster({ id: "a", directory, exclusive: true, log() {} });
   const user = userOf(cluster);
   const name = (await readdir(directory, { recursive: true })).find((path) => /origin/.test(path))!;
@@ -134,7 +128,7 @@ test("the overview reports damage, and then its repair", async (t) => {
 });
 
 test("the overview reports a backup that cannot be written", async (t) => {
-  const folder = await folderOf(t);
+  const folder = temporaryFolder(t);
   const backup = { url: join(folder, "backup"), intervalMs: 100, key: "k".repeat(32) };
   await using cluster = await openCluster({
     id: "a",

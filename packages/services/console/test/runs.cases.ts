@@ -1,7 +1,8 @@
 import { defineObject, defineWorkflow, resultOf } from "@coterie/cluster";
 import { testCluster } from "@coterie/cluster/testing";
+import { until } from "@coterie/test-support";
 import test from "ava";
-import { reached, served, shop, until, userOf } from "./workflows.ts";
+import { reached, served, shop, userOf } from "./workflows.ts";
 
 const runPage = (id: string, more = {}) => ["Runs", { item: id, ...more }] as const;
 const idsOf = (rows: readonly string[]): string[] => rows.map((row) => row.split(" ")[0]!);

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type ClusterHandle, defineWorkflow, openCluster } from "@coterie/cluster";
+import { until } from "@coterie/test-support";
 import type { ExecutionContext } from "ava";
 import { createConsole } from "../src/index.ts";
 import { Visitor } from "./visitor.ts";
@@ -11,10 +11,6 @@ export const userOf = (
   cluster: Parameters<typeof createConsole>[0],
   may: "read" | "write" = "write",
 ): Visitor => new Visitor(createConsole(cluster, { authorize: () => may }));
-
-export async function until(holds: () => unknown): Promise<void> {
-  while (!(await holds())) await sleep(10);
-}
 
 /** A node without definitions, like `coterie serve`. `connect` opens a client of it. */
 export async function served(t: ExecutionContext, options: Parameters<typeof openCluster>[0] = {}) {

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { type Figures, freePorts, load } from "@coterie/bench";
+import { type Figures, load } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 
 // biome-ignore lint/suspicious/noExplicitAny: peers, whose types are not installed here.
 type Foreign = any;

@@ -4,7 +4,8 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Figures, freePorts, load } from "@coterie/bench";
+import { type Figures, load } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Foreign = any;

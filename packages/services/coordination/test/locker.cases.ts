@@ -1,8 +1,8 @@
 // How a node gets and loses locks when commands and their answers are late, lost or refused.
 import { deepEqual, ok } from "node:assert/strict";
 import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";

@@ -1,4 +1,4 @@
-import { Situations } from "../../../../tools/ci/situations.ts";
+import { Situations } from "@coterie/test-support/situations";
 import { contract } from "./group.ts";
 
 const choices = [1, 2, Number.POSITIVE_INFINITY];

@@ -2,10 +2,10 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { TimeoutError } from "@coterie/host";
+import { idle, ManualClock } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
-import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
 import { passBarrier } from "../src/node/barrier.ts";
@@ -29,7 +29,7 @@ test("a cache returns nothing older than the revision that it has confirmed, how
     const log = { propose: async () => ({}), barrier: async () => {}, read: async () => 0 };
     const caches = new Caches(log, 1_000, { session: 1, isAlive: true }, () => 1);
     const cache = caches.open("/", files);
-    await tick();
+    await idle();
     ok(cache.isCurrent);
     const stale = [];
     const steps = {
@@ -49,7 +49,7 @@ test("a cache returns nothing older than the revision that it has confirmed, how
     };
     for (let step = 0; step < 60; step++) {
       steps[pick(["write", "answer", "answer", "read", "read"])]();
-      await tick();
+      await idle();
     }
     deepEqual(stale, []);
   });
@@ -65,13 +65,13 @@ test("a cache is current only once it has caught up in a session that lives, and
     const asked = [];
     const ask = async (_, { consistency = "linearizable" }) => asked.push(consistency) && null;
     const cache = caches.open("/", { read: ask, list: ask });
-    await tick();
+    await idle();
     t.false(cache.isCurrent);
     if (meanwhile === "closed") cache[Symbol.dispose]();
     if (meanwhile === "another session") sessions.session = 2;
     if (meanwhile === "lapsed") sessions.isAlive = false;
     gate.resolve();
-    await tick();
+    await idle();
     await Promise.all([cache.read("/a"), cache.list("/")]);
     t.deepEqual(asked, Array(2).fill(meanwhile === "nothing" ? "stale" : "linearizable"), meanwhile);
     t.is(caches.seen, meanwhile === "closed" ? undefined : 7);
@@ -137,7 +137,7 @@ test("a barrier for more nodes than a page holds opens for the last node, and no
   for (const id of ["y", "z"]) {
     t.deepEqual(passed, []);
     void passBarrier(files, id, "start", 1_002).then(() => passed.push(id));
-    await tick();
+    await idle();
   }
   t.deepEqual(passed.toSorted(), ["y", "z"]);
 });
@@ -156,7 +156,7 @@ test("a watch of a service learns of a change that arrives during any of its rea
         for await (const servers of new ServiceNames("n0", files).watch("web"))
           latest = [...servers.values()];
       })();
-      await tick();
+      await idle();
       t.true(reads >= at);
       t.deepEqual(latest, change === "write" ? ["0", "new"] : ["0"], `${change} at ${at}`);
     }
@@ -196,7 +196,7 @@ test("after any failed writes and lost sessions, a service has the address that 
     const set = async (address) => {
       const fails = isLikely(0.4);
       if (!fails || isLikely(0.5)) stored = address;
-      await tick();
+      await idle();
       if (fails) throw new TimeoutError("lost", { mayCommit: true });
     };
     const names = new ServiceNames("n1", {
@@ -221,7 +221,7 @@ test("after any failed writes and lost sessions, a service has the address that 
     };
     for (let step = 0; step < 4; step++)
       await steps[pick(["register", ...Object.keys(steps)])](`address ${step}`);
-    for (let i = 0; i < 20; i++) await tick();
+    for (let i = 0; i < 20; i++) await idle();
     equal(stored, told);
   });
   t.deepEqual(situations.missed, []);
@@ -233,7 +233,7 @@ test("changes of other files neither wake a watch nor leave it behind", async (t
   await files.write("/quiet/a", "");
   const changes = files.watch("/quiet")[Symbol.asyncIterator]();
   const first = changes.next();
-  await tick();
+  await idle();
   let reads = 0;
   parts.onRead = () => void reads++;
   const write = (path) => log.propose({ type: "write", path, content: "", session: null });

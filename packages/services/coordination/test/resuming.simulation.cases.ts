@@ -1,5 +1,5 @@
 // Readers stop at every point, and resume on another node from what they were told.
-import { Situations } from "../../../../tools/ci/situations.ts";
+import { Situations } from "@coterie/test-support/situations";
 import { contract } from "./group.ts";
 
 const transactions = [

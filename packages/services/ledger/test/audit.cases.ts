@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { cp, mkdtemp, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
+import { cp, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost, systemClock } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { fileDisk } from "@coterie/storage";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { readBundle, writeBundle } from "../src/core/bundle.ts";
 import { leafHash } from "../src/core/hashes.ts";
@@ -40,8 +41,7 @@ class Scene {
   }
 
   static async make(t: ExecutionContext): Promise<Scene> {
-    const folder = await mkdtemp(join(tmpdir(), "coterie-ledger-audit-"));
-    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const receipts: string[] = [];
     await writeFile(join(folder, "key"), key);
     await using ledger = await openIn(folder);
@@ -257,8 +257,7 @@ test("an audit uses the given key, and rejects receipts of other logs", async (t
 });
 
 test("a shared ledger's folder has no journal and passes an audit", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "coterie-ledger-shared-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   {
     await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
     await using ledger = await createSharedLedger(host, { log: createRaft, voters: ["a"], key });

@@ -1,7 +1,7 @@
 // Whatever happens to a file, an audit reports it, and the ledger returns and signs nothing wrong.
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { takeSnapshot } from "../src/audit/checkpoint-snapshot.ts";
 import { describeFindings } from "../src/audit/finding.ts";
@@ -32,8 +32,7 @@ const history = (async () => {
 
 /** Returns a function that audits these files after some changes. */
 async function auditor(t, files) {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-damage-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const put = async (path, bytes) => {
     await mkdir(dirname(join(folder, path)), { recursive: true });
     await (bytes === undefined ? rm(join(folder, path)) : writeFile(join(folder, path), bytes));

@@ -1,6 +1,6 @@
 // What a ledger does if its disk, its witnesses or its replicated log are slow or fail.
+import { idle } from "@coterie/test-support";
 import test from "ava";
-import { tick } from "../../queue/test/manual-clock.ts";
 import { writeBundle } from "../src/core/bundle.ts";
 import { cosign } from "../src/core/cosignature.ts";
 import { readSigner, readVerifier } from "../src/core/keys.ts";
@@ -17,7 +17,7 @@ const codeOf = (promise) =>
   );
 const bundle = (first, count) => writeBundle(texts(first, count).map((text) => Buffer.from(text)));
 const position = (value) => new Map([["applied", value === null ? null : Uint8Array.of(value)]]);
-const isPending = (promise) => Promise.race([promise.then(() => false), tick().then(() => true)]);
+const isPending = (promise) => Promise.race([promise.then(() => false), idle().then(() => true)]);
 const witness = readSigner(createKey("witness.example", "cosignature"));
 const signing = (request) => ({
   status: 200,
@@ -50,7 +50,7 @@ test("a writer waits for room, and after a refused record it writes nothing more
     const writer = new JournalWriter(journal, merkleLog, { segmentBytes: 800, pendingBytesMax: 1_000 });
     writer.waitForRoom = () => room.promise;
     const calls = [[1, 2, 3], [4]].map((bytes) => writer.append(bytes.map((byte) => Buffer.alloc(60, byte))));
-    await tick();
+    await idle();
     t.deepEqual([records, writer.pendingBytes], [0, 4 * 62]);
     room.resolve();
     t.deepEqual(await Promise.all(calls.map((call) => call.catch(({ code }) => code))), [
@@ -103,7 +103,7 @@ test("a member that gets a snapshot publishes it as it arrives, even if the head
     }
   };
   const restoring = to.machine.restore(arriving(), position(1));
-  await tick();
+  await idle();
   t.is(to.machine.query(), 256);
   release();
   await restoring;
@@ -125,7 +125,7 @@ test("a member stores no position that its files do not cover, and refuses files
   const syncing = machine.sync();
   machine.apply(bundle(1, 1));
   await machine.store(position(2));
-  await tick();
+  await idle();
   t.deepEqual((await openMember(await diskOf(await filesOf(disk)))).records, new Map());
   release();
   await syncing;
@@ -290,7 +290,7 @@ test("closing waits for a publication that only asks the witnesses again", async
   await codeOf(ledger.receipt(await ledger.append("x")));
   answer = () => new Promise(() => {});
   const receipt = codeOf(ledger.receipt(0));
-  await tick();
+  await idle();
   const closing = ledger[Symbol.asyncDispose]();
   t.true(await isPending(closing));
   await clock.pass(1_000);

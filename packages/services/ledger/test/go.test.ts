@@ -2,9 +2,9 @@
 // golang-golang-x-mod-dev.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { createLedger } from "../src/index.ts";
 
@@ -15,8 +15,7 @@ const hasGo =
 (hasGo ? test : test.skip)(
   "Go's sumdb accepts receipts, checkpoints and tiles (needs golang-golang-x-mod-dev)",
   async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), "coterie-ledger-go-"));
-    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const receipts: { Entry: string; Text: string }[] = [];
     const entryOf = (i: number): string => `entry ${i} größer`;
     let verifier: string;

@@ -1,7 +1,7 @@
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import test, { type ExecutionContext } from "ava";
+import { temporaryFolder } from "@coterie/test-support";
+import test from "ava";
 import {
   auditLedger,
   createKey,
@@ -13,12 +13,6 @@ import {
   verifyReceipt,
 } from "../src/index.ts";
 
-async function folderFor(t: ExecutionContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-ledger-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 const name = "example.com/audit";
 const open = (folder: string): Promise<Ledger> => createLedger(folder, { name });
 const entryOf = (i: number): string => `entry ${i}`;
@@ -26,7 +20,7 @@ const entriesOf = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, i) => entryOf(from + i));
 
 test("entries and root hashes are the same after every restart", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   const tree = new MerkleTree();
   const receipts: string[] = [];
   // Sizes on both sides of a full tile.
@@ -55,7 +49,7 @@ test("entries and root hashes are the same after every restart", async (t) => {
 });
 
 test("values are stored as JSON, bytes and strings unchanged", async (t) => {
-  await using ledger = await open(await folderFor(t));
+  await using ledger = await open(temporaryFolder(t));
   const log = ledger.verifier;
   const entries = [{ who: "ann", did: "login" }, "größer", Uint8Array.of(0, 255), "", 7];
   for (const [i, entry] of entries.entries()) t.is(await ledger.append(entry), i);
@@ -64,7 +58,7 @@ test("values are stored as JSON, bytes and strings unchanged", async (t) => {
 });
 
 test("all kinds of buffers and views are stored as bytes, not as JSON", async (t) => {
-  await using ledger = await open(await folderFor(t));
+  await using ledger = await open(temporaryFolder(t));
   const bytes = Uint8Array.of(9, 1, 2, 3, 4, 9);
   const views = [
     bytes.slice(1, 5).buffer,
@@ -75,7 +69,7 @@ test("all kinds of buffers and views are stored as bytes, not as JSON", async (t
 });
 
 test("follow yields existing and new entries until the ledger is closed", async (t) => {
-  const ledger = await open(await folderFor(t));
+  const ledger = await open(temporaryFolder(t));
   await ledger.appendAll(entriesOf(0, 300));
   const seen: string[] = [];
   const following = (async () => {
@@ -103,7 +97,7 @@ test("follow yields existing and new entries until the ledger is closed", async 
 });
 
 test("invalid input is rejected without side effects", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await using ledger = await open(folder);
   await ledger.append("first");
   const many = new Uint8Array(65_536);
@@ -138,7 +132,7 @@ test("invalid input is rejected without side effects", async (t) => {
 });
 
 test("personal data can be erased, and all proofs remain valid", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   let ledger = await createLedger(folder, { name });
   const who = await ledger.personal.add({ email: "ann@example.com" });
   const other = await ledger.personal.add({ email: "ann@example.com" });
@@ -167,7 +161,7 @@ test("personal data can be erased, and all proofs remain valid", async (t) => {
 });
 
 test("changed personal data are reported and not returned", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await using ledger = await createLedger(folder, { name });
   const hash = await ledger.personal.add("ann");
   const [file] = await readdir(join(folder, "personal"), { recursive: true }).then((names) =>

@@ -1,6 +1,6 @@
 // Ledgers and members of shared ledgers on a disk in memory, with a clock that the test advances.
 import { memoryDisk } from "@coterie/storage";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
+import { ManualClock } from "@coterie/test-support";
 import { readSigner } from "../src/core/keys.ts";
 import { createKey, verifierOf } from "../src/index.ts";
 import { openLedger } from "../src/node/open-ledger.ts";

@@ -1,7 +1,6 @@
 import { createPublicKey, verify } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { cosign } from "../src/core/cosignature.ts";
 import { readSigner } from "../src/core/keys.ts";
@@ -32,8 +31,7 @@ test("an ML-DSA-44 cosignature signs the message that C2SP defines", (t) => {
 });
 
 test("witnesses of both key types sign, and signatures of unknown types are ignored", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-ml-dsa-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const [key, otherLog] = [createKey(name), createKey("log", "ml-dsa-44")];
   const logs = [key, otherLog].map(verifierOf);
   await using old = await createWitness(join(folder, "old"), { key: createKey("old", "cosignature"), logs });

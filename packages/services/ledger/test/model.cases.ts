@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { writeBundle } from "../src/core/bundle.ts";
 import { readSigner } from "../src/core/keys.ts";

@@ -1,6 +1,6 @@
 // Entries and calls that arrive while the ledger writes its files or waits for a witness.
+import { idle } from "@coterie/test-support";
 import test from "ava";
-import { tick } from "../../queue/test/manual-clock.ts";
 import { verifyReceipt } from "../src/index.ts";
 import { LruCache } from "../src/node/lru-cache.ts";
 import { log, open, publishMs, texts } from "./memory-ledger.ts";
@@ -114,6 +114,6 @@ test("the cache of files shares a read, drops the least recently used file, and 
   const get = (key) =>
     cache.get(key, async () => (reads.push(key) && key === "bad" ? Promise.reject(key) : key));
   t.deepEqual(await Promise.all([..."abacab"].map(get)), [..."abacab"]);
-  for (let i = 0; i < 2; i++) await get("bad").catch(tick);
+  for (let i = 0; i < 2; i++) await get("bad").catch(idle);
   t.deepEqual(reads, ["a", "b", "c", "b", "bad", "bad"]);
 });

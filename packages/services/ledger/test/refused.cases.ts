@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { runInNewContext } from "node:vm";
-import test, { type ExecutionContext } from "ava";
+import { temporaryFolder } from "@coterie/test-support";
+import test from "ava";
 import { entryBytes } from "../src/core/entry.ts";
 import {
   auditLedger,
@@ -17,14 +17,8 @@ import {
 
 const name = "example.com/audit";
 
-async function folderFor(t: ExecutionContext) {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-refused-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 test("values that JSON would lose are refused, and their JSON text stays verifiable", async (t) => {
-  await using ledger = await createLedger(await folderFor(t), { name });
+  await using ledger = await createLedger(temporaryFolder(t), { name });
   const trust = { log: ledger.verifier };
   const values = [
     ...[
@@ -59,7 +53,7 @@ test("values that JSON would lose are refused, and their JSON text stays verifia
 });
 
 test("a secret key in the wrong place is refused, and the error does not contain it", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   const secret: string = createKey(name);
   const key = createKey("witness.example", "cosignature");
   const calls = [
@@ -82,7 +76,7 @@ test("a secret key in the wrong place is refused, and the error does not contain
 });
 
 test("the checkpoint of each receipt has its partial tiles until the tile is full", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await using ledger = await createLedger(folder, { name, publishMs: 60_000 });
   for (const count of [3, 254, 2, 300, 2, 1])
     await ledger.receipt(await ledger.appendAll(Array(count).fill("x")));
@@ -104,7 +98,7 @@ test("an ArrayBuffer of another realm is an entry of bytes", (t) => {
 });
 
 test("keys of the wrong kind, number or log are refused, and a lost key is not replaced", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   const [key, ...earlier] = Array.from({ length: 6 }, () => createKey(name));
   const log = verifierOf(key);
   for (const call of [

@@ -1,6 +1,6 @@
-import { mkdir, mkdtemp, readFile, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { auditLedger, createLedger, verifierOf, verifyReceipt } from "../src/index.ts";
 import { decodeApplied } from "../src/shared/applied.ts";
@@ -16,8 +16,7 @@ interface Stored {
 test("a folder of the first version can be opened, verified and extended", async (t) => {
   const url = new URL("stored/a2a804e.json", import.meta.url);
   const { key, journalBytes, receipt, files } = JSON.parse(await readFile(url, "utf8")) as Stored;
-  const folder = await mkdtemp(join(tmpdir(), "coterie-ledger-stored-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   for (const [name, base64] of Object.entries(files)) {
     const path = join(folder, name);
     await mkdir(dirname(path), { recursive: true });

@@ -1,15 +1,12 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
+import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
-import { realSyncs, syncsFolders } from "../../../foundation/storage/test/support/real-syncs.ts";
 import { createLedger } from "../src/index.ts";
 
 test.serial.runIf(syncsFolders)(
   "a new key and its name are synced before the ledger has public files",
   async (t) => {
-    const root = mkdtempSync(join(tmpdir(), "syncs-"));
-    t.teardown(() => rmSync(root, { recursive: true }));
+    const root = temporaryFolder(t);
     const syncs = await realSyncs(root, async () => {
       await using _ = await createLedger(root, { name: "example.com/audit" });
     });

@@ -1,10 +1,10 @@
-import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import test, { type ExecutionContext } from "ava";
+import { temporaryFolder } from "@coterie/test-support";
+import test from "ava";
 import { checkpointText } from "../src/core/checkpoint.ts";
 import { leafHash } from "../src/core/hashes.ts";
 import { readSigner } from "../src/core/keys.ts";
@@ -25,12 +25,6 @@ const name = "example.com/audit";
 const key = createKey(name);
 const log = verifierOf(key);
 
-async function folderFor(t: ExecutionContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-witness-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 const witnessIn = (folder: string, key: string): Promise<Witness> =>
   createWitness(folder, { key, logs: [log] });
 
@@ -38,7 +32,7 @@ const ledgerIn = (folder: string, ...witnesses: AskWitness[]): Promise<Ledger> =
   createLedger(folder, { name, key, witnesses, witnessMs: 240_000 });
 
 test("a receipt waits for the witnesses, also over HTTP and after restarts", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   const secret = createKey("witness.example", "cosignature");
   for (const index of [0, 1, 2]) {
     await using witness = await witnessIn(join(folder, "witness"), secret);
@@ -63,7 +57,7 @@ test("a receipt waits for the witnesses, also over HTTP and after restarts", asy
 });
 
 test("31. a witness detects a ledger that continues from an old copy, which then stops signing", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   const [now, old] = [join(folder, "ledger"), join(folder, "old")];
   await using witness = await witnessIn(join(folder, "witness"), createKey("witness.example", "cosignature"));
   const ask: AskWitness = (request) => witness.addCheckpoint(request);
@@ -94,7 +88,7 @@ test("31. a witness detects a ledger that continues from an old copy, which then
 });
 
 test("entries can be added while a witness is unreachable", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   let isUp = false;
   await using witness = await witnessIn(join(folder, "witness"), createKey("witness.example", "cosignature"));
   await using ledger = await ledgerIn(join(folder, "ledger"), async (request) => {
@@ -108,7 +102,7 @@ test("entries can be added while a witness is unreachable", async (t) => {
 });
 
 test("a witness that does not reply is given up after witnessMs", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   let received: AbortSignal | undefined;
   const hang: AskWitness = (_, signal) => {
     received = signal;
@@ -121,7 +115,7 @@ test("a witness that does not reply is given up after witnessMs", async (t) => {
 });
 
 test("a witness rejects requests with the status codes of C2SP", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await using witness = await witnessIn(join(folder, "witness"), createKey("witness.example", "cosignature"));
   await using ledger = await createLedger(join(folder, "ledger"), { name, key });
   await ledger.appendAll(["a", "b", "c"]);
@@ -147,7 +141,7 @@ test("a witness rejects requests with the status codes of C2SP", async (t) => {
 });
 
 test("of contradictory checkpoints that arrive together, a witness signs one, and stores it before it closes", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   const secret = createKey("witness.example", "cosignature");
   const otherKey = createKey("example.com/other");
   const requestOf = (key: string, text: string): string => {
@@ -172,7 +166,7 @@ test("of contradictory checkpoints that arrive together, a witness signs one, an
 });
 
 test("a witness that cannot read or store its checkpoint signs nothing, and works again once it can", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await using witness = await witnessIn(folder, createKey("witness.example", "cosignature"));
   const body = checkpointText({ origin: name, size: 1, root: leafHash(Buffer.from("a")) });
   const request = witnessRequestText({ old: 0, hashes: [], checkpoint: signNote(body, readSigner(key)) });
@@ -186,7 +180,7 @@ test("a witness that cannot read or store its checkpoint signs nothing, and work
 });
 
 test("a receipt has all witnesses, even if its entry arrives while they sign an earlier checkpoint", async (t) => {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   await using one = await witnessIn(join(folder, "one"), createKey("one.example", "cosignature"));
   await using two = await witnessIn(join(folder, "two"), createKey("two.example", "cosignature"));
   const [asked, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -2,7 +2,8 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Figures, freePorts, Servers } from "@coterie/bench";
+import { type Figures, Servers } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import type { Order, Start, Status, Work } from "./member.ts";
 
 const ids = ["a", "b", "c"];

@@ -1,7 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type Bench, freePort, listening, Servers } from "@coterie/bench";
+import { type Bench, listening, Servers } from "@coterie/bench";
+import { freePort } from "@coterie/test-support";
 
 interface Temporal extends AsyncDisposable {
   /** Each call runs one workflow. */

@@ -1,11 +1,12 @@
 // Values that are not JSON, between pages and gateways.
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
+import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { WebSocketServer } from "ws";
 import type { GatewayOptions } from "../src/gateway/index.ts";
 import { testObjects } from "../src/testing.ts";
-import { client, definitions, rawPage, served, until } from "./support/gateway.ts";
+import { client, definitions, rawPage, served } from "./support/gateway.ts";
 
 const rich = { at: new Date(0), any: new Map([[1n, new Set([Uint8Array.of(1), undefined])]]) };
 

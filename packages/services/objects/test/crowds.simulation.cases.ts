@@ -2,8 +2,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { BusyError } from "@coterie/host";
 import { StoreLimitError } from "@coterie/store";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { Calls } from "../src/client/calls.ts";
 import { Draft } from "../src/core/draft.ts";
 import { ObjectKeys } from "../src/core/keys.ts";

@@ -3,9 +3,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { createInterface } from "node:readline";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../../cluster/src/index.ts";
-import { client, until } from "./support/gateway.ts";
+import { client } from "./support/gateway.ts";
 
 const source = (path) => JSON.stringify(new URL(path, import.meta.url).href);
 const opening = `

@@ -1,12 +1,13 @@
 // Pages and gateways over real WebSockets.
 import { gzipSync } from "node:zlib";
 import { StoppedError } from "@coterie/host";
+import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Grant } from "../src/gateway/index.ts";
 import { testObjects } from "../src/testing.ts";
 import "./restore.cases.ts";
-import { client, definitions, rawPage, served, until } from "./support/gateway.ts";
+import { client, definitions, rawPage, served } from "./support/gateway.ts";
 import "./client-values.cases.ts";
 import "./hooks.cases.ts";
 import "./pages.cases.ts";

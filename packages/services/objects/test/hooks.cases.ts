@@ -1,11 +1,12 @@
 // The hooks of connections, and broadcasts for some clients, over real WebSockets.
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { z } from "zod";
 import { RefusedError } from "../src/gateway/index.ts";
 import { defineObject } from "../src/index.ts";
 import { testObjects } from "../src/testing.ts";
-import { client, rawPage, served, until } from "./support/gateway.ts";
+import { client, rawPage, served } from "./support/gateway.ts";
 
 /** The test's `before` runs inside each hook. `leases` are those of the gateways' hooks, and of presence. */
 async function started(t, before = (_hook, _connection): unknown => undefined, options = {}) {

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
 import { WebSocket } from "ws";
-import { findLeaks } from "../../../../tools/ci/leaks.ts";
 import { connectObjects } from "../src/client/index.ts";
 import { serveObjects } from "../src/gateway/index.ts";
 import { testObjects } from "../src/testing.ts";

@@ -1,5 +1,5 @@
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { Mailboxes } from "../src/remote/mailboxes.ts";
 
 const { signal } = new AbortController();

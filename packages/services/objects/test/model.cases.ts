@@ -1,7 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { Draft } from "../src/core/draft.ts";
 import { RecentIds } from "../src/core/ids.ts";
 import { lists, ObjectKeys, parseDue } from "../src/core/keys.ts";

@@ -1,9 +1,10 @@
 // A page that moves to a gateway with another store sees the same as after a restore.
 import { StoreLimitError } from "@coterie/store";
+import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { historyId } from "../src/index.ts";
 import { testObjects } from "../src/testing.ts";
-import { client, definitions, served, until } from "./support/gateway.ts";
+import { client, definitions, served } from "./support/gateway.ts";
 
 async function started(t: ExecutionContext, counts: Record<string, number> = {}) {
   const objects = await testObjects(definitions, { now: 0 });

@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import Database from "better-sqlite3";
 import { sql } from "drizzle-orm";
@@ -13,7 +14,7 @@ import { z } from "zod";
 import { postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
 import { defineTask } from "../../tasks/src/index.ts";
 import { fromDrizzle, fromKnex, fromKysely, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
-import { begin, services, until } from "./contract.ts";
+import { begin, services } from "./contract.ts";
 import { checkLibrary } from "./libraries.ts";
 import { database, pool, server } from "./postgres.cases.ts";
 

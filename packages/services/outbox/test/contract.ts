@@ -1,6 +1,7 @@
 // What an outbox does on every database.
 import { setTimeout as sleep } from "node:timers/promises";
 import { openCluster } from "@coterie/cluster";
+import { until } from "@coterie/test-support";
 import { trace } from "@opentelemetry/api";
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import test from "ava";
@@ -13,10 +14,6 @@ const { queues, tasks } = services;
 test.after.always(() => cluster[Symbol.asyncDispose]());
 
 let last = 0;
-
-export async function until(condition) {
-  while (!(await condition())) await sleep(3);
-}
 
 /** The services, with a function that runs in place of each put. */
 export const withPut = (around): Services => ({

@@ -1,6 +1,7 @@
 // What the adapter of every library does.
 import { setTimeout as sleep } from "node:timers/promises";
-import { begin, services, until } from "./contract.ts";
+import { until } from "@coterie/test-support";
+import { begin, services } from "./contract.ts";
 
 /**
  * `library` has `open(options)` for the outbox, `transaction(work)`, `adapt(transaction)` and `root`, its database object. If

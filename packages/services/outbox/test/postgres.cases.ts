@@ -1,9 +1,10 @@
 import { readFile } from "node:fs/promises";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { Pool, type PoolClient } from "pg";
 import { PostgresServer, postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
 import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
-import { begin, checkRows, contract, host, services, until, withPut } from "./contract.ts";
+import { begin, checkRows, contract, host, services, withPut } from "./contract.ts";
 
 const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
 

@@ -1,7 +1,7 @@
 // One relay and its table in virtual time. The test plays the queues, and delays or fails statements.
 import { DatabaseSync } from "node:sqlite";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { openSqliteOutbox } from "../src/index.ts";
 import { openOutbox } from "../src/outbox.ts";
 import { Layout, Table } from "../src/table.ts";

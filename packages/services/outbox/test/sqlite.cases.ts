@@ -1,11 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout } from "node:timers/promises";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { openSqliteOutbox } from "../src/index.ts";
-import { begin, checkRows, contract, services, until, withPut } from "./contract.ts";
+import { begin, checkRows, contract, services, withPut } from "./contract.ts";
 
 // The relays share the application's connection, on which they could see rows that are not committed.
 const connection = new DatabaseSync(":memory:");
@@ -95,8 +95,7 @@ test.serial("SQLite: a table of the first release is delivered", async (t) => {
 
 /** An outbox in a file, whose connection has a busy timeout that outlasts the test, and a second connection. */
 function shared(t, journal) {
-  const folder = mkdtempSync(join(tmpdir(), "outbox-"));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const [own, other] = [0, 1].map(() => new DatabaseSync(join(folder, "shop.db")));
   own.exec(`PRAGMA journal_mode = ${journal}; PRAGMA synchronous = OFF; PRAGMA busy_timeout = 20000`);
   const open = (options) => openSqliteOutbox(own, options);

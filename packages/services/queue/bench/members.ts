@@ -1,7 +1,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { type Figures, freePort, Servers } from "@coterie/bench";
+import { type Figures, Servers } from "@coterie/bench";
+import { freePort } from "@coterie/test-support";
 import type { Order, Start } from "./member.ts";
 
 /** The program of a member. That of the tasks is named by its path, because the tasks depend on this package. */

@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Figures, freePorts, listening, Servers } from "@coterie/bench";
+import { type Figures, listening, Servers } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import { Jobs } from "./jobs.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.

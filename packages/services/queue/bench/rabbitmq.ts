@@ -3,7 +3,8 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type Figures, freePorts, listening, Servers } from "@coterie/bench";
+import { type Figures, listening, Servers } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import { Jobs } from "./jobs.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.

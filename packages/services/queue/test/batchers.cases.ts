@@ -1,12 +1,12 @@
 // The parts of a node that gather many changes into few commands, on a log that the test controls.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { StoppedError, TimeoutError } from "@coterie/host";
+import { idle, ManualClock } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { AckBatcher } from "../src/node/ack-batcher.ts";
 import { Downtime } from "../src/node/downtime.ts";
-import { ManualClock, tick } from "./manual-clock.ts";
 import { Scene } from "./scene.ts";
 
 const sizeOf = ({ result, error, reason }) => (result ?? error ?? "").length + (reason ?? "").length;
@@ -135,7 +135,7 @@ function leaderWith(count) {
   leader.lose = (ms) => {
     clock.time += ms;
     downtime.onChange();
-    return tick();
+    return idle();
   };
   leader.dueAt = () => [...new Set([...scene.machine.state.messages.values()].map((one) => one.availableAt))];
   return leader;

@@ -1,8 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { placeOf } from "../src/core/message.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
@@ -161,8 +160,7 @@ async function play(seed, path, reached) {
 test.serial(
   "drawn commands keep the limits of keys and the links of flows, in memory and on disk",
   async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), "coterie-queue-control-"));
-    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const reached = new Set();
     for (let seed = 0; seed < 15; seed++)
       await play(seed, join(folder, `${seed}.sqlite`), reached).catch((cause) => {

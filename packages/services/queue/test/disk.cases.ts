@@ -1,10 +1,10 @@
 // The queues with their state in a file.
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { byText } from "../src/core/collections.ts";
 import { limits } from "../src/core/limits.ts";
@@ -15,15 +15,9 @@ import { DiskMachine } from "../src/node/disk-machine.ts";
 import { checkDisk, chunksOf, snapshotOf } from "./disk-model.ts";
 import { Scene } from "./scene.ts";
 
-async function folderFor(t) {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-queue-disk-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 /** A scene on disk, whose `restart` commits and opens the file again. */
 async function diskScene(t, sizes = cacheSizes) {
-  const path = join(await folderFor(t), "queues.sqlite");
+  const path = join(temporaryFolder(t), "queues.sqlite");
   const scene = new Scene();
   const open = async () => {
     scene.machine = new DiskMachine(path, sizes);
@@ -59,7 +53,7 @@ test.serial(
   async (t) => {
     const usual = { ...limits };
     t.teardown(() => Object.assign(limits, usual));
-    const counts = await checkDisk(await folderFor(t), 20);
+    const counts = await checkDisk(temporaryFolder(t), 20);
     t.true(Object.values(counts).every((count) => count > 0));
   },
 );
@@ -181,7 +175,7 @@ test("a changed, lost or outdated page never yields a wrong state", async (t) =>
 
 /** Members `ids` with real files and connections. The logs take a snapshot after a few entries. */
 async function members(t, ids) {
-  const folder = await folderFor(t);
+  const folder = temporaryFolder(t);
   const running = new Map();
   const log = (host, options) => createRaft(host, { ...options, snapshotEntries: 20, trailingEntries: 0 });
   const stop = async (id) => {

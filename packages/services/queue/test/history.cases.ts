@@ -1,7 +1,6 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { historyLimits } from "../src/core/history/life.ts";
 import { Machine } from "../src/core/machine.ts";
@@ -23,12 +22,6 @@ function lowerLimits(t) {
   const usual = { ...historyLimits };
   t.teardown(() => Object.assign(historyLimits, usual));
   Object.assign(historyLimits, small);
-}
-
-async function folderFor(t) {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-queue-history-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
 }
 
 async function drawRun(seed, seen) {
@@ -57,7 +50,7 @@ test.serial(
   "drawn commands: a member on disk has the same history, through crashes and copies",
   async (t) => {
     lowerLimits(t);
-    const folder = await folderFor(t);
+    const folder = temporaryFolder(t);
     const counts = { lostCommands: 0, restores: 0, copies: 0, pauses: 0 };
     for (let seed = 0; seed < 3; seed++) {
       const { steps } = await drawRun(seed, new Set());
@@ -108,7 +101,7 @@ test.serial("before the upgrade to version 7, the wish to keep messages changes 
 });
 
 test.serial("a file without a history opens, and damage to the history is noticed", async (t) => {
-  const path = join(await folderFor(t), "queues.sqlite");
+  const path = join(temporaryFolder(t), "queues.sqlite");
   const scene = new Scene();
   const reopen = async (sql) => {
     await scene.machine.store(new Map());

@@ -1,10 +1,10 @@
 import { StoppedError, TimeoutError, Waiting } from "@coterie/host";
+import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { DeliveryLostError } from "../src/index.ts";
 import { Inbox } from "../src/node/inbox.ts";
 import { LocalView } from "../src/node/local-view.ts";
 import { NamedQueue } from "../src/node/named-queue.ts";
-import { ManualClock, tick } from "./manual-clock.ts";
 import { Scene } from "./scene.ts";
 
 const leaseMs = 3_000;
@@ -77,7 +77,7 @@ test("thousands of calls that ended in any way leave nothing behind on the node 
   t.is(inbox.holds, 0);
   // In the next session, the node asks only for what a caller is waiting for.
   const waiting = queue.get();
-  await tick();
+  await idle();
   scene.time += 10 * leaseMs;
   scene.do({ type: "tick" });
   sent.length = 0;
@@ -94,7 +94,7 @@ test("an acknowledgement whose outcome is unknown can be repeated, and only the 
   const node = new Node();
   const { scene, clock, queue } = node;
   const getting = queue.get();
-  await tick();
+  await idle();
   scene.put("x");
   const message = await getting;
   const gate = Promise.withResolvers();
@@ -117,7 +117,7 @@ test("a message is lost when its lease ends, and a lost acknowledgement is repea
   const node = new Node();
   const { scene, clock, queue, sent } = node;
   const getting = [queue.get(), queue.get()];
-  await tick();
+  await idle();
   scene.put("a");
   scene.put("b");
   const [first, second] = await Promise.all(getting);

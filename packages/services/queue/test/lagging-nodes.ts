@@ -1,4 +1,5 @@
 import { chooseOptions, seededRandom } from "@coterie/host";
+import { ManualClock } from "@coterie/test-support";
 import { LaggingLog } from "../../../foundation/service-blocks/test/lagging-log.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
@@ -6,7 +7,6 @@ import { Machine } from "../src/core/machine.ts";
 import { QueuesNode } from "../src/node/queues.ts";
 import { queuesTable } from "../src/options.ts";
 import { addSessions } from "./log-sessions.ts";
-import { ManualClock } from "./manual-clock.ts";
 import { throughClients } from "./roles.ts";
 
 /** Returns a function that makes the transport of a host. Its messages take no time. */

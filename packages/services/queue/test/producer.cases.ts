@@ -1,9 +1,9 @@
 import { SessionExpiredError } from "@coterie/state-machine";
+import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { LocalView } from "../src/node/local-view.ts";
 import { Producer } from "../src/node/producer.ts";
-import { ManualClock, tick } from "./manual-clock.ts";
 import { Scene } from "./scene.ts";
 
 /** A producer whose log applies commands at once, unless the test holds them back. */
@@ -60,9 +60,9 @@ for (const how of ["aborted", "timed out"])
     const stop = new AbortController();
     const large = t.throwsAsync(puts.put("x".repeat(600), { signal: stop.signal, timeoutMs: 100 }));
     const small = puts.put("small");
-    await tick();
+    await idle();
     puts.enlarge();
-    await tick();
+    await idle();
     if (how === "aborted") stop.abort();
     else await puts.clock.pass(100);
     await large;
@@ -75,7 +75,7 @@ test("a put that fails after it has waited for room leaves the room to the next 
   const puts = new Puts();
   await puts.fill();
   const [first, second] = [puts.put("first"), puts.put("second")];
-  await tick();
+  await idle();
   puts.onPropose = async () => {
     puts.onPropose = async () => {};
     throw new Error("busy");
@@ -90,7 +90,7 @@ test("puts share one log session, and one that gives up while the session is ope
   puts.onOpen = untilAborted;
   const stops = [1, 2, 3].map(() => new AbortController());
   const [first, second, third] = stops.map(({ signal }, i) => puts.put(`${i}`, { signal }));
-  await tick();
+  await idle();
   stops[1].abort(new Error("second"));
   await t.throwsAsync(second, { message: "second" });
   puts.onOpen = async () => {};
@@ -127,7 +127,7 @@ test("a put into a full queue fails at once after the queues were closed", async
   const puts = new Puts();
   await puts.fill();
   const waiting = t.throwsAsync(puts.put("before"), { message: "closed" });
-  await tick();
+  await idle();
   puts.producer.close(() => new Error("closed"));
   await waiting;
   await t.throwsAsync(puts.put("after"), { message: "closed" });
@@ -143,7 +143,7 @@ test("a burst of puts waits for its turn, in order, and the default timeout does
     Array.from({ length: 7_000 }, (_, i) => puts.put(i, { signal: new AbortController().signal })),
   );
   const rounds = [];
-  for (await tick(); held.length > 0; await tick()) {
+  for (await idle(); held.length > 0; await idle()) {
     rounds.push(held.length);
     await puts.clock.pass(900);
     for (const resolve of held.splice(0)) resolve();
@@ -201,7 +201,7 @@ test("a queue whose dead letters are full takes no messages until they have room
   });
   const waiting = puts.put("waits");
   t.deepEqual(await puts.producer.put("other", ["x"], {}), [1]);
-  await tick();
+  await idle();
   dead.bytes--;
   puts.scene.pass(1);
   t.deepEqual(await waiting, [2]);

@@ -1,16 +1,14 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { createQueues, QueueFullError } from "../src/index.ts";
 
 // Real transport, files and clock.
 
 test("a message is published to all matching queues or none, and consumers see its subject", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "coterie-subjects-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
   await using queues = await createQueues(host, { log: createRaft, voters: ["a"] });
   const large = await queues.open("large", { subjects: ["#"] });
@@ -32,8 +30,7 @@ test("a message is published to all matching queues or none, and consumers see i
 });
 
 test("a queue of another cluster can be opened by its name", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-queue-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   const start = (id: string) =>
     createHost({ id, cluster: id, listen: "tcp://127.0.0.1:*", directory: join(folder, id) });
   await using paris = await start("p");

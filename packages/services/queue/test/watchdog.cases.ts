@@ -1,8 +1,8 @@
 // What a node looks after by itself: failed messages, queues without consumers, outdated ids, and delays after downtime.
+import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { Downtime } from "../src/node/downtime.ts";
 import { behind, laggingNodes, never } from "./lagging-nodes.ts";
-import { ManualClock, tick } from "./manual-clock.ts";
 import { Scene } from "./scene.ts";
 
 test("failed messages cause one warning at once and then at most one per minute, and none after the close", async (t) => {
@@ -122,7 +122,7 @@ function member({ leader = "n1", isDone = true, wallMs = 0 } = {}) {
   const lose = (ms) => {
     clock.time += ms;
     downtime.onChange();
-    return tick();
+    return idle();
   };
   return { downtime, delays, lose, clock, upgrade };
 }
@@ -146,7 +146,7 @@ test("only the leader shortens delays, by the downtime that it has measured, and
     ["n2", 0],
   ]) {
     const { downtime, delays } = member({ leader, wallMs: 60_000 });
-    await downtime.start().then(tick);
+    await downtime.start().then(idle);
     t.deepEqual(delays, Array(count).fill([1, 100_000, 40_000]));
   }
 });
@@ -158,6 +158,6 @@ test("downtime waits for the upgrade of the group, and no longer than until the 
   upgraded.upgrade.isDone = true;
   await upgraded.clock.pass(5_000);
   closed.downtime.close();
-  await tick();
+  await idle();
   t.deepEqual([upgraded.delays, closed.clock.alarms.size], [[[1, 100_000, 70_000]], 0]);
 });

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import type { GrowOrder, GrowStart, Holds, Waits } from "./load.ts";
 
 const { values } = parseArgs({

@@ -2,11 +2,11 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Bench, EtcdGroup, etcdVersion, type Figures, load } from "@coterie/bench";
+import { freePort } from "@coterie/test-support";
 import {
   batchOf,
   type Kind,
@@ -198,14 +198,6 @@ async function watchEtcd(etcd: EtcdGroup, clients: number, durationMs: number): 
   });
   for (const watcher of watchers) await watcher.cancel();
   return (told / durationMs) * 1_000;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { port: number };
-  server.close();
-  return port;
 }
 
 /** Three members and a node without a vote. */

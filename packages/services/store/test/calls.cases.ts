@@ -1,9 +1,9 @@
 // The calls of one node: their limits, leases, the API for servers, and the id of the history.
 import { inspect } from "node:util";
 import { seededRandom, TimeoutError } from "@coterie/host";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { sleep } from "../../../testing/simulation/test/services.ts";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { Entry } from "../src/entry.ts";
 import { apiOf, leaseFields } from "../src/face.ts";

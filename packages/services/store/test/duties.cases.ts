@@ -1,10 +1,10 @@
 // What the leader of a shard does by itself: it moves replicas, keys and the leadership.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { ManualClock } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { sleep } from "../../../testing/simulation/test/services.ts";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { placeReplicas } from "../src/core/placement.ts";
 import { Balancer } from "../src/node/balancer.ts";
 import { LeaderColocation } from "../src/node/leader-colocation.ts";

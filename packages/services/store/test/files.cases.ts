@@ -6,8 +6,8 @@ import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { KeyIndex, keyIndexSchema, Parts, SqliteFile } from "@coterie/disk-state/internal";
+import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { compact } from "../src/core/codec.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { Machine } from "../src/core/machine.ts";
@@ -306,7 +306,7 @@ test("while a damaged state is rebuilt, its revision does not go back, and its r
   for (const command of commands) {
     t.deepEqual([position.next(), group.revision, revisions], [undefined, 4, []]);
     barriers.shift()();
-    await tick();
+    await idle();
     machine.apply(command, at);
   }
   barriers.shift()();

@@ -1,7 +1,5 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { World } from "@coterie/simulation";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { createStore } from "../src/index.ts";
@@ -9,8 +7,7 @@ import { noteLeftShard } from "../src/node/left-shards.ts";
 import { run } from "./support/run.ts";
 
 test("a store grows from one first voter to three replicas, and nodes without a vote follow it to other nodes", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "coterie-growth-"));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   let members = ["n1"];
   const options = { log: calmRaft, voters: ["n1"], groups: 2 };
   const voting = { replicas: 3, members: () => members.map((id) => ({ id })) };

@@ -1,8 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkStateMachine } from "@coterie/log-engine/testing";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { allKeys, contains, keysWithPrefix, oneKey } from "../src/core/key-range.ts";
 import { leaseFields, leaseOf } from "../src/core/lease-id.ts";
@@ -155,8 +154,7 @@ async function checkStore(t, shards, seeds, draw) {
       compare(model, store, run);
     },
   });
-  const folder = await mkdtemp(join(tmpdir(), "store-model-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder(t);
   for (const [i, { run, steps }] of sequences.slice(0, shards ? 3 : 8).entries()) {
     const [model, store] = [new StoreModel(run, bounds, shards), new Shards(run.settings, shards)];
     const open = async (shard) => {

@@ -1,7 +1,7 @@
 // Readers stop at every point, and resume on another member from what they were told.
 import { World } from "@coterie/simulation";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";

@@ -1,7 +1,7 @@
 // Whole nodes of a sharded store, whose replicas are behind by different amounts while keys migrate.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";

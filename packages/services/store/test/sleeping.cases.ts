@@ -1,8 +1,8 @@
 // Watches that wait, listings that let others run, and the revisions of the recent past.
 import { collectionSizes } from "@coterie/simulation";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { contains, keysWithPrefix, oneKey } from "../src/core/key-range.ts";
 import { State, stateLimits } from "../src/core/state.ts";
 import { RecentRevisions } from "../src/node/recent-revisions.ts";

@@ -1,6 +1,5 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { allKeys } from "../src/core/key-range.ts";
 import { leaseFields, leaseOf } from "../src/core/lease-id.ts";
@@ -33,8 +32,7 @@ const kinds = {
     return [new Machine(), restart];
   },
   "on disk": async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), "store-"));
-    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder(t);
     const machine = new DiskMachine(join(folder, "store.sqlite"), stateLimits, 0);
     await machine.open();
     t.teardown(() => machine.close());

@@ -1,12 +1,12 @@
 // One process with assigned workers. The test plays the queue, the other processes and the clock.
 import { StoppedError, seededRandom } from "@coterie/host";
+import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { AssignedWorker } from "../src/assigned-worker.ts";
 import { Assigner } from "../src/assigner.ts";
 import { oneQueue } from "../src/index.ts";
 
-const idle = {
+const idleWorker = {
   task: "job",
   worker: 1,
   number: 1,
@@ -66,9 +66,9 @@ const turnsIn = (messages) =>
 test("a controller keeps the workers of different nodes and names apart, and gives a turn as soon as a task is ready", async (t) => {
   const { state, after } = open("a");
   state.ready = { job: 2, mail: 1 };
-  state.receive("b", { ...idle, concurrency: 1 });
-  state.receive("c", { ...idle, concurrency: 1, weight: 0.5 });
-  state.receive("b", { ...idle, task: "mail", worker: 2 });
+  state.receive("b", { ...idleWorker, concurrency: 1 });
+  state.receive("c", { ...idleWorker, concurrency: 1, weight: 0.5 });
+  state.receive("b", { ...idleWorker, task: "mail", worker: 2 });
   t.deepEqual(
     turnsIn(await after(0))
       .filter((text) => !text.endsWith("0"))
@@ -83,7 +83,7 @@ test("a controller keeps the workers of different nodes and names apart, and giv
 test("a controller repeats a failed count at its next tick, and hears a change that comes during a count", async (t) => {
   const { state, after, clock } = open("a");
   state.counts = () => Promise.reject(new Error("no majority"));
-  state.receive("b", idle);
+  state.receive("b", idleWorker);
   await after(0);
   state.counts = () => new Promise((resolve) => clock.wake(clock.time + 10, () => resolve(1)));
   await after(1_005);
@@ -94,17 +94,17 @@ test("a controller repeats a failed count at its next tick, and hears a change t
 
 test("only the leader gives turns, to workers that are not silent, and in a new reign after it has lost the lead", async (t) => {
   const { state, after } = open("b");
-  state.receive("b", idle);
+  state.receive("b", idleWorker);
   t.deepEqual(await after(0), []);
   state.leader = "a";
-  state.receive("b", idle);
+  state.receive("b", idleWorker);
   const [first] = await after(0);
   state.leader = "b";
   await after(1_000);
   state.ready.job = 1;
   t.deepEqual(await after(1_000), []);
   Object.assign(state, { leader: "a", ready: {} });
-  state.receive("b", { ...idle, number: 2, reign: first.reign });
+  state.receive("b", { ...idleWorker, number: 2, reign: first.reign });
   t.not((await after(4_000))[0].reign, first.reign);
   state.ready.job = 1;
   t.deepEqual(await after(1_000), []);
@@ -161,7 +161,7 @@ test("no two workers of a node have the same number, and a closed assigner sends
     for (const { worker } of await after(0)) numbers.add(worker);
     state.leader = "a";
     assigner[Symbol.dispose]();
-    state.receive("b", idle);
+    state.receive("b", idleWorker);
     t.deepEqual([await after(0), clock.alarms.size, state.change, state.isClosed], [[], 0, undefined, true]);
   }
   t.is(numbers.size, 6);
@@ -171,7 +171,7 @@ test("a leader whose policy is missing or fails warns once, and still gives turn
   for (const assign of [() => undefined, () => ({ choose: () => "other" })]) {
     const { state, after, warnings } = open("a", { assign });
     state.ready.job = 2;
-    state.receive("b", idle);
+    state.receive("b", idleWorker);
     t.deepEqual([turnsIn(await after(0)).at(-1), warnings.length], ["b job 1 2", 1]);
   }
 });
@@ -187,7 +187,7 @@ function worker(options = {}) {
     const verbs = ["acknowledge", "reject", "requeue", "interrupt"];
     const end = (verb) => () => Promise.reject(ends.push(`${verb} ${index}`));
     polls[index].resolve({ failures: 0, ...Object.fromEntries(verbs.map((verb) => [verb, end(verb)])) });
-    return tick();
+    return idle();
   };
   return { own, clock, polls, handlers, ends, reports, deliver };
 }
@@ -202,7 +202,7 @@ test("a worker reports a used turn and a free place at once, and counts a turn o
   t.like([reports.at(-1), own.running, polls.length], [{ reign: 2, heard: 3, used: 1, busy: 4 }, 2, 2]);
   handlers[0].resolve();
   handlers[1].reject(new Error("no"));
-  await tick();
+  await idle();
   t.like(
     [reports.at(-1), own.running, polls.length, ends],
     [{ used: 1, busy: 2 }, 0, 4, ["acknowledge 0", "reject 1"]],
@@ -218,7 +218,7 @@ test("a worker pauses longer after each turn without a task, survives a failed p
   const pauseAfter = async (end) => {
     own.receive(1, ++turns);
     end(polls.at(-1));
-    await tick();
+    await idle();
     const ms = [...clock.alarms][0].at - clock.time;
     await clock.pass(ms);
     return ms;
@@ -228,13 +228,13 @@ test("a worker pauses longer after each turn without a task, survives a failed p
   own.receive(1, ++turns);
   await deliver(7);
   handlers[0].resolve();
-  await tick();
+  await idle();
   pauses.push(await pauseAfter(({ resolve }) => resolve(null)));
   t.deepEqual(pauses, [50, 100, 200, 400, 800, 1_000, 1_000, 50]);
   own.receive(1, ++turns);
   polls.at(-1).reject(new StoppedError("closed"));
   await own.closed;
-  await tick();
+  await idle();
   t.true(own.isOver);
 });
 
@@ -252,7 +252,7 @@ test("a worker that is interrupted gives back its running and its late tasks wit
   await Promise.all(closing);
   await deliver(2);
   handlers[1].reject(new Error("aborted"));
-  await tick();
+  await idle();
   t.deepEqual(
     [ends, handlers.length, polls.length, own.isOver],
     [["acknowledge 0", "interrupt 1", "requeue 2"], 2, 3, true],

@@ -1,7 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { simulate, workloads } from "../bench/model.ts";
 import { Assignment } from "../src/assignment/assignment.ts";
 import { Controller, silenceMs } from "../src/assignment/controller.ts";

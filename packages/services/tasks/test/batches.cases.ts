@@ -1,10 +1,10 @@
 // More tasks than a page or a warning holds, and reports that arrive while an earlier one is on its way.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { idle, ManualClock } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { sleep } from "../../../testing/simulation/test/services.ts";
-import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { addedTasksOf, flowsOf } from "../src/flows.ts";
 import { ProgressReports } from "../src/progress.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
@@ -101,7 +101,7 @@ test("a warning names ten unserved names, and a name that was served in between 
   const wait = async (ms, names) => {
     clock.time += ms;
     listeners[0](new Map([...names, "plain"].map((name) => [name, 2])));
-    await tick();
+    await idle();
     t.deepEqual(gauges[0](), { unserved: 2 * names.length });
     return warnings.splice(0).map((text) => /Tasks of (.*) are waiting/.exec(text)[1].replace(/[", ]/g, ""));
   };

@@ -1,8 +1,8 @@
 // Calls with several steps, one of which fails, is slow, or meets another call.
 
 import { BusyError, Deadline, StoppedError, seededRandom, TimeoutError } from "@coterie/host";
+import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { Attempts } from "../src/attempts.ts";
 import { createBalancer, createTasks } from "../src/index.ts";
 import { openQueue } from "../src/open-queue.ts";
@@ -199,7 +199,7 @@ test("an output goes to a local caller only if it is for that caller, and has th
   const call = ask(async (replyTo) => {
     to = replyTo;
   });
-  await tick();
+  await idle();
   for (const other of [{ queue: "replies.b" }, { epoch: 1 }, { call: to.call + 1 }])
     await own.sendOutput({ ...to, ...other }, "other", { id: 7 });
   await own.sendOutput(to, () => {}, { id: 7 });
@@ -224,7 +224,7 @@ test("an output goes to a local caller only if it is for that caller, and has th
 test("an attempt sends its output before it ends, and none if it was told to stop", async (t) => {
   const attemptWith = async (handler, { stops, reason } = {}) => {
     const [log, lost] = [[], new AbortController()];
-    const sendOutput = () => tick().then(() => void log.push("output"));
+    const sendOutput = () => idle().then(() => void log.push("output"));
     const attempts = new Attempts({}, "job", {
       sendOutput,
       reportsTo: () => ({ close: () => log.push("closed") }),
@@ -235,7 +235,7 @@ test("an attempt sends its output before it ends, and none if it was told to sto
       signal: lost.signal,
       requeue: async () => log.push("requeue"),
     };
-    const ended = attempts.run((task) => tick().then(() => handler(task)), message);
+    const ended = attempts.run((task) => idle().then(() => handler(task)), message);
     if (stops) attempts.abortSignals();
     if (reason) lost.abort(reason);
     log.push(await ended.catch(({ name }) => name));
@@ -356,10 +356,10 @@ test("a balancer tells whether a call has begun, and keeps its worker busy until
   );
   await clock.pass(10);
   calls.push(nameOf(balancer.run(never)), nameOf(balancer.run(() => t.fail())));
-  await tick();
+  await idle();
   t.is(balancer.waiting, 2);
   slow.resolve();
-  await tick();
+  await idle();
   balancer.join("b", { concurrency: 2 });
   calls.push(
     nameOf(balancer.run(() => t.fail(), { signal: abort.signal })),

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost, type Host } from "@coterie/host";
 import { stateMachine } from "@coterie/state-machine";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { type Bft, chainOf, createBft, createKeys, type Keys, signOrder, stake } from "../src/index.ts";
 
@@ -46,8 +47,7 @@ async function start(
 }
 
 test("four members on real sockets and files agree, and continue after a restart", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "bft-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   const keys = ids.map((id) => ({ id, ...createKeys() }));
   const run = async (text: string): Promise<readonly string[]> => {
     await using stack = new AsyncDisposableStack();
@@ -79,8 +79,7 @@ test("four members on real sockets and files agree, and continue after a restart
 });
 
 test("23: a member whose state machine diverges stops and reports it, and the others continue", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "bft-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await using stack = new AsyncDisposableStack();
   const keys = ids.map((id) => ({ id, ...createKeys() }));
   const members = await start(
@@ -97,8 +96,7 @@ test("23: a member whose state machine diverges stops and reports it, and the ot
 });
 
 test("the state machine selects the validators: a stake takes effect two blocks later", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "bft-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   const { publicKey, privateKey } = createKeys();
   const validators = [{ id: "a", publicKey, power: 5 }];
   const chain = chainOf("coins", validators);
@@ -119,8 +117,7 @@ test("the state machine selects the validators: a stake takes effect two blocks 
 });
 
 test("a command of the maximum size is accepted, also after a restart, and a larger one is rejected", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "bft-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   const { publicKey, privateKey } = createKeys();
   const open = (host: Host) =>
     createBft(host, {

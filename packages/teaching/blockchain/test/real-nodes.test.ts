@@ -1,7 +1,6 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost, type Host, seededRandom } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import {
   chainRules,
@@ -19,17 +18,11 @@ const wait = { timeoutMs: 120_000 };
 // Few tries, so that blocks are also found on a busy machine.
 const rules = { name: "real", firstTries: 16, blockSeconds: 1 };
 
-async function folder(t: { teardown(fn: () => unknown): void }): Promise<string> {
-  const path = await mkdtemp(join(tmpdir(), "blockchain-"));
-  t.teardown(() => rm(path, { recursive: true, force: true }));
-  return path;
-}
-
 const hostIn = (directory: string, id: string): Promise<Host> =>
   createHost({ id, listen: "tcp://127.0.0.1:*", directory: join(directory, id) });
 
 test("a node mines on a thread, another follows, and both continue after a restart", async (t) => {
-  const directory = await folder(t);
+  const directory = temporaryFolder(t);
   const [ann, ben] = [createKey(), createKey()];
   let height = 0;
   {
@@ -69,7 +62,7 @@ test("a node mines on a thread, another follows, and both continue after a resta
 });
 
 test("a second node of the same chain on a host is rejected, and the first continues", async (t) => {
-  const host = await hostIn(await folder(t), "a");
+  const host = await hostIn(temporaryFolder(t), "a");
   t.teardown(() => host[Symbol.asyncDispose]());
   const ann = createKey();
   const options = { ...rules, peers: [], miner: threadMiner(ann.owner) };

@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { Processes } from "./processes.ts";
 

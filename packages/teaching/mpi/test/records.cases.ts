@@ -1,12 +1,12 @@
 // The stream of frames between two processes on one machine, with a socket and shared memory that the test controls.
 import { equal, ok } from "node:assert/strict";
 import { EventEmitter } from "node:events";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { temporaryFolder } from "@coterie/test-support";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { Outgoing } from "../src/local-transport/outgoing.ts";
 import { RecordReader } from "../src/local-transport/records.ts";
@@ -50,8 +50,7 @@ test("frames arrive complete and in order, however they are cut, and whenever me
       "the writer stays",
     ],
   );
-  const folder = await mkdtemp(join(tmpdir(), "coterie-remainder-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   await forEachSeed(24, ({ seed, pick, between, isLikely }) => {
     const [socket, slots, sent, arrived] = [new HeldSocket(), [], [], []];
     let [room, received, slot, emptied, reported, toReport] = [pick([3, 99, 99]), 0, 0, 0, 0, 0];

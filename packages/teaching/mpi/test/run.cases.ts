@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { launch } from "../src/run/launch.ts";
 
@@ -117,8 +118,7 @@ test("invalid arguments print the usage", async (t) => {
 test.skipIf(process.platform === "win32")(
   "an abort ends all processes, also one that ignores SIGTERM, and their folder is removed",
   async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), "coterie-launch-"));
-    t.teardown(() => rm(folder, { recursive: true }));
+    const folder = temporaryFolder(t);
     const [file, note] = [join(folder, "program.cjs"), join(folder, "ready")];
     await writeFile(
       file,

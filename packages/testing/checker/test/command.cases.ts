@@ -1,6 +1,6 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { main } from "../src/command/main.ts";
 import { formatHistory } from "../src/history/json-lines.ts";
@@ -23,8 +23,7 @@ async function run(...args: string[]): Promise<{ status: number; out: string; er
 const right = linearizableHistory({ seed: 1, operations: 200, clients: 5, keys: 2 });
 
 test("the exit status distinguishes valid, illegal, undecided and invalid input", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-check-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const file = async (name: string, text: string): Promise<string> => {
     await writeFile(join(folder, name), text);
     return join(folder, name);
@@ -96,8 +95,7 @@ test("usage is printed on request and for invalid arguments", async (t) => {
 });
 
 test("a check that was incomplete or had nothing to judge does not end with status 0", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "coterie-check-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const statusOf = async (calls: unknown[][], ...args: string[]): Promise<number> => {
     const history = calls.map(([input, output = input], process) => {
       return { process, invokedAt: 0, completedAt: 0, input, output, outcome: "ok" as const };

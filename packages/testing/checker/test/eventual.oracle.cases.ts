@@ -1,7 +1,7 @@
 // The checks of eventual consistency and of sessions, against their definitions. Histories are in any order, and times collide.
 import { deepEqual } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../tools/ci/situations.ts";
 import {
   checkConvergence,
   checkCounter,

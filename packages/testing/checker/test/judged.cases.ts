@@ -1,6 +1,6 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { main } from "../src/command/main.ts";
 import {
@@ -33,8 +33,7 @@ const get = (process: number, outcome: "ok" | "unknown", output?: unknown): Oper
 const right = [put(1, "ok"), get(2, "ok", 1), put(3, "unknown")];
 
 async function check(t: { teardown(undo: () => Promise<void>): void }, bytes: string | Uint8Array) {
-  const folder = await mkdtemp(join(tmpdir(), "judged-"));
-  t.teardown(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   const file = join(folder, "history.jsonl");
   await writeFile(file, bytes);
   let said = "";

@@ -1,8 +1,8 @@
 // Compares the event queue, the bytes of a file and a disk with simple models, in random sequences of calls.
 import { seededRandom } from "@coterie/host";
+import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { SparseBytes } from "../src/disk/bytes.ts";
 import { calmDisk, Platter } from "../src/disk/platter.ts";
 import { EventQueue } from "../src/time/queue.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { text } from "node:stream/consumers";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import type { Member } from "../cluster.ts";
 import { fromCondaForge, requireProgram } from "../programs.ts";
 import type { Testbed } from "../testbed.ts";

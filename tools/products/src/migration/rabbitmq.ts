@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import { fromCondaForge, requireProgram } from "../programs.ts";
 import type { Testbed } from "../testbed.ts";
 

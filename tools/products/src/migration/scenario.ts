@@ -1,6 +1,6 @@
 // The steps of packages/servers/broker/docs/migrating.md.
 import { isDeepStrictEqual } from "node:util";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import { type Member, startCluster } from "../cluster.ts";
 import type { Testbed } from "../testbed.ts";
 import { HttpApi, type RabbitMq, startRabbitMq } from "./rabbitmq.ts";

@@ -2,8 +2,8 @@
 import { getEventListeners } from "node:events";
 import { jsonCodec } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
+import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { outcomeOf } from "../../../node-kit/test/hand-clock.ts";
 import { CrashDisk, chance } from "../../../storage/test/support/crash-disk.ts";
 import { discardGroups, GroupDisk, openGroups } from "../../src/index.ts";
 import { Hosts, limits, openMember, protocol, StoredText, spoil, Text } from "../hand-group.ts";
@@ -69,7 +69,7 @@ test("each group learns when it loses and finds a peer, also one that was lost b
   t.deepEqual([a.status().peers, a.isOpen("h"), a.isOpen("g")], [[], false, true]);
   await Promise.all([a, b].map(close));
   await clock.pass(1);
-  t.deepEqual([hosts.channels.size, clock.wakes.size], [0, 0]);
+  t.deepEqual([hosts.channels.size, clock.alarms.size], [0, 0]);
 });
 
 test("a host watches a peer that it never hears, although no group sends anything", async (t) => {
@@ -112,7 +112,7 @@ test("a group that is being opened when the groups close is closed as well", asy
   gate.resolve();
   await hosts.result(closing);
   await clock.pass(0);
-  t.deepEqual([opening.is, machine.state, clock.wakes.size], ["StoppedError", "closed", 0]);
+  t.deepEqual([opening.is, machine.state, clock.alarms.size], ["StoppedError", "closed", 0]);
   await t.throwsAsync(groups.open("h", {}), { name: "StoppedError" });
 });
 

@@ -1,9 +1,9 @@
 // Which connections a transport accepts, and what it tells the others.
 import { getEventListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
+import { outcomeOf } from "@coterie/test-support";
 import { generateKeys } from "@coterie/transport";
 import test from "ava";
-import { outcomeOf } from "../../../node-kit/test/hand-clock.ts";
 import { LinkKind } from "../../src/gen/link.ts";
 import { linkFrame, question, readLinkFrame } from "../../src/wire/link-frame.ts";
 import { Challenges } from "../../src/wire-v1/challenges.ts";

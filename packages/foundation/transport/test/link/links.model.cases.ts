@@ -1,8 +1,8 @@
 // Two transports with small limits, on connections that break and stall, between processes that restart and move.
 import assert from "node:assert/strict";
+import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { origins, Situations, swarm } from "../../../../../tools/ci/situations.ts";
 import { step } from "../support/hand-network.ts";
 import { HandSockets } from "../support/hand-sockets.ts";
 

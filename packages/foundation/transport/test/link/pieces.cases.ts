@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { Situations } from "../../../../../tools/ci/situations.ts";
 import { Channels } from "../../src/channels.ts";
 import { bytesCodec } from "../../src/codecs.ts";
 import { Counters } from "../../src/metrics.ts";

@@ -1,7 +1,7 @@
 // When the links of a transport send, wait, reconnect and close.
 import { setImmediate as turn } from "node:timers/promises";
+import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { outcomeOf } from "../../../node-kit/test/hand-clock.ts";
 import { LinkKind } from "../../src/gen/link.ts";
 import { linkFrame } from "../../src/wire/link-frame.ts";
 import { addressOf, HandSockets } from "../support/hand-sockets.ts";

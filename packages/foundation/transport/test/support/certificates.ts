@@ -1,7 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import type { CertificateOptions } from "@coterie/transport";
 import type { ExecutionContext } from "ava";
 
@@ -9,8 +8,7 @@ export const hasOpenssl: boolean = spawnSync("openssl", ["version"]).status === 
 
 /** Creates an authority in a temporary folder. The result signs a certificate with a DNS name. */
 export function authority(t: ExecutionContext): (name: string, usage?: string) => CertificateOptions {
-  const cwd = mkdtempSync(join(tmpdir(), "coterie-ca-"));
-  t.teardown(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder(t);
   const create = (name: string, more = ""): CertificateOptions => {
     const args = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=${name} -keyout ${name}.key -out ${name}.pem ${more}`;
     execFileSync("openssl", args.trim().split(" "), { cwd, stdio: "pipe" });

@@ -1,5 +1,5 @@
-import { demand } from "../../../../../tools/ci/search/search.ts";
-import { SearchedNode } from "../../../../../tools/ci/search/searched-node.ts";
+import { demand } from "@coterie/test-support/search/search";
+import { SearchedNode } from "@coterie/test-support/search/searched-node";
 import { transactionId } from "../../src/core/transaction-id.ts";
 import { newCore } from "../support/core.ts";
 import { Log } from "../support/core-network.ts";

@@ -1,6 +1,6 @@
 // The properties AC1 to AC5 of Bernstein, Hadzilacos and Goodman (1987), chapter 7. `CommitNode` checks AC2.
-import { freeze } from "../../../../../tools/ci/search/fingerprint.ts";
-import { demand } from "../../../../../tools/ci/search/search.ts";
+import { freeze } from "@coterie/test-support/search/fingerprint";
+import { demand } from "@coterie/test-support/search/search";
 import { Message } from "../../src/gen/commit.ts";
 import { CommitNode } from "./commit-node.ts";
 

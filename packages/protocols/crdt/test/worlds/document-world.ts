@@ -1,5 +1,5 @@
+import { swarm } from "@coterie/test-support/situations";
 import fc from "fast-check";
-import { swarm } from "../../../../../tools/ci/situations.ts";
 import { createDocument, type Document, schema } from "../../src/index.ts";
 import { ThingsModel } from "../models/things.ts";
 

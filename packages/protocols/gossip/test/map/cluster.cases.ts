@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { hybridStamp } from "@coterie/clocks";
 import { seededRandom } from "@coterie/host";
+import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { origins, Situations, swarm } from "../../../../../tools/ci/situations.ts";
 import { Cores } from "../../simulation/cores.ts";
 import { compareEntries, compareTimes, entryBytes } from "../../src/core/map/entry.ts";
 import { MapCore } from "../../src/core/map/map-core.ts";

@@ -1,7 +1,7 @@
 // What a map promises about its disk and its listeners.
 import { jsonCodec } from "@coterie/host";
+import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { idle, outcomeOf } from "../../../../foundation/node-kit/test/hand-clock.ts";
 import { createReplicatedMap } from "../../src/index.ts";
 import { HandHosts } from "../hand-hosts.ts";
 
@@ -51,7 +51,7 @@ test("a map that cannot be opened, or is closed, frees its name and its files", 
   const steps = [];
   host.disk.before = (step) => steps.push(step);
   await map[Symbol.asyncDispose]();
-  t.deepEqual([steps.includes("close") || steps.includes(Symbol.asyncDispose), clock.wakes.size], [true, 0]);
+  t.deepEqual([steps.includes("close") || steps.includes(Symbol.asyncDispose), clock.alarms.size], [true, 0]);
   host.disk.before = () => Promise.reject(new Error("no disk"));
   await t.throwsAsync(open(host));
   host.disk.before = () => {};

@@ -44,7 +44,7 @@ test("the address book ends with the latest members, also if they change while i
     duringWrite += counts.syncing;
     change(["b", "c"], ["a"]);
     await clock.pass(5_000);
-    t.deepEqual([await stored(), clock.wakes.size], [["b", "c"], 0], `after ${afterMs} ms`);
+    t.deepEqual([await stored(), clock.alarms.size], [["b", "c"], 0], `after ${afterMs} ms`);
   }
   t.true(duringWrite > 0);
 });
@@ -65,7 +65,7 @@ test("the address book keeps the first 32 addresses, outlives its last member, a
   change(["closing"]);
   book.close();
   change(["closed"]);
-  t.deepEqual([await stored(), clock.wakes.size], [["back"], 0]);
+  t.deepEqual([await stored(), clock.alarms.size], [["back"], 0]);
 });
 
 test("the address book warns once while its disk fails at any step, and writes again when the disk works", async (t) => {
@@ -85,7 +85,7 @@ test("the address book warns once while its disk fails at any step, and writes a
         host.disk.before = () => {};
         if (last === "a") change(["a"]);
         await clock.pass(10_000);
-        t.deepEqual([await stored(), clock.wakes.size], [[last], 0], failing);
+        t.deepEqual([await stored(), clock.alarms.size], [[last], 0], failing);
       }
       t.regex(host.warnings[0], /membership\/addresses.*failure 1/);
     }

@@ -1,6 +1,6 @@
 // What a membership asks of its host, and how its calls end.
+import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { idle, outcomeOf } from "../../../../foundation/node-kit/test/hand-clock.ts";
 import { hashText } from "../../src/core/membership/member-list.ts";
 import { State } from "../../src/gen/membership.ts";
 import { createMembership } from "../../src/index.ts";
@@ -148,7 +148,7 @@ for (const [how, stop] of Object.entries({
     t.like(pending, Array(4).fill({ error: { code: "GOSSIP_STOPPED" } }));
     t.like(loops, Array(4).fill({ is: "done" }));
     for (const call of [() => a.update({}), () => a.query("x")]) t.throws(call, { code: "GOSSIP_STOPPED" });
-    t.deepEqual([clock.wakes.size, a.metrics().queries], [0, 0]);
+    t.deepEqual([clock.alarms.size, a.metrics().queries], [0, 0]);
     await a[Symbol.asyncDispose]();
     t.is(host.channels.size, 0);
   });
@@ -157,7 +157,7 @@ test("a member that stops after a change does not write its addresses later", as
   const { a, clock, hear } = alone();
   await hear("b");
   await a[Symbol.asyncDispose]();
-  t.is(clock.wakes.size, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("leave ends when the others have been told, or at its timeout, and refuses other calls meanwhile", async (t) => {

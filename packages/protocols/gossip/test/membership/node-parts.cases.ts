@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
+import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandClock, outcomeOf } from "../../../../foundation/node-kit/test/hand-clock.ts";
 import { AsyncQueue } from "../../src/node/async-queue.ts";
 import { Query } from "../../src/node/queries.ts";
 
@@ -24,7 +24,7 @@ test("a query counts each member once, and leaves nothing behind however it ends
     ["abort", "AbortError", "ab"],
     ["break", "done", "a"],
   ]) {
-    const [clock, abort] = [new HandClock(), new AbortController()];
+    const [clock, abort] = [new ManualClock(1_000_000), new AbortController()];
     let [ends, seen] = [0, ""];
     const query = new Query(clock, 100, { signal: abort.signal, answersMax: 3 }, () => ends++);
     const read = async () => {
@@ -38,6 +38,6 @@ test("a query counts each member once, and leaves nothing behind however it ends
     if (how === "abort") abort.abort();
     await clock.pass(how === "timeout" ? 100 : 99);
     t.deepEqual([reading.is, seen, ends], [is, members, 1], how);
-    t.deepEqual([clock.wakes.size, getEventListeners(abort.signal, "abort")], [0, []], how);
+    t.deepEqual([clock.alarms.size, getEventListeners(abort.signal, "abort")], [0, []], how);
   }
 });

@@ -1,8 +1,9 @@
 import { fork } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { eventually } from "@coterie/test-support";
 import test from "ava";
-import { eventually, ProcessCluster } from "../processes/cluster.ts";
+import { ProcessCluster } from "../processes/cluster.ts";
 
 /**
  * Real processes over ZeroMQ. The short form is part of `npm test`. It does not depend on the speed of the machine. The long form

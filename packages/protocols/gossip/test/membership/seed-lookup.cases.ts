@@ -1,16 +1,15 @@
 import dns from "node:dns/promises";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Host, systemClock, type Wait } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { addressesOfSeed, isSeed, withSeedLookup } from "../../src/index.ts";
 import { HandHosts } from "../hand-hosts.ts";
 
 function seedFile(t: ExecutionContext, content: string | Uint8Array): string {
-  const folder = mkdtempSync(join(tmpdir(), "coterie-seeds-"));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   writeFileSync(join(folder, "seeds.txt"), content);
   return `file:${join(folder, "seeds.txt")}`;
 }
@@ -142,6 +141,6 @@ test.serial(
     const deadline = hosts.clock.now() + 640;
     await t.throwsAsync(search(), { message: "tcp://n10:1" });
     t.deepEqual([...ends], [deadline]);
-    t.deepEqual([await search(), asked, hosts.clock.wakes.size], ["n45", all.slice(0, 36), 0]);
+    t.deepEqual([await search(), asked, hosts.clock.alarms.size], ["n45", all.slice(0, 36), 0]);
   },
 );

@@ -1,13 +1,10 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createHost } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { createMembership } from "../../src/index.ts";
 
 test("invalid seed addresses cause a warning, and the node keeps running", async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), "coterie-seeds-"));
-  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const directory = temporaryFolder(t);
   await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
   const seeds = [5, "127.0.0.1:7101", "tcp://127.0.0.1:99999"];
   const told = new Set<string>();

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from "node:child_process";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { eventually } from "@coterie/test-support";
 
 type States = Readonly<Record<string, string>>;
 
@@ -42,12 +42,6 @@ export class Process {
   tell(what: { readonly cut?: string; readonly mend?: true; readonly leave?: true }): void {
     this.child.send(what);
   }
-}
-
-/** Polls a condition, for longer than any healthy machine needs. */
-export async function eventually(holds: () => boolean, withinMs = 180_000): Promise<boolean> {
-  for (let waited = 0; waited < withinMs && !holds(); waited += 50) await sleep(50);
-  return holds();
 }
 
 export class ProcessCluster implements AsyncDisposable {

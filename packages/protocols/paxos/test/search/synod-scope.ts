@@ -1,5 +1,5 @@
-import { demand } from "../../../../../tools/ci/search/search.ts";
-import { fixedRandom, SearchedNode } from "../../../../../tools/ci/search/searched-node.ts";
+import { demand } from "@coterie/test-support/search/search";
+import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
 import { quorumsOf } from "../../src/core/quorums.ts";
 import { SynodCore } from "../../src/core/synod/synod-core.ts";
 import { SynodMessage, SynodRecord } from "../../src/gen/paxos.ts";

@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { createRaftGroups, type Raft, type RaftGroups } from "../../src/index.ts";
 import { hostOnLoopback } from "../loopback.ts";
@@ -49,10 +49,6 @@ class Room implements AsyncDisposable {
     await this.groups[Symbol.asyncDispose]();
     await this.host[Symbol.asyncDispose]();
   }
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await sleep(50);
 }
 
 test.serial(

@@ -1,5 +1,5 @@
 // Scripts that bring three members into a state from which rare cases are only a few steps away.
-import { demand } from "../../../../../tools/ci/search/search.ts";
+import { demand } from "@coterie/test-support/search/search";
 
 /** The first of these nodes wins an election among them. Its first entry is not sent yet. */
 function elect(scene, ids) {

@@ -1,6 +1,6 @@
 import { EntryKind, logStart, Recovery } from "@coterie/log-engine";
-import { fingerprint } from "../../../../../tools/ci/search/fingerprint.ts";
-import { fixedRandom, SearchedNode } from "../../../../../tools/ci/search/searched-node.ts";
+import { fingerprint } from "@coterie/test-support/search/fingerprint";
+import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
 import { defaultLeaderOptions, HardState } from "../../src/leader.ts";
 import { recordsOf } from "../../src/testing/cores.ts";
 

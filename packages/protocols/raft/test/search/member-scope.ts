@@ -1,5 +1,5 @@
 import { deserialize, serialize } from "node:v8";
-import { freeze } from "../../../../../tools/ci/search/fingerprint.ts";
+import { freeze } from "@coterie/test-support/search/fingerprint";
 import { MemberNode } from "./member-node.ts";
 import { checkMembers } from "./properties.ts";
 

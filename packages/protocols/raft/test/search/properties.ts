@@ -1,6 +1,6 @@
 // The properties of figure 3 in the Raft paper, which also hold for Multi-Paxos. Two further checks look at the disks, so that a
 // missing write shows at once, and not only after a crash and another election.
-import { demand } from "../../../../../tools/ci/search/search.ts";
+import { demand } from "@coterie/test-support/search/search";
 
 const termOf = (name) => Number.parseInt(name, 10);
 

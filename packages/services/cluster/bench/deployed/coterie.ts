@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 import type { Checkout } from "./checkout.ts";
 import type { Kind, Order } from "./process.ts";
 import { kill, newSecret, Processes, reply } from "./processes.ts";

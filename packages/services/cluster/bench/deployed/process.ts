@@ -6,8 +6,8 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 // This process loads built packages, and the benchmarks' tool is not built.
-import { rate } from "../../../../../tools/bench/src/group/load.ts";
-import { serve } from "../../../../../tools/bench/src/group/orders.ts";
+import { rate } from "@coterie/bench/load";
+import { serve } from "@coterie/bench/orders";
 import { puts, type Work } from "./puts.ts";
 
 export type Kind = "put" | "job" | "lock" | "object" | "workflow";

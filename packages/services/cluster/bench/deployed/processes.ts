@@ -5,7 +5,7 @@ import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePorts } from "@coterie/bench";
+import { freePorts } from "@coterie/test-support";
 
 export const newSecret = (): string => randomBytes(32).toString("hex");
 

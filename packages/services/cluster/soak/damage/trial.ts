@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Random, seededRandom } from "@coterie/host";
 import { pick } from "@coterie/simulation";
-import { freePort, SoakNode } from "../soak-node.ts";
+import { freePort } from "@coterie/test-support";
+import { SoakNode } from "../soak-node.ts";
 import { damages, drawFile, kindOf } from "./damages.ts";
 import type { Calls, Service } from "./program.ts";
 

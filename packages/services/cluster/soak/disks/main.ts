@@ -9,8 +9,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { freePort } from "@coterie/test-support";
 import { Load } from "../load.ts";
-import { freePort, SoakNode, thisMachine } from "../soak-node.ts";
+import { SoakNode, thisMachine } from "../soak-node.ts";
 import { serveBadBucket } from "./bucket.ts";
 import type { Calls } from "./program.ts";
 

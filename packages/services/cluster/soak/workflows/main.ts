@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { freePort, SoakNode, thisMachine } from "../soak-node.ts";
+import { freePort } from "@coterie/test-support";
+import { SoakNode, thisMachine } from "../soak-node.ts";
 import type { Calls } from "./program.ts";
 
 const { values } = parseArgs({

@@ -1,7 +1,6 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ExecutionContext } from "ava";
 import { WebSocket } from "ws";
 import { z } from "zod";
@@ -44,13 +43,6 @@ export const definitions = {
   }),
   hidden: defineObject({ initial: {}, methods: {} }),
 };
-
-export async function until(holds: () => unknown): Promise<void> {
-  for (let tries = 0; !(await holds()); tries++) {
-    if (tries === 6_000) throw new Error(`Still false: ${holds}`);
-    await sleep(10);
-  }
-}
 
 /** A gateway on a loopback port, whose connections the test can cut. */
 export async function served(

@@ -1,6 +1,6 @@
 import { deepEqual } from "node:assert/strict";
+import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { Situations } from "../../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../../foundation/log-engine/test/draws.ts";
 import { draftPayment } from "../../src/core/ledger/draft-payment.ts";
 import { idOf, serializeTransaction } from "../../src/core/ledger/transaction.ts";

@@ -1,8 +1,8 @@
 import test from "ava";
-import { fingerprint } from "../search/fingerprint.ts";
-import { type Input, type NodeState, NodeStates } from "../search/node-states.ts";
-import { demand, type Scope, search } from "../search/search.ts";
-import { type Effect, SearchedNode } from "../search/searched-node.ts";
+import { fingerprint } from "../src/search/fingerprint.ts";
+import { type Input, type NodeState, NodeStates } from "../src/search/node-states.ts";
+import { demand, type Scope, search } from "../src/search/search.ts";
+import { type Effect, SearchedNode } from "../src/search/searched-node.ts";
 
 const codec = {
   encode: (number: number) => ({ finish: () => Uint8Array.of(number) }),

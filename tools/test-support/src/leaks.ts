@@ -4,6 +4,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Counts, countLiveObjects } from "./live-objects.ts";
+import { eventually } from "./until.ts";
 
 export interface Visit {
   /** No other visit has this name. Use it for ids, keys and paths. */
@@ -185,8 +186,5 @@ function holdWrites(socket: Socket): () => void {
 }
 
 async function until(holds: () => boolean, what: string): Promise<void> {
-  for (let tries = 0; !holds(); tries++) {
-    if (tries === 10_000) throw new Error(`The test has waited in vain until ${what}.`);
-    await sleep(2);
-  }
+  if (!(await eventually(holds))) throw new Error(`The test has waited in vain until ${what}.`);
 }

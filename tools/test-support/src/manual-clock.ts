@@ -1,26 +1,32 @@
-import type { Cancel, Clock } from "@coterie/host";
-
 /** Lets everything run that does not wait for time. */
-export const tick = (): Promise<void> => new Promise(setImmediate);
+export const idle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** A clock that the test advances. */
-export class ManualClock implements Clock {
-  time = 0;
-  readonly alarms = new Set<{ readonly at: number; readonly act: () => void }>();
+export class ManualClock {
+  time: number;
+  readonly alarms: Set<{ readonly at: number; readonly act: () => void }> = new Set();
   readonly now = (): number => this.time;
   readonly wall = (): number => this.time;
 
-  wake(at: number, act: () => void): Cancel {
+  constructor(time = 0) {
+    this.time = time;
+  }
+
+  wake(at: number, act: () => void): () => void {
     const alarm = { at, act };
     this.alarms.add(alarm);
-    return () => this.alarms.delete(alarm);
+    return () => void this.alarms.delete(alarm);
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.wake(this.time + ms, resolve));
   }
 
   /** Advances from alarm to alarm. */
   async pass(ms: number): Promise<void> {
     const end = this.time + ms;
     for (;;) {
-      await tick();
+      await idle();
       const [next] = [...this.alarms].filter(({ at }) => at <= end).sort((a, b) => a.at - b.at);
       if (next === undefined) break;
       this.time = Math.max(this.time, next.at);

@@ -1,6 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
-import { Situations } from "../situations.ts";
+import { Situations } from "../src/situations.ts";
 
 test("a situation is missed until the test reaches it, and an unlisted one is an error", (t) => {
   const situations = new Situations("full", "expired");
