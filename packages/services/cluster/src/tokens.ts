@@ -7,7 +7,7 @@ import { ClusterOptionError } from "./errors.ts";
 export interface TokenOptions extends Wait {
   /** 1 to 24 letters, digits, hyphens or underscores. The ids of the token's clients begin with it. Default: a random name. */
   readonly name?: string | undefined;
-  /** Each is `SERVICE:RIGHT` or `SERVICE:RIGHT:PREFIX`, such as `jobs:write:mail` or `store:read`. `all` allows everything. */
+  /** Each is `SERVICE:RIGHT` or `SERVICE:RIGHT:PREFIX`, such as `jobs:add:mail` or `store:read`. `all` allows everything. */
   readonly scopes: readonly string[];
   /** How long the token is valid. Default: until it is revoked, or until the token that creates it expires. */
   readonly ttlMs?: number | undefined;

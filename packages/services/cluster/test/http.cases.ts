@@ -157,7 +157,13 @@ test("HTTP: a job's stream arrives as it is written, also through a client, and 
 
 test("HTTP: each route demands its scope, and a revocation ends a request that waits", async (t) => {
   const { ask } = await start(t);
-  const scopes = ["jobs:write:mail", "store:write:own/", "store:read:shared/", "workflows:read:order"];
+  const scopes = [
+    "jobs:write:mail",
+    "store:write:own/",
+    "store:read:shared/",
+    "workflows:read:order",
+    "jobs:add:sms",
+  ];
   const { token } = (await ask("POST /tokens", { name: "mailer", scopes })).value;
   const refused = [
     "POST /jobs/other",
@@ -165,6 +171,7 @@ test("HTTP: each route demands its scope, and a revocation ends a request that w
     "GET /jobs/other",
     "GET /jobs/other/1/stream",
     "DELETE /jobs/other/1",
+    "DELETE /jobs/sms/1",
     "PUT /kv/shared/a",
     "DELETE /kv/shared/a",
     "GET /kv/other",
@@ -182,6 +189,8 @@ test("HTTP: each route demands its scope, and a revocation ends a request that w
   t.is((await ask("GET /kv/own/a", undefined, { token })).value, "one");
   t.is((await ask("DELETE /kv/own/a", undefined, { token })).status, 204);
   t.is((await ask("GET /kv/shared/a", undefined, { token })).code, "KEY_NOT_FOUND");
+  const sms = (await ask("POST /jobs/sms", undefined, { token })).value;
+  t.is((await ask(`GET /jobs/sms/${sms.id}`, undefined, { token })).value.state, "waiting");
   const { id } = (await ask("POST /jobs/mail", undefined, { token })).value;
   const waiting = ask(`GET /jobs/mail/${id}?waitMs=60000`, undefined, { token });
   t.is((await ask("GET /tokens")).value.tokens.at(-1).name, "mailer");

@@ -507,7 +507,7 @@ test("runs: reports of tasks are never given up, and a task waits while its node
     await first[Symbol.asyncDispose]();
     await pause(3_000);
     await queue.report(0, { isDone: true, output: 7 });
-    t.deepEqual([await result(), log], [7, [1e6, 1e6, "closed", "closed"]]);
+    t.deepEqual([await result(), log], [7, [...Array(4).fill(1e6), ...Array(4).fill("closed")]]);
   }));
 
 test("runs: the limiter grants many slots although its reads together outlast a method's time limit", (t) =>

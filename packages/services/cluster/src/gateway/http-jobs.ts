@@ -19,6 +19,7 @@ import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "./http-receipts.ts
 import { streamPart } from "./http-streams.ts";
 import { idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./http-values.ts";
 import { isReserved } from "./reserved-queues.ts";
+import { addingService } from "./token-scopes.ts";
 
 interface Job {
   readonly name: string;
@@ -65,7 +66,7 @@ export class HttpJobs {
 
   async add(access: Access, request: ApiRequest): Promise<ApiAnswer> {
     const { name } = request;
-    access.demand("queues", "write", name);
+    if (!access.allows(addingService, "write", name)) access.demand("queues", "write", name);
     if (name.length > nameLengthMax || /^(coterie|replies)\./.test(name))
       throw malformed(
         `A job's name has at most ${nameLengthMax} characters, and begins with neither coterie. nor replies.`,

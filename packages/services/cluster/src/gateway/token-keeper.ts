@@ -14,14 +14,14 @@ import {
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { hasExpired } from "../core/token-table.ts";
 import type { KnownToken } from "./token-options.ts";
-import { allScope, parseScope } from "./token-scopes.ts";
+import { allScope, grantsOf } from "./token-scopes.ts";
 
 /** The access of a token's clients. */
 export class TokenAccess extends Access {
   readonly token: KnownToken;
 
   constructor(token: KnownToken, ended?: AbortSignal) {
-    super(token.name, token.scopes.includes(allScope) ? "all" : token.scopes.map(parseScope), ended);
+    super(token.name, token.scopes.includes(allScope) ? "all" : token.scopes.flatMap(grantsOf), ended);
     this.token = token;
   }
 }

@@ -13,7 +13,7 @@ interface Entry {
 }
 
 const separator = /[,;\r\n]/;
-const scopeWithoutColons = /^[a-z]+[\W_](?:read|write)(?:[\W_]|$)/i;
+const scopeWithoutColons = /^[a-z]+[\W_](?:read|add|write)(?:[\W_]|$)/i;
 
 /** The tokens of a text, each with the scopes that follow it. */
 export const tokensIn = (text: string): { readonly token: string; readonly scopes?: readonly string[] }[] =>

@@ -15,7 +15,7 @@ import { deadlineOf } from "../handle.ts";
 import type { TokenCall, TokenInfo } from "../tokens.ts";
 import { anonymous, TokenAccess, type TokenKeeper } from "./token-keeper.ts";
 import { declaredPrefix, type KnownToken } from "./token-options.ts";
-import { allScope, checkScopes, parseScope } from "./token-scopes.ts";
+import { allScope, checkScopes, parseScope, shownScope, storedScope } from "./token-scopes.ts";
 
 const ttlMsMax: number = 100 * 365 * 86_400_000;
 const defaultMs = 10_000;
@@ -44,7 +44,10 @@ const newFields = {
 };
 type NewToken = Pick<KnownToken, "name" | "hash" | "scopes"> & { readonly ttlMs?: number };
 
-const infoOf = ({ hash: _, ...info }: KnownToken): TokenInfo => info;
+const infoOf = ({ hash: _, ...info }: KnownToken): TokenInfo => ({
+  ...info,
+  scopes: info.scopes.map(shownScope),
+});
 
 async function add(
   keeper: TokenKeeper,
@@ -73,7 +76,7 @@ async function add(
     throw new AccessDeniedError(
       `A token cannot create a token that lasts longer than itself. Use a ttlMs below ${latest - createdAt}, or none.`,
     );
-  const token = { name, hash, scopes, createdAt, expiresAt };
+  const token = { name, hash, scopes: scopes.map(storedScope), createdAt, expiresAt };
   const refusal = await keeper.record.propose({ type: "addToken", token }, deadline.rest());
   if (refusal === "taken")
     throw new ClusterOptionError(`A token with the name ${name} exists. Revoke it, or choose another name.`);

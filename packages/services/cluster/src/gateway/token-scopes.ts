@@ -1,8 +1,18 @@
 import type { Right, Scope } from "@coterie/client-protocol/internal/gateway";
+import { reportQueueOf } from "@coterie/objects/internal";
 import { ClusterOptionError } from "../errors.ts";
 
 /** The scope that allows everything, also in the services of later releases. */
 export const allScope = "all";
+
+/**
+ * The cluster stores the right `add` as the right to write to this service. An earlier release grants nothing for a service that
+ * it does not know, whereas an unknown right would let the token create tokens with the scope `all`.
+ */
+export const addingService = "queuesadd";
+
+export const storedScope = (scope: string): string => scope.replace(/^queues:add/, `${addingService}:write`);
+export const shownScope = (scope: string): string => scope.replace(/^queuesadd:write/, "queues:add");
 
 /** The services by the names that a scope may use. */
 const services: ReadonlyMap<string, string> = new Map([
@@ -17,7 +27,7 @@ const services: ReadonlyMap<string, string> = new Map([
   ["cluster", "cluster"],
 ]);
 const scopesMax = 64;
-const form = /^([a-z]+):(read|write)(?::(.{1,256}))?$/s;
+const form = /^([a-z]+):(read|add|write)(?::(.{1,256}))?$/s;
 
 /** Returns the scopes with the services' own names. The errors do not quote a scope, which may contain a token by mistake. */
 export function checkScopes(scopes: unknown, owner = "the token"): readonly string[] {
@@ -31,7 +41,11 @@ export function checkScopes(scopes: unknown, owner = "the token"): readonly stri
     const which = `Scope ${i + 1} of ${owner}`;
     if (!services.has(name))
       throw new ClusterOptionError(
-        `${which} is invalid. Write all, SERVICE:RIGHT or SERVICE:RIGHT:PREFIX, such as jobs:write:mail. The services are ${[...services.keys()].join(", ")}. The rights are read and write. A prefix has 1 to 256 characters.`,
+        `${which} is invalid. Write all, SERVICE:RIGHT or SERVICE:RIGHT:PREFIX, such as jobs:write:mail. The services are ${[...services.keys()].join(", ")}. The rights are read and write, and add for jobs. A prefix has 1 to 256 characters.`,
+      );
+    if (right === "add" && services.get(name) !== "queues")
+      throw new ClusterOptionError(
+        `${which} has the right add, which only jobs and queues have. Use read or write.`,
       );
     if (prefix?.endsWith("*"))
       throw new ClusterOptionError(
@@ -44,5 +58,18 @@ export function checkScopes(scopes: unknown, owner = "the token"): readonly stri
 /** Takes a scope that `checkScopes` has returned. `all` becomes a service that only a token with `all` may use. */
 export function parseScope(scope: string): Scope {
   const [, service = allScope, right = "write", prefix = ""] = form.exec(scope) ?? [];
-  return { service, right: right as Right, prefix };
+  return right === "add"
+    ? { service: addingService, right: "write", prefix }
+    : { service, right: right as Right, prefix };
+}
+
+/** The scope, and those that it includes. */
+export function grantsOf(text: string): readonly Scope[] {
+  const scope = parseScope(text);
+  const { service, right, prefix } = scope;
+  if (right === "read") return [scope];
+  if (service === addingService) return [scope, { service: "queues", right: "read", prefix }];
+  if (service === "queues") return [scope, { service: addingService, right, prefix }];
+  if (service === "objects") return [scope, { service: "queues", right, prefix: reportQueueOf(prefix) }];
+  return [scope];
 }

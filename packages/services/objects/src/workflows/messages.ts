@@ -43,7 +43,9 @@ export class Messages {
   start(step: OpenStep, command: Command & { kind: "child" | "task" }): void {
     this.noteSent(step);
     if (step.isSent) return;
+    if (command.kind === "task" && !step.mayBeSent) step.reportsByType = true;
     step.mayBeSent = true;
+    const mayBeShared = !step.reportsByType;
     const address = addressOf(this.#object, aliasOf(step));
     const { objects } = this.#object;
     const child = stepKeyOf(this.#run, step);
@@ -52,7 +54,7 @@ export class Messages {
     const { trace } = this.#run;
     this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
       command.kind === "task"
-        ? addTask(objects, address, child, command, signal, trace)
+        ? addTask(objects, address, child, command, signal, trace, mayBeShared)
         : callChild(objects, command.type, child, method, args, signal, continuing(trace)),
     );
   }
@@ -64,7 +66,13 @@ export class Messages {
     if ("thrown" in job.ending) noteError(this.#run, step, job.ending.thrown);
     else {
       const taskId = job.ending.value ?? undefined;
-      Object.assign(step, { isSent: true, mayBeSent: undefined, error: undefined, taskId });
+      Object.assign(step, {
+        isSent: true,
+        mayBeSent: undefined,
+        reportsByType: undefined,
+        error: undefined,
+        taskId,
+      });
     }
     return false;
   }

@@ -61,6 +61,8 @@ export interface OpenStep {
   isSent?: boolean;
   /** The start of the child or task has begun, and is not confirmed. Earlier releases do not store this. */
   mayBeSent?: boolean | undefined;
+  /** The unconfirmed start of the task was begun by a release that has a queue of reports for each type. */
+  reportsByType?: boolean | undefined;
   taskId?: number | undefined;
   /** The outbox has had the cancellation of the child or task. */
   isCancelled?: boolean;

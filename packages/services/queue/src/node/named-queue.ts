@@ -87,6 +87,8 @@ export interface QueueParts {
   readonly inspector: Inspector;
   readonly upgrade: ProducerView["upgrade"];
   readonly timeoutMs: number;
+  /** Throws `AccessDeniedError` if a client knows that it may not consume the queue. */
+  readonly demandConsumer?: (queue: string) => void;
 }
 
 const bodies = values<unknown>();
@@ -161,6 +163,7 @@ export class NamedQueue<Body> implements Queue<Body> {
   }
 
   notify(handler: Handler<Body>, options: NotifyOptions<Delivery<Body>> = {}): Consumer {
+    this.#parts.demandConsumer?.(this.name);
     return new Worker(this.#parts.inbox, this.name, handler, options);
   }
 

@@ -11,7 +11,7 @@ import { type DatedPut, type PutCommand, upgradeFor, versioned } from "../node/p
 import type { QueuesNode } from "../node/queues.ts";
 import { chooseQueueOptions } from "../options.ts";
 import { ClientQuotas } from "./client-quotas.ts";
-import type { Permissions } from "./permissions.ts";
+import { mayAddAny, type Permissions } from "./permissions.ts";
 import { commandFields } from "./request-fields.ts";
 
 type AnyCommand = Command | Operation | Addition;
@@ -135,12 +135,12 @@ export class ClientCommands {
       if (put.tags) Object.assign(put, { tags: put.tags.length > 0 ? [...new Set(put.tags)] : undefined });
     }
     const complete = (): Command => {
-      if (command.type === "publish") this.#permissions.demandAny(caller, "write");
-      const replaces = messages.some(({ replace }) => replace);
-      for (const queue of view.queuesOf(command)) {
-        this.#permissions.demand(caller, queue, "put");
-        if (replaces) this.#permissions.demand(caller, queue, "change");
-      }
+      const queues = [...view.queuesOf(command)];
+      if (command.type === "publish")
+        this.#permissions.demandPublish(caller, command.message.subject, queues);
+      else for (const queue of queues) this.#permissions.demand(caller, queue, "put");
+      if (messages.some(({ replace }) => replace))
+        for (const queue of queues) this.#permissions.demand(caller, queue, "change");
       if (command.type === "put-flows") view.checkBeforePut(command.flows);
       const lack = view.lackFor(command);
       if (lack) throw Object.assign(new QueueFullError(lack.queue, lack.lacks, lack.limit), lack);
@@ -153,7 +153,7 @@ export class ClientCommands {
 
   #upgrade(caller: Caller, request: () => Promise<unknown> | undefined): void {
     // The command is refused afterwards, unless the guard allows it.
-    if (caller.access.prefixes("queues", "write").length === 0) return;
+    if (!mayAddAny(caller)) return;
     const attempt = request();
     if (attempt === undefined) return;
     const upgrading: Promise<unknown> = Promise.all([this.#upgrading, attempt]).then(() => {
@@ -167,7 +167,7 @@ export class ClientCommands {
     { caller, timeoutMs }: Call,
   ): Promise<Command> {
     const { catalog } = this.#node;
-    this.#permissions.demand(caller, queue, "open");
+    this.#permissions.demandOpen(caller, queue, given);
     const { settings, defaults } = chooseQueueOptions(queue, given as never);
     const isNew = this.#node.view.settingsOf(queue) === undefined;
     const deadLetters = isNew ? defaults.deadLetters : settings.deadLetters;

@@ -2,7 +2,7 @@ import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import { type Caller, denied } from "@coterie/client-protocol/internal/gateway";
 
 /**
- * - `read`: counts, lists and messages. Needs a scope with the right `read`; the other uses need `write`.
+ * - `read`: counts, lists and messages. Needs a scope with the right `read`; the other uses need `write`, but `add` suffices for `put`.
  * - `open`: creating the queue, or changing its options.
  * - `put`: also as a target of `publish`, flows, `move` and `deadLetters`.
  * - `consume`: `get`, `poll` and `notify`.
@@ -18,6 +18,14 @@ export type QueuesGuard = (ask: {
 }) => boolean | undefined;
 
 const service = "queues";
+/** A token with the right `add` may write to this service, and may read the queues. */
+const adding = "queuesadd";
+
+const mayAdd = ({ access }: Caller, name: string): boolean =>
+  access.allows(service, "write", name) || access.allows(adding, "write", name);
+
+export const mayAddAny = ({ access }: Caller): boolean =>
+  access.prefixes(service, "write").length > 0 || access.prefixes(adding, "write").length > 0;
 
 /** Decides what clients may do. The methods whose names begin with `demand` throw `AccessDeniedError`. */
 export class Permissions {
@@ -28,20 +36,36 @@ export class Permissions {
   }
 
   allows(caller: Caller, queue: string, use: QueueUse): boolean {
-    return this.#guard?.({ caller, queue, use }) ?? caller.access.allows(service, rightFor(use), queue);
+    return this.#guard?.({ caller, queue, use }) ?? scopesAllow(caller, queue, use);
+  }
+
+  /** The first put needs its queue. Opening without options changes no queue that exists. */
+  demandOpen(caller: Caller, queue: string, settings: object): void {
+    const onlyCreates = Object.keys(settings).length === 0;
+    if (onlyCreates && (this.#guard?.({ caller, queue, use: "open" }) ?? mayAdd(caller, queue))) return;
+    this.demand(caller, queue, "open");
+  }
+
+  /** A scope for the subject suffices, because a publisher cannot know who subscribes. The error names none of the queues. */
+  demandPublish(caller: Caller, subject: string, queues: readonly string[]): void {
+    const isReserved = this.#guard?.({ caller, queue: subject, use: "put" }) !== undefined;
+    if (!isReserved && mayAdd(caller, subject)) return;
+    if (!mayAddAny(caller) || !queues.every((queue) => this.allows(caller, queue, "put")))
+      throw denied(service, "write", subject);
   }
 
   demand(caller: Caller, queue: string, use: QueueUse): void {
     if (this.allows(caller, queue, use)) return;
-    if (!caller.access.allows(service, rightFor(use), queue)) throw denied(service, rightFor(use), queue);
+    if (!scopesAllow(caller, queue, use)) throw denied(service, rightFor(use), queue);
     throw new AccessDeniedError(
       `The name ${queue} is reserved, and the client's token does not allow using that queue. Choose another name.`,
     );
   }
 
   /** For calls that name no queue. */
-  demandAny({ access }: Caller, right: "read" | "write"): void {
-    if (access.prefixes(service, right).length === 0) throw denied(service, right, "");
+  demandAny(caller: Caller, right: "read" | "add" | "write"): void {
+    const isAllowed = right === "add" ? mayAddAny(caller) : caller.access.prefixes(service, right).length > 0;
+    if (!isAllowed) throw denied(service, right === "read" ? "read" : "write", "");
   }
 
   /** A queue gets a copy of all that is published under its subjects. So the token must allow reading names that begin like them. */
@@ -51,3 +75,6 @@ export class Permissions {
 }
 
 const rightFor = (use: QueueUse): "read" | "write" => (use === "read" ? "read" : "write");
+
+const scopesAllow = (caller: Caller, queue: string, use: QueueUse): boolean =>
+  use === "put" ? mayAdd(caller, queue) : caller.access.allows(service, rightFor(use), queue);

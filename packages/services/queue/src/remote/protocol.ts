@@ -40,4 +40,6 @@ export interface LookedUp {
   readonly isOpen: boolean;
   /** Without the subjects. */
   readonly settings: QueueSettings | undefined;
+  /** False if the client's token does not allow consuming. */
+  readonly mayConsume?: boolean;
 }

@@ -76,7 +76,7 @@ export function queuesMethods(
   };
   return {
     ...logMethods(gateway, served, {
-      demandWriter: (caller) => permissions.demandAny(caller, "write"),
+      demandWriter: (caller) => permissions.demandAny(caller, "add"),
       command: (sent, call) => commands.commandOf(sent, call),
       query: (sent, { caller }) => queries.queryOf(sent, caller),
       isRenewal: ({ type }) => type === "renew",
@@ -94,9 +94,11 @@ export function queuesMethods(
       async run(sent, call) {
         const { seen, ...lack } = fieldsOf<Lack & { readonly seen: number }>("The call", sent, lackFields);
         const queue = node.catalog.nameHere(lack.queue);
-        if (lack.lacks === "group") permissions.demandAny(call.caller, "write");
-        else permissions.demand(call.caller, queue, "put");
         await catchUp(log, seen, call);
+        // A publisher may have to wait for the queue of any subscriber.
+        if (lack.lacks === "group" || node.view.settingsOf(queue)?.subjects?.length)
+          permissions.demandAny(call.caller, "add");
+        else permissions.demand(call.caller, queue, "put");
         await node.view.room.wait({ ...lack, queue }, { signal: call.signal, timeoutMs: call.timeoutMs });
         return logReply(log, null);
       },
@@ -151,5 +153,9 @@ async function lookUp(
   if (!node.catalog.has(queue, settings) && !permissions.allows(caller, queue, "open"))
     await node.log.barrier({ timeoutMs: call.timeoutMs });
   const current = node.view.settingsOf(queue);
-  return { isOpen: node.catalog.has(queue, settings), settings: current && sentSettings(current) };
+  return {
+    isOpen: node.catalog.has(queue, settings),
+    settings: current && sentSettings(current),
+    ...(!permissions.allows(caller, queue, "consume") && { mayConsume: false }),
+  };
 }

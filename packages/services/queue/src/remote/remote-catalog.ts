@@ -1,4 +1,5 @@
 import { Deadline, type Wait } from "@coterie/host";
+import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { QueueSettings } from "../core/settings.ts";
@@ -11,13 +12,19 @@ import type { GatewayLog, LookedUp } from "./protocol.ts";
 /** How long a client assumes that a queue still exists. Tasks open their queue for each call. */
 const trustMs = 1_000;
 
+interface Known {
+  readonly settings: QueueSettings;
+  readonly mayConsume: boolean;
+  readonly at: number;
+}
+
 /** The queues that a client has heard of. */
 export class RemoteCatalog implements Catalog {
   readonly #log: GatewayLog;
   readonly #cluster: string | null;
   readonly #timeoutMs: number;
   /** The queue that was heard of longest ago comes first. */
-  readonly #known: Map<string, { readonly settings: QueueSettings; readonly at: number }> = new Map();
+  readonly #known: Map<string, Known> = new Map();
   #closed: (() => Error) | undefined;
 
   constructor(log: GatewayLog, cluster: string | null, timeoutMs: number) {
@@ -51,16 +58,24 @@ export class RemoteCatalog implements Catalog {
     // The gateway adds the defaults.
     const command = { type: "open-queue", queue, settings } as Command;
     if (!found.isOpen) valuesOf(await log.propose(command, deadline.left), queue);
-    this.learn(queue, { ...found.settings, ...settings } as QueueSettings);
+    this.learn(queue, { ...found.settings, ...settings } as QueueSettings, found.mayConsume);
+  }
+
+  /** The gateway checks this too, but only after `notify` has returned. */
+  demandConsumer(queue: string): void {
+    if (this.#known.get(queue)?.mayConsume === false)
+      throw new AccessDeniedError(
+        `The client's token does not allow consuming. It needs a scope such as queues:write:${queue}.`,
+      );
   }
 
   settingsOf(queue: string): QueueSettings | undefined {
     return this.#known.get(queue)?.settings;
   }
 
-  learn(queue: string, settings: QueueSettings): void {
+  learn(queue: string, settings: QueueSettings, mayConsume = true): void {
     this.forget(queue);
-    this.#known.set(queue, { settings, at: this.#log.link.clock.now() });
+    this.#known.set(queue, { settings, mayConsume, at: this.#log.link.clock.now() });
     if (this.#known.size > limits.queuesMax) this.forget(this.#known.keys().next().value!);
   }
 

@@ -78,7 +78,17 @@ class QueuesClient extends BaseQueues {
     const producer = new Producer(log, view, clock, timeoutMs);
     producer.onPropose = () => inbox.acks.flush();
     const inspector = new Inspector(log, clock, 0);
-    this.parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
+    const demandConsumer = (queue: string): void => this.catalog.demandConsumer(queue);
+    this.parts = {
+      log,
+      gets: new Waiting(clock),
+      inbox,
+      producer,
+      inspector,
+      upgrade,
+      timeoutMs,
+      demandConsumer,
+    };
     this.history = new HistoryReader(this.parts, this.catalog, this.#awaitNews.bind(this));
     this.#measured = host.measure?.("queue", () => inbox.metrics());
     link.stopped.addEventListener("abort", this.#onStopped);

@@ -1,0 +1,3 @@
+// For the other packages of Coterie. Any release may change these exports.
+
+export { allowsReports, reportQueueOf } from "./workflows/report-queues.ts";
