@@ -432,6 +432,9 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../packages/protocols/raft
+      '@coterie/server':
+        specifier: workspace:^
+        version: link:../../packages/servers/server
       '@coterie/server-shell':
         specifier: workspace:^
         version: link:../../packages/foundation/server-shell
@@ -456,9 +459,6 @@ importers:
       cli-progress:
         specifier: 'catalog:'
         version: 3.12.0
-      cli-table3:
-        specifier: 'catalog:'
-        version: 0.6.5
       commander:
         specifier: 'catalog:'
         version: 15.1.0
@@ -889,6 +889,9 @@ importers:
       '@coterie/replicated-log':
         specifier: workspace:^
         version: link:../protocols/replicated-log
+      '@coterie/server':
+        specifier: workspace:^
+        version: link:../servers/server
       '@coterie/server-shell':
         specifier: workspace:^
         version: link:../foundation/server-shell
@@ -934,9 +937,6 @@ importers:
       cli-progress:
         specifier: 'catalog:'
         version: 3.12.0
-      cli-table3:
-        specifier: 'catalog:'
-        version: 0.6.5
       commander:
         specifier: 'catalog:'
         version: 15.1.0
@@ -1905,6 +1905,36 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+
+  packages/servers/server:
+    dependencies:
+      '@coterie/cluster':
+        specifier: workspace:^
+        version: link:../../services/cluster
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../services/console
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/server-shell':
+        specifier: workspace:^
+        version: link:../../foundation/server-shell
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+      cli-table3:
+        specifier: 'catalog:'
+        version: 0.6.5
+      commander:
+        specifier: 'catalog:'
+        version: 15.1.0
 
   packages/servers/zookeeper:
     dependencies:

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Bench, EtcdGroup, etcdVersion, load } from "@coterie/bench";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import type { LayoutOptions } from "../src/lab/supervisor/layout.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";
 import type { GroupView, OwnView } from "../src/lab/view/view.ts";

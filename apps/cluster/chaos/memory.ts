@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
-import { table } from "../src/commands/output.ts";
+import { table } from "@coterie/server/internal";
 import type { Member } from "../src/lab/supervisor/member.ts";
 import { chaos } from "./run.ts";
 

@@ -15,7 +15,7 @@ import { seededRandom } from "@coterie/host";
 import { Command } from "commander";
 import { parse } from "yaml";
 import { say } from "../chaos/run.ts";
-import { table } from "../src/commands/output.ts";
+import { table } from "@coterie/server/internal";
 import { programArguments } from "../src/paths.ts";
 import { missing, Network } from "./network.ts";
 

@@ -38,12 +38,6 @@ export class MembersError extends Error {
   }
 }
 
-/** The settings of a command are invalid or contradict each other. */
-export class SettingsError extends Error {
-  readonly code = "SETTINGS";
-  override readonly name = "SettingsError";
-}
-
 /** A node's folder was written by another consensus protocol. Nothing was changed. */
 export class OtherConsensusError extends Error {
   readonly code = "OTHER_CONSENSUS";
@@ -61,27 +55,6 @@ export class OtherConsensusError extends Error {
 export class NodeStartError extends Error {
   readonly code = "NODE_START";
   override readonly name = "NodeStartError";
-}
-
-/** No node could be reached, or none found a leader in time. */
-export class ClusterUnreachableError extends Error {
-  readonly code = "CLUSTER_UNREACHABLE";
-  override readonly name = "ClusterUnreachableError";
-}
-
-/** A node rejected a request, and a retry would fail in the same way. */
-export class RequestRefusedError extends Error {
-  readonly code = "REQUEST_REFUSED";
-  override readonly name = "RequestRefusedError";
-  readonly status: number;
-  /** The `code` in the node's response. */
-  readonly reason: string;
-
-  constructor(status: number, reason: string, message: string) {
-    super(message);
-    this.status = status;
-    this.reason = reason;
-  }
 }
 
 /** A line of an input file is larger than a value may be. */

@@ -1,4 +1,4 @@
-import { SettingsError } from "./errors.ts";
+import { SettingsError } from "@coterie/server/internal";
 
 /** The values of the transport's option `sockets`. */
 export const socketsNames = ["libzmq", "net", "auto"] as const;

@@ -2,8 +2,9 @@ import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test, { type ExecutionContext } from "ava";
-import { StoreClient } from "../src/client/client.ts";
-import { backup } from "../src/commands/backup.ts";
+import { StoreClient } from "@coterie/server/internal";
+import { backup } from "../../../packages/servers/server/src/commands/backup.ts";
+import { demoNodes } from "../src/command-line/demo-nodes.ts";
 import { restore } from "../src/commands/restore.ts";
 import { createServer } from "../src/http/server.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
@@ -33,7 +34,7 @@ async function filled(t: ExecutionContext) {
   await source.client.remove("gone");
   const file = join(await temporaryFolder(t), "shop.backup");
   const said: string[] = [];
-  await backup(source.client, file, (line) => said.push(line));
+  await backup(source.client, file, (line) => said.push(line), demoNodes);
   return { ...source, file, said };
 }
 
@@ -52,7 +53,7 @@ test("a backup restores values, types and revisions, and no revision is reused",
   t.is(await target.client.get("gone"), undefined);
   t.is(await target.client.put("new", "1"), 9 + revisionsSkipped + 1);
   await fetch(`${url}/kv/type`, { method: "PUT", headers: { "content-type": "image/png" }, body: "x" });
-  await backup(client, file, silent);
+  await backup(client, file, silent, demoNodes);
   t.deepEqual(
     await readdir(join(file, "..")),
     ["shop.backup"],
@@ -128,7 +129,7 @@ test("an interrupted backup leaves the earlier file unchanged", async (t) => {
       throw new Error("the node has stopped");
     })();
   };
-  await t.throwsAsync(backup(client, file, silent), { code: "CLUSTER_UNREACHABLE" });
+  await t.throwsAsync(backup(client, file, silent, demoNodes), { code: "CLUSTER_UNREACHABLE" });
   t.true(before.equals(await readFile(file)));
   t.deepEqual(await readdir(join(file, "..")), ["shop.backup"]);
 });
@@ -154,7 +155,7 @@ test.serial.runIf(syncsFolders)(
   "a backup file is synced before it gets its name, and then the name",
   async (t) => {
     const [{ client }, folder] = [await cluster(t, "shop"), await temporaryFolder(t)];
-    const syncs = await realSyncs(folder, () => backup(client, join(folder, "file"), silent));
+    const syncs = await realSyncs(folder, () => backup(client, join(folder, "file"), silent, demoNodes));
     const { size } = await stat(join(folder, "file"));
     t.deepEqual(syncs, [`file.${process.pid}.part: ${size} bytes`, ".: file"]);
   },

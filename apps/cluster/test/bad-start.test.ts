@@ -2,7 +2,7 @@ import { open, readdir } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";
 import { startNode } from "../src/node/node.ts";

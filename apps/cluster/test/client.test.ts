@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from "ava";
-import { StoreClient, statusOf } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
+import { statusOf } from "../src/client/ask-node.ts";
 import { StoreUnavailableError } from "../src/errors.ts";
 import { createServer } from "../src/http/server.ts";
 import { LocalStore } from "./local-store.ts";

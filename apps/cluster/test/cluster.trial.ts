@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { makeKeys } from "../src/keys/keyring.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";

@@ -5,7 +5,7 @@ import { createServer as createSocketServer } from "node:net";
 import { devNull } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { createServer } from "../src/http/server.ts";
 import { freePorts } from "../src/lab/supervisor/ports.ts";
 import { main } from "../src/main.ts";

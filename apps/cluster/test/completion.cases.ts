@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import test, { type ExecutionContext } from "ava";
-import { completion, type Shell } from "../src/commands/completion.ts";
+import { completion, type Shell } from "../../../packages/servers/server/src/commands/completion.ts";
 import { program } from "../src/main.ts";
 
 const withShell = (shell: Shell) => test.runIf(spawnSync(shell, ["--version"]).status === 0);

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from "ava";
 import { pino } from "pino";
-import { StoreClient } from "../src/client/client.ts";
-import { add } from "../src/commands/members.ts";
+import { StoreClient } from "@coterie/server/internal";
+import { add } from "../../../packages/servers/server/src/commands/members.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
 import type { NodeSettings } from "../src/node/settings.ts";

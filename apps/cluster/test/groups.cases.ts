@@ -1,5 +1,5 @@
 import test from "ava";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { labExtension } from "../src/lab/node/extension.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import type { GroupView, OwnView } from "../src/lab/view/view.ts";

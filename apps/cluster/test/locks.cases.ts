@@ -1,6 +1,6 @@
 import test from "ava";
 import { pino } from "pino";
-import { add, remove } from "../src/commands/members.ts";
+import { add, remove } from "../../../packages/servers/server/src/commands/members.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { program } from "../src/main.ts";
 import { startNode } from "../src/node/node.ts";

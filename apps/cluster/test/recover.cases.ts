@@ -1,6 +1,6 @@
 import { FolderInUseError } from "@coterie/host";
 import test from "ava";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { recover } from "../src/commands/recover.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";

@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "ava";
 import { pino } from "pino";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
 import { temporaryFolder } from "./nodes.ts";

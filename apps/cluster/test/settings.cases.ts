@@ -1,5 +1,6 @@
 import test from "ava";
-import { type NodeFlags, parseEndpoint, parseSettings } from "../src/node/settings.ts";
+import { parseEndpoint } from "@coterie/server/internal";
+import { type NodeFlags, parseSettings } from "../src/node/settings.ts";
 
 const flags: NodeFlags = {
   id: "n1",

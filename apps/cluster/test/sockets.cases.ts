@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import test from "ava";
-import { StoreClient } from "../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { labExtension } from "../src/lab/node/extension.ts";
 import { joinNext } from "../src/lab/supervisor/joined.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";

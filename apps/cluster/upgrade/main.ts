@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { judge, say } from "../chaos/run.ts";
-import { table } from "../src/commands/output.ts";
+import { table } from "@coterie/server/internal";
 import { rollOver } from "./roll-over.ts";
 
 const options = new Command("upgrade")

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { History, KvInput, KvOutput } from "@coterie/checker";
 import { seededRandom } from "@coterie/host";
-import { statusOf } from "../src/client/client.ts";
+import { statusOf } from "../src/client/ask-node.ts";
 import { type Clients, startClients } from "../src/lab/load/clients.ts";
 import type { Member } from "../src/lab/supervisor/member.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";

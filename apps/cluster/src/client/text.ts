@@ -1,7 +1,8 @@
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import { TextDecoder } from "node:util";
-import { NoTextError, SettingsError } from "../errors.ts";
+import { SettingsError } from "@coterie/server/internal";
+import { NoTextError } from "../errors.ts";
 
 /** The encoding of a text file, and its line ending. */
 export interface TextFormat {

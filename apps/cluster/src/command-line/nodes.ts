@@ -1,8 +1,7 @@
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import type { NodeExtension } from "../node/extension.ts";
-import { whole } from "./arguments.ts";
+import { withVariables, interrupted, say } from "@coterie/server/internal";
 import { consensusOption, groupsOption, locksOption, socketsOption } from "./options.ts";
-import { interrupted, say } from "./terminal.ts";
 
 /** Options of `coterie node` for parts that an extension adds. */
 export interface ExtensionOptions {
@@ -11,36 +10,8 @@ export interface ExtensionOptions {
   load(flags: Readonly<Record<string, unknown>>): Promise<NodeExtension>;
 }
 
-/** Containers set options by environment variables. Switches have no variable, because even `false` would enable them. */
-function withVariables(command: Command): Command {
-  command.createOption = (flags, description) => {
-    const option = new Option(flags, description);
-    return option.isBoolean()
-      ? option
-      : option.env(`COTERIE_${option.name().toUpperCase().replaceAll("-", "_")}`);
-  };
-  return command;
-}
-
-/** Adds the commands that run or prepare a server on this machine. */
+/** Adds the commands that run or prepare a node of the demo. */
 export function nodeCommands(program: Command, extension: ExtensionOptions): void {
-  withVariables(program.command("serve"))
-    .summary("run a node with the store, locks, queues, jobs and workflows, for clients")
-    .description(
-      "Run a node with the store, locks, queues, jobs and workflows, for clients that have COTERIE_URL. It reads the variables of openCluster: COTERIE_DATA, COTERIE_SEEDS, COTERIE_FOUNDERS, COTERIE_SECRET, COTERIE_TOKENS and others.",
-    )
-    .option("--http <host:port>", "where to serve clients, the console, probes and metrics", "127.0.0.1:7200")
-    .option("--voters <count>", "1, 3, 5 or 7 voters once there are enough nodes; default: 3", whole(1, 7))
-    .option("--tls-cert <file>", "serve HTTPS with this certificate")
-    .option("--tls-key <file>", "the certificate's key")
-    .addOption(
-      new Option("--log-format <format>", "json prints one object for each message to standard output")
-        .env("COTERIE_LOG_FORMAT")
-        .choices(["text", "json"])
-        .default("text"),
-    )
-    .action(async (flags) => (await import("../commands/serve.ts")).serve(flags, program.version() ?? ""));
-
   const nodeCommand = withVariables(program.command("node"));
   nodeCommand
     .description("run one node of the demo's key-value store until it is told to stop")
@@ -84,23 +55,9 @@ export function nodeCommands(program: Command, extension: ExtensionOptions): voi
     .argument("<ids...>", "the nodes' names")
     .option("--keys <folder>", "where to keep them", "keys")
     .action(async (ids, { keys }) => (await import("../commands/keygen.ts")).keygen(ids, keys, say));
+}
 
-  program
-    .command("recover")
-    .description(
-      "when a majority of the nodes is permanently lost: let a surviving node, which must be stopped, decide alone",
-    )
-    .requiredOption("--directory <path>", "the surviving node's folder")
-    .requiredOption("--id <name>", "the surviving node's name")
-    .option("--voters <ids>", "the voters from now on, separated by commas; default: this node alone")
-    .option("--yes-i-may-lose-writes", "do it; without this, only print what would be done")
-    .action(async ({ directory, id, voters, yesIMayLoseWrites }) =>
-      (await import("../commands/recover.ts")).recover(
-        { directory, id, voters: voters?.split(","), acceptLoss: yesIMayLoseWrites === true },
-        say,
-      ),
-    );
-
+export function etcdCommand(program: Command): void {
   // This command parses its flags itself, because they are etcd's flags.
   program
     .command("etcd")

@@ -1,9 +1,7 @@
-import { type Command, Option } from "commander";
-import { type ClientOptions, StoreClient } from "../client/client.ts";
+import { Option } from "commander";
+import { whole } from "@coterie/server/internal";
 import { consensusNames } from "../consensus.ts";
 import { socketsNames } from "../sockets.ts";
-import { token, urls, whole } from "./arguments.ts";
-import { explainWaiting } from "./terminal.ts";
 
 export const encodingOption = [
   "--encoding <name>",
@@ -35,34 +33,3 @@ export function socketsOption(description: string, ...more: string[]): Option {
 }
 
 export const locksOption = ["--no-locks", "do not serve locks; the same on all nodes"] as const;
-
-const nodesDefault = Array.from({ length: 5 }, (_, i) => `http://127.0.0.1:${7101 + i}`).join(",");
-
-export const jsonOption = ["--json", "print JSON"] as const;
-
-/** Adds a command for a running cluster, such as `get <key>`. */
-export function clusterCommand(program: Command, usage: string, description: string): Command {
-  return program
-    .command(usage)
-    .description(description)
-    .addOption(
-      new Option(
-        "--nodes <urls>",
-        "the HTTP addresses of the nodes, or of their consoles, separated by commas",
-      )
-        .argParser(urls)
-        .default(urls(nodesDefault))
-        .env("COTERIE_NODES"),
-    )
-    .addOption(
-      // COTERIE_TOKEN is a client's token for a gateway.
-      new Option("--token <text>", "for a console's authorize: sent as Authorization: Bearer TEXT")
-        .argParser(token)
-        .env("COTERIE_API_TOKEN"),
-    );
-}
-
-/** A client that prints why a command is waiting. */
-export function clientOf(nodes: readonly string[], options: ClientOptions): StoreClient {
-  return new StoreClient(nodes, { ...explainWaiting, ...options });
-}

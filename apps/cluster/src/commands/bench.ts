@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { StoreClient } from "../client/client.ts";
-import { say } from "../command-line/terminal.ts";
-import { progress, table } from "./output.ts";
+import { StoreClient, say, table } from "@coterie/server/internal";
+import { progress } from "./output.ts";
 
 export interface BenchOptions {
   readonly nodes: readonly string[];

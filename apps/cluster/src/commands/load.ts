@@ -1,8 +1,7 @@
-import type { StoreClient } from "../client/client.ts";
+import { type StoreClient, note, say, table } from "@coterie/server/internal";
 import { linesOf, openText, type TextFile, type TextFileOptions } from "../client/lines.ts";
 import { forEachConcurrently } from "../client/pool.ts";
-import { note, say } from "../command-line/terminal.ts";
-import { progress, table } from "./output.ts";
+import { progress } from "./output.ts";
 
 export interface LoadOptions extends TextFileOptions {
   readonly concurrency: number;

@@ -1,9 +1,8 @@
 import { resolve } from "node:path";
 import { dataFolderOf } from "@coterie/host";
 import { type Logger, pino } from "pino";
-import { aborted } from "../command-line/terminal.ts";
+import { aborted, explainError } from "@coterie/server/internal";
 import { NodeStartError } from "../errors.ts";
-import { explainError } from "../explain-error.ts";
 import type { NodeExtension } from "../node/extension.ts";
 import { startNode } from "../node/node.ts";
 import { type NodeFlags, parseSettings } from "../node/settings.ts";

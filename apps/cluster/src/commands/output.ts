@@ -1,12 +1,4 @@
 import { Presets, SingleBar } from "cli-progress";
-import Table from "cli-table3";
-
-/** Formats rows as a table. */
-export function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
-  const drawn = new Table({ head: [...head], style: { head: [], border: [] } });
-  for (const row of rows) drawn.push(row.map(String));
-  return drawn.toString();
-}
 
 export interface Progress extends Disposable {
   set(done: number): void;

@@ -3,26 +3,14 @@ import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft/leader";
 import { recoverNode } from "@coterie/server-shell/internal";
 import { fileDisk } from "@coterie/storage";
-import { SettingsError } from "../errors.ts";
+import { type RecoverOptions, recoveryWarning, table } from "@coterie/server/internal";
 import { groupName, locksGroupName, placeOf, protocols, storedConsensus } from "../node/consensus.ts";
-import { table } from "./output.ts";
 
-export interface RecoverOptions {
-  readonly directory: string;
-  readonly id: string;
-  /** The surviving voters. Default: only this node. */
-  readonly voters?: readonly string[] | undefined;
-  /** Whether to make the changes, instead of only printing them. */
-  readonly acceptLoss: boolean;
+/** `openCluster` keeps all groups in the shared journal. A node of the demo always has its first group in its own journal. */
+export async function isOfOpenCluster(directory: string): Promise<boolean> {
+  const disk = fileDisk(directory);
+  return (await storedConsensus(disk)) === undefined && (await disk.list("raft-groups/journal")).length > 0;
 }
-
-const warning = `
-!! DANGER: use this only when a majority of the nodes is PERMANENTLY LOST.
-!! Acknowledged writes that have not reached this node are LOST.
-!! Writes that were never acknowledged may take effect.
-!! The lost nodes must NEVER start again with their old folders: two clusters of one name
-!! would serve different data.
-`;
 
 async function recoverFolder(
   { directory, id, voters, acceptLoss }: RecoverOptions,
@@ -33,12 +21,7 @@ async function recoverFolder(
   await using _lock = await lockFolder(directory);
   const disk = fileDisk(directory);
   const stored = await storedConsensus(disk);
-  // `openCluster` keeps all groups in the shared journal. A node of this program always has its first group in its own journal.
-  if (stored === undefined && (await disk.list("raft-groups/journal")).length > 0)
-    throw new SettingsError(
-      `${directory} was not written by coterie node: if it belongs to openCluster, call recoverCluster of @coterie/cluster instead.`,
-    );
-  say(warning);
+  say(recoveryWarning);
   const consensus = stored ?? "raft";
   const { recoverQuorum, recoverGroups } = protocols[consensus];
   const recovery = { id, voters, acceptLoss };

@@ -1,10 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
-import type { StoreClient } from "../client/client.ts";
+import { type StoreClient, openBackup } from "@coterie/server/internal";
 import { BackupError } from "../errors.ts";
 import { type Entry, Fill } from "../gen/store.ts";
 import { type Backup, readBackup } from "../store/backup.ts";
-import { openBackup } from "../store/backup-kind.ts";
 import { progress } from "./output.ts";
 
 /** Maximum size of the entries in one part, in bytes. A larger entry gets its own part. */
@@ -53,7 +52,7 @@ export async function restore(client: StoreClient, path: string, say: (text: str
     if (!isOfCluster) return readBackup(chunks);
     throw new BackupError(
       "foreign",
-      `is a backup of openCluster, which is restored at a first start: start a new node with an empty folder and COTERIE_RESTORE=${path}`,
+      `is a backup of openCluster, which is restored at a first start: start a new node with an empty folder and COTERIE_RESTORE=${path}, or run coterie serve --restore ${path}`,
     );
   };
   try {

@@ -9,8 +9,8 @@ import Fastify, {
   type FastifyRequest,
   LogController,
 } from "fastify";
-import { MembersError, SettingsError, StoreLimitError, StoreUnavailableError } from "../errors.ts";
-import type { Endpoint } from "../node/settings.ts";
+import { SettingsError, type Endpoint } from "@coterie/server/internal";
+import { MembersError, StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import { valueBytesMax } from "../store/limits.ts";
 
 /** The response for an error thrown by a handler or by the framework. */

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { whole } from "../command-line/arguments.ts";
+import { whole, interrupted, say } from "@coterie/server/internal";
 import type { ExtensionOptions } from "../command-line/nodes.ts";
 import {
   consensusOption,
@@ -8,7 +8,6 @@ import {
   locksOption,
   socketsOption,
 } from "../command-line/options.ts";
-import { interrupted, say } from "../command-line/terminal.ts";
 import { chooseSockets } from "../sockets.ts";
 
 const documentsOption = ["--no-documents", "do not keep shared texts"] as const;

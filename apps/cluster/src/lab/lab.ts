@@ -1,5 +1,5 @@
-import { askNode, StoreClient } from "../client/client.ts";
-import { RequestRefusedError } from "../errors.ts";
+import { StoreClient, RequestRefusedError } from "@coterie/server/internal";
+import { askNode } from "../client/ask-node.ts";
 import { Teller } from "./bank/teller.ts";
 import { Load } from "./load/load.ts";
 import { forgetJoined, joinNext } from "./supervisor/joined.ts";

@@ -1,3 +1,4 @@
+import type { MemberView } from "@coterie/server/internal";
 import type { Membership } from "@coterie/gossip";
 import type { Host } from "@coterie/host";
 import { MembersChangeError, NotLeaderError, TimeoutError } from "@coterie/log-engine";
@@ -13,19 +14,6 @@ import {
 import { MembersError, StoreUnavailableError } from "../errors.ts";
 import type { StoreLog } from "./consensus.ts";
 import type { NodeSettings } from "./settings.ts";
-
-/** One node of the cluster, as the leader sees it. */
-export interface MemberView {
-  readonly id: string;
-  /** A `learner` has the data but no vote; a `witness` has a vote but no data. */
-  readonly role: "leader" | "voter" | "learner" | "witness";
-  /** The address at which the other nodes reach this node, if known. */
-  readonly address: string;
-  /** The node's health according to gossip: `alive`, `suspect`, `failed` or `left`. Undefined without gossip. */
-  readonly state: string | undefined;
-  /** The number of log entries that the node has not acknowledged; undefined if no leader responded. */
-  readonly behind: number | undefined;
-}
 
 export interface MembersChange {
   /** The node to add; undefined to only remove `leaving`. */

@@ -1,15 +1,8 @@
-import { isIP } from "node:net";
 import { isSeed } from "@coterie/gossip";
 import { isNodeId, type NodeId } from "@coterie/transport";
 import { type ConsensusName, consensusNames } from "../consensus.ts";
-import { SettingsError } from "../errors.ts";
+import { type Endpoint, parseEndpoint, SettingsError } from "@coterie/server/internal";
 import type { SocketsName } from "../sockets.ts";
-
-/** Where to listen, on an interface of this machine. */
-export interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** The settings of one node. */
 export interface NodeSettings {
@@ -68,16 +61,6 @@ export function checkName(flag: string, value: string): string {
   throw new SettingsError(
     `--${flag} ${JSON.stringify(value)}: use 1 to 64 of the characters A-Z a-z 0-9 . _ -`,
   );
-}
-
-/** Reads `HOST:PORT`, `[IPV6]:PORT` or `PORT`; a port alone is on loopback. Throws `SettingsError`. */
-export function parseEndpoint(flag: string, text: string): Endpoint {
-  const [, bracketed, plain, digits] = /^(?:(?:\[([^\]]+)\]|([^:[\]]+)):)?(\d{1,5})$/.exec(text) ?? [];
-  const port = Number(digits);
-  const host = bracketed ?? plain ?? "127.0.0.1";
-  const known = bracketed === undefined || isIP(bracketed) === 6;
-  if (digits !== undefined && port <= 65_535 && known) return { host, port };
-  throw new SettingsError(`--${flag} ${JSON.stringify(text)}: write HOST:PORT, for instance 127.0.0.1:7101`);
 }
 
 function parseConsensus(name: string): ConsensusName {

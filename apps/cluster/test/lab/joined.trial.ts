@@ -1,5 +1,5 @@
 import test from "ava";
-import { StoreClient } from "../../src/client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { Lab } from "../../src/lab/lab.ts";
 import { joinedBefore } from "../../src/lab/supervisor/joined.ts";
 import { Supervisor } from "../../src/lab/supervisor/supervisor.ts";

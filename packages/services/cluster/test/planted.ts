@@ -43,7 +43,7 @@ export const planted = [
   {
     name: "unsynced-backup",
     what: "does not sync a backup file",
-    file: "../../../apps/cluster/src/commands/backup.ts",
+    file: "../../servers/server/src/commands/backup.ts",
     find: "promisify(fsync)(file.fd)",
     replace: "Promise.resolve()",
     test: "../../../apps/cluster/test/backup.cases.ts",
@@ -51,7 +51,7 @@ export const planted = [
   {
     name: "unsynced-backup-name",
     what: "does not sync the name of a backup file",
-    file: "../../../apps/cluster/src/commands/backup.ts",
+    file: "../../servers/server/src/commands/backup.ts",
     find: "syncFolder(dirname(path))",
     replace: "Promise.resolve()",
     test: "../../../apps/cluster/test/backup.cases.ts",

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Step } from "@coterie/commit";
 import { type Random, seededRandom } from "@coterie/host";
-import { askNode, StoreClient } from "../../client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
+import { askNode } from "../../client/ask-node.ts";
 import type { BankView } from "../view/view.ts";
 import { drawTransfers, type Transfer } from "./transfers.ts";
 

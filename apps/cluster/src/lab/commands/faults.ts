@@ -1,5 +1,9 @@
-import { bodyOf, type ErrorBody } from "../../client/http.ts";
-import { ClusterUnreachableError, RequestRefusedError } from "../../errors.ts";
+import {
+  bodyOf,
+  type ErrorBody,
+  ClusterUnreachableError,
+  RequestRefusedError,
+} from "@coterie/server/internal";
 
 /**
  * Asks a running `coterie start` to inject or remove a fault, such as `["cut", "n1", "n2"]`. `page` is the address that

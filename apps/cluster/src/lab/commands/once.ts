@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { StoreClient } from "../../client/client.ts";
+import { StoreClient, table, ClusterUnreachableError, SettingsError } from "@coterie/server/internal";
 import { type Line, linesOf, openText, type TextFile } from "../../client/lines.ts";
 import { forEachConcurrently } from "../../client/pool.ts";
-import { progress, table } from "../../commands/output.ts";
-import { ClusterUnreachableError, SettingsError } from "../../errors.ts";
+import { progress } from "../../commands/output.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 import { type TrialOptions, trial } from "./trial.ts";
 

@@ -1,8 +1,5 @@
-import { StoreClient } from "../../client/client.ts";
-import { aborted } from "../../command-line/terminal.ts";
-import { table } from "../../commands/output.ts";
+import { StoreClient, aborted, table, parseEndpoint } from "@coterie/server/internal";
 import { NodeStartError } from "../../errors.ts";
-import { parseEndpoint } from "../../node/settings.ts";
 import { Lab } from "../lab.ts";
 import { openLab } from "../server/server.ts";
 import { joinedBefore } from "../supervisor/joined.ts";

@@ -1,8 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { interruptedCode } from "../../command-line/terminal.ts";
-import { SettingsError } from "../../errors.ts";
+import { interruptedCode, SettingsError } from "@coterie/server/internal";
 import type { LayoutOptions } from "../supervisor/layout.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 

@@ -10,7 +10,7 @@ import {
   kv,
 } from "@coterie/checker";
 import { seededRandom } from "@coterie/host";
-import { StoreClient } from "../../client/client.ts";
+import { StoreClient } from "@coterie/server/internal";
 import { type LoadView, loadPrefix } from "../view/view.ts";
 import { type Clients, keys, startClients } from "./clients.ts";
 import { Samples } from "./samples.ts";

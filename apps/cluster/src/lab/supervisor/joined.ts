@@ -1,6 +1,6 @@
 import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { SettingsError } from "../../errors.ts";
+import { SettingsError } from "@coterie/server/internal";
 import { host, type LabNodeSettings, mixedSockets, seedCount } from "./layout.ts";
 import { freePorts } from "./ports.ts";
 

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
-import { NodeStartError, SettingsError } from "../../errors.ts";
+import { SettingsError } from "@coterie/server/internal";
+import { NodeStartError } from "../../errors.ts";
 import { makeFolder } from "../../folders.ts";
 import { programArguments } from "../../paths.ts";
 import { type LabSettings, noLabSettings } from "../node/lab-settings.ts";

@@ -1,4 +1,4 @@
-import { type Status, statusOf } from "../../client/client.ts";
+import { type Status, statusOf } from "../../client/ask-node.ts";
 import { NodeStartError } from "../../errors.ts";
 import { type LabNodeSettings, type LayoutOptions, layOut } from "./layout.ts";
 import { type Ending, Member } from "./member.ts";

@@ -1,6 +1,6 @@
 import { Problem } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
-import { askNode } from "../../client/client.ts";
+import { askNode } from "../../client/ask-node.ts";
 import type { Member } from "../supervisor/member.ts";
 import type { TraceEvent } from "./event.ts";
 

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Command } from "commander";
-import { pairs, revision, revisionOrNone, whole } from "./arguments.ts";
-import { clientOf, clusterCommand, encodingOption, jsonOption } from "./options.ts";
+import { pairs, revision, revisionOrNone } from "./arguments.ts";
+import { clientOf, clusterCommand, jsonOption } from "./options.ts";
 import { interrupted, note, say, sayResult } from "./terminal.ts";
 
 /** Converts bytes for JSON output: to text if they are valid UTF-8, otherwise to base64. */
@@ -27,7 +27,7 @@ export function keyCommands(program: Command): void {
       const found = await clientOf(nodes, { token }).get(key, stale ? "stale" : "linearizable");
       if (found && json) say(JSON.stringify({ key, revision: found.revision, ...jsonValue(found.value) }));
       else if (found) process.stdout.write(found.value);
-      else program.error(`coterie: there is no key ${key}`, { exitCode: 1 });
+      else program.error(`${program.name()}: there is no key ${key}`, { exitCode: 1 });
     });
 
   clusterCommand(program, "delete <key>", "remove a key")
@@ -36,7 +36,7 @@ export function keyCommands(program: Command): void {
     .action(async (key, { nodes, token, ifMatch, json }) => {
       if (await clientOf(nodes, { token }).remove(key, ifMatch))
         sayResult(json, { key, removed: true }, "removed");
-      else program.error(`coterie: there is no key ${key}`, { exitCode: 1 });
+      else program.error(`${program.name()}: there is no key ${key}`, { exitCode: 1 });
     });
 
   clusterCommand(program, "list", "print the keys, or those with a prefix, one per line")
@@ -58,7 +58,7 @@ export function keyCommands(program: Command): void {
       key,
     ])
     .option(...jsonOption)
-    .action(async ({ nodes, token, json, ...changes }) =>
+    .action(async ({ nodes, token, json, url: _, ...changes }) =>
       (await import("../commands/many-keys.ts")).txn(clientOf(nodes, { token }), changes, json),
     );
 
@@ -81,17 +81,4 @@ export function keyCommands(program: Command): void {
   ).action(async (key, { nodes, token }) =>
     (await import("../commands/watch.ts")).watch(clientOf(nodes, { token }), key, interrupted()),
   );
-
-  clusterCommand(program, "load <file>", "write every line of a file")
-    .option("--name <text>", "the prefix of the keys, before :1, :2, ...; default: the file's name")
-    .option(...encodingOption)
-    .option("--concurrency <count>", "concurrent requests", whole(1, 1024), 64)
-    .option(...jsonOption)
-    .action(async (file, { nodes, token, ...options }) =>
-      (await import("../commands/load.ts")).load(
-        clientOf(nodes, { token, repeatWrites: true }),
-        file,
-        options,
-      ),
-    );
 }

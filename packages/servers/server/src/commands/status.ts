@@ -1,14 +1,34 @@
-import type { Status } from "../client/client.ts";
-import { answerOf, authorization, bodyOf, refusalOf, routeUrl } from "../client/http.ts";
-import { note } from "../command-line/terminal.ts";
+import {
+  answerOf,
+  authorization,
+  bodyOf,
+  type ErrorBody,
+  fetchRoute,
+  gatewayPath,
+  isGateway,
+  refusalOf,
+} from "../client/http.ts";
+import { commandName, note } from "../command-line/terminal.ts";
 import { ClusterUnreachableError, RequestRefusedError } from "../errors.ts";
-import { table } from "./output.ts";
+import { table } from "./table.ts";
 
 const timeoutMs = 5_000;
+/** A gateway without a majority must have time to say so. */
+const gatewayMs = 15_000;
 
-type GroupStatus = Pick<Status, "role" | "term" | "leader" | "commitIndex">;
-/** A node of `openCluster` reports each of its replicated groups. */
-type Answer = Status & { readonly groups?: Readonly<Record<string, GroupStatus>> };
+interface GroupStatus {
+  readonly role: string;
+  readonly term: number;
+  readonly leader?: string;
+  readonly commitIndex: number;
+}
+
+interface Answer extends GroupStatus {
+  readonly id: string;
+  readonly keys?: number;
+  /** A node of `openCluster` reports each of its replicated groups. */
+  readonly groups?: Readonly<Record<string, GroupStatus>>;
+}
 
 /** Resolves with the reason if the address answers without a status, and with undefined if it does not answer. */
 async function ask(
@@ -16,10 +36,17 @@ async function ask(
   token: string | undefined,
 ): Promise<Answer | RequestRefusedError | undefined> {
   try {
-    const init = { headers: authorization(token), signal: AbortSignal.timeout(timeoutMs) };
-    const response = await fetch(routeUrl(node, "/status"), init);
+    const init = {
+      headers: authorization(token),
+      signal: AbortSignal.timeout(isGateway(node) ? gatewayMs : timeoutMs),
+    };
+    const response = await fetchRoute(node, "/status", init);
     if (response.ok) return await answerOf<Answer>(response, "commitIndex");
-    return response.status < 500 ? refusalOf(response, await bodyOf(response)) : undefined;
+    const body = await bodyOf<ErrorBody>(response);
+    if (response.status < 500) return refusalOf(response, body);
+    if (!isGateway(node) || body?.error?.message === undefined) return undefined;
+    const advice = `Most voters must be up. If they are lost for good, see ${commandName()} recover --help.`;
+    return new RequestRefusedError(response.status, "STORE_UNAVAILABLE", `${body.error.message} ${advice}`);
   } catch (error) {
     return error instanceof RequestRefusedError ? error : undefined;
   }
@@ -54,14 +81,17 @@ function describe(nodes: readonly string[], answers: readonly (Answer | undefine
 }
 
 /** The status of each node, as a table or as JSON. Throws if no node reports its status. */
-export async function status(nodes: readonly string[], json = false, token?: string): Promise<string> {
-  const results = await Promise.all(nodes.map((node) => ask(node, token)));
+export async function status(addresses: readonly string[], json = false, token?: string): Promise<string> {
+  const nodes = addresses.map((node) => (isGateway(node) ? node.slice(0, -gatewayPath.length) : node));
+  const results = await Promise.all(addresses.map((node) => ask(node, token)));
   const refusals = results.filter((result) => result instanceof RequestRefusedError);
   const answers = results.map((result) => (result instanceof RequestRefusedError ? undefined : result));
   if (answers.every((answer) => answer === undefined))
     throw (
       refusals[0] ??
-      new ClusterUnreachableError(`No node answers at ${nodes.join(", ")}: is the cluster running?`)
+      new ClusterUnreachableError(
+        `No node answers at ${nodes.join(", ")}: is the cluster running? COTERIE_URL or --url gives the address of ${commandName()} serve.`,
+      )
     );
   for (const { message } of refusals) note(message);
   return json

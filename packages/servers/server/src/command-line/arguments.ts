@@ -1,3 +1,4 @@
+import { parseDuration } from "@coterie/options";
 import { InvalidArgumentError } from "commander";
 import type { IfMatch } from "../client/client.ts";
 import { SettingsError } from "../errors.ts";
@@ -46,4 +47,12 @@ export function pairs<Value>(read: (text: string) => Value) {
       throw new InvalidArgumentError(`Give the key ${key} only once.`);
     return { ...earlier, [key]: read(value!) };
   };
+}
+
+/** Parses a duration with its unit, and returns milliseconds. */
+export function duration(text: string): number {
+  const ms = text === "0" ? 0 : parseDuration(text);
+  if (ms === undefined)
+    throw new InvalidArgumentError("Give a number with a unit: 500ms, 30s, 5m, 2h or 90d.");
+  return ms;
 }

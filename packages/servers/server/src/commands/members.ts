@@ -1,8 +1,7 @@
-import { StoreClient } from "../client/client.ts";
-import { explainWaiting } from "../command-line/terminal.ts";
+import type { MemberView } from "../client/client.ts";
+import { clientOf } from "../command-line/options.ts";
 import { RequestRefusedError } from "../errors.ts";
-import type { MemberView } from "../node/members.ts";
-import { table } from "./output.ts";
+import { table } from "./table.ts";
 
 /** A membership change waits until a new node has caught up. */
 const timeoutMs = 120_000;
@@ -46,19 +45,23 @@ async function printed(members: Promise<readonly MemberView[]>, json?: boolean):
 }
 
 export function members(nodes: readonly string[], json?: boolean, token?: string): Promise<string> {
-  return printed(new StoreClient(nodes, { ...explainWaiting, token }).members(), json);
+  return printed(clientOf(nodes, { token }).members(), json);
 }
 
-export function add(id: string, { nodes, token, json, ...options }: ChangeOptions): Promise<string> {
+export function add(
+  id: string,
+  { nodes, token, json, address, replaces, force = false }: ChangeOptions,
+): Promise<string> {
   return printed(
-    new StoreClient(nodes, { ...explainWaiting, token, timeoutMs }).addMember(id, options),
+    clientOf(nodes, { token, timeoutMs }).addMember(id, {
+      ...(address !== undefined && { address }),
+      ...(replaces !== undefined && { replaces }),
+      force,
+    }),
     json,
   );
 }
 
 export function remove(id: string, { nodes, token, json, force }: ChangeOptions): Promise<string> {
-  return printed(
-    new StoreClient(nodes, { ...explainWaiting, token, timeoutMs }).removeMember(id, force),
-    json,
-  );
+  return printed(clientOf(nodes, { token, timeoutMs }).removeMember(id, force), json);
 }

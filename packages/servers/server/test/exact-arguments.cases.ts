@@ -3,7 +3,6 @@ import { Command } from "commander";
 import { guardRepeatedFlags } from "../src/command-line/exact-arguments.ts";
 import { gatewayCommands } from "../src/command-line/gateway.ts";
 import { keyCommands } from "../src/command-line/keys.ts";
-import { createBareServer } from "../src/http/bare.ts";
 
 function optionsOf(path, flags) {
   const program = new Command();
@@ -24,10 +23,4 @@ test("a repeated flag is collected or refused", (t) => {
     delete: ["c", "d"],
   });
   t.deepEqual(optionsOf(["tokens", "create"], "--scope a --scope b").scope, ["a", "b"]);
-});
-
-test("the demo's server refuses a query that it cannot read exactly", async (t) => {
-  const server = createBareServer().get("/", ({ query }) => query);
-  t.deepEqual((await server.inject("/?a=%C3%A9")).json(), { a: "é" });
-  for (const url of ["/?a=1&a=2", "/?a=%E9"]) t.is((await server.inject(url)).statusCode, 400);
 });

@@ -1,11 +1,11 @@
-import { fsync } from "node:fs";
+import { createReadStream, fsync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import type { StoreClient } from "../client/client.ts";
-import { BackupError, ClusterUnreachableError } from "../errors.ts";
-import { readBackup } from "../store/backup.ts";
-import { openBackup } from "../store/backup-kind.ts";
+import { ClusterUnreachableError } from "../errors.ts";
+import type { OtherNodes } from "./other-nodes.ts";
+import { openBackup } from "./backup-kind.ts";
 
 async function* writtenTo(file: FileHandle, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
@@ -15,27 +15,27 @@ async function* writtenTo(file: FileHandle, chunks: AsyncIterable<Uint8Array>): 
 }
 
 /** Reads a backup to its end, as a restore would. Resolves with a description of its contents. */
-async function check(source: AsyncIterable<Uint8Array>): Promise<string> {
+async function check(source: AsyncIterable<Uint8Array>, others?: OtherNodes): Promise<string> {
   const { isOfCluster, chunks } = await openBackup(source);
-  if (isOfCluster) {
-    const { cluster, services, bytes } = await (await import("@coterie/cluster")).checkBackup(chunks);
-    return `a backup of cluster ${cluster}, ${bytes} bytes: ${services.join(", ") || "no service is in use"}`;
-  }
-  const { origin, count, revision, entries } = await readBackup(chunks);
-  for await (const _ of entries);
-  return `the ${count} keys of cluster ${origin.cluster}, up to revision ${revision}`;
+  if (others && !isOfCluster) return others.checkBackup(chunks);
+  const { cluster, services, bytes } = await (await import("@coterie/cluster")).checkBackup(chunks);
+  return `a backup of cluster ${cluster}, ${bytes} bytes: ${services.join(", ") || "no service is in use"}`;
 }
 
+export const checkFile = (path: string, others?: OtherNodes): Promise<string> =>
+  check(createReadStream(path), others);
+
 /** Writes the backup to the file, and checks it. */
-async function receive(client: StoreClient, file: FileHandle): Promise<string> {
+async function receive(client: StoreClient, file: FileHandle, others?: OtherNodes): Promise<string> {
   try {
-    return await check(writtenTo(file, await client.backup()));
+    return await check(writtenTo(file, await client.backup()), others);
   } catch (error) {
-    if ((error as { readonly code?: string }).code === "CLUSTER_BACKUP")
+    const { code } = error as { readonly code?: string };
+    if (code === "CLUSTER_BACKUP")
       throw new ClusterUnreachableError(
         `The backup was not saved, because its check failed: ${(error as Error).message}`,
       );
-    const isCut = error instanceof BackupError || error instanceof TypeError;
+    const isCut = code === "BACKUP" || error instanceof TypeError;
     if (!isCut) throw error;
     throw new ClusterUnreachableError("The connection to the node broke during the backup: try again.", {
       cause: error,
@@ -53,11 +53,16 @@ async function syncFolder(path: string): Promise<void> {
  * Takes a backup of a running cluster. The file gets its name only when it is complete and on disk, so that an earlier backup
  * with the same name is kept until then.
  */
-export async function backup(client: StoreClient, path: string, say: (text: string) => void): Promise<void> {
+export async function backup(
+  client: StoreClient,
+  path: string,
+  say: (text: string) => void,
+  others?: OtherNodes,
+): Promise<void> {
   const temporary = `${path}.${process.pid}.part`;
   const file = await open(temporary, "wx", 0o600);
   try {
-    const contents = await receive(client, file);
+    const contents = await receive(client, file, others);
     // Under Yarn's Plug'n'Play, file handles have no working `sync`.
     await promisify(fsync)(file.fd);
     await file.close();

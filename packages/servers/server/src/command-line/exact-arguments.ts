@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { existsSync, readFileSync } from "node:fs";
 import type { Command, Option } from "commander";
 import { SettingsError } from "../errors.ts";
+import { note } from "./terminal.ts";
 
 /** A script may override its own defaults for these commands by repeating a flag, and its node must still start. */
 const servers = ["serve", "node", "start"];
@@ -23,7 +24,7 @@ function guard(command: Command, option: Option): void {
       const problem = `${option.long} is given more than once`;
       if (option.envVar === undefined && !servers.includes(command.name()))
         throw new SettingsError(`${problem}. Give it only once.`);
-      console.error(`coterie: ${problem}, and only its last value counts.`);
+      note(`${problem}, and only its last value counts.`);
     }
     earlierText = text;
     return parse(text, earlier);

@@ -1,5 +1,14 @@
 import { once } from "node:events";
 
+let name = "coterie-server";
+
+/** The command as the user has called it. */
+export const commandName = (): string => name;
+
+export function setCommandName(called: string): void {
+  name = called;
+}
+
 export const say = (text: string): void => console.log(text);
 
 /** Prints a result as text or as JSON. */
@@ -8,15 +17,7 @@ export function sayResult(json: boolean | undefined, result: unknown, text: stri
 }
 
 /** Prints a remark to standard error, so that it does not mix with the result. */
-export const note = (text: string): void => console.error(`coterie: ${text}`);
-
-/** Options for clients that print why a command is waiting. */
-export const explainWaiting = {
-  onWaiting: (why: string): void =>
-    note(
-      `${why.replace(/\.$/, "")}. Retrying: is the cluster running? Start one with coterie start, or give its address with --nodes`,
-    ),
-} as const;
+export const note = (text: string): void => console.error(`${name}: ${text}`);
 
 /** The exit code that shells report for a process ended by Ctrl-C. */
 export const interruptedCode = 130;

@@ -1,28 +1,7 @@
-import { parseDuration } from "@coterie/options";
-import { type Command, InvalidArgumentError, Option } from "commander";
-import { whole } from "./arguments.ts";
-import { jsonOption } from "./options.ts";
-
-/** Parses a duration with its unit, and returns milliseconds. */
-function duration(text: string): number {
-  const ms = text === "0" ? 0 : parseDuration(text);
-  if (ms === undefined)
-    throw new InvalidArgumentError("Give a number with a unit: 500ms, 30s, 5m, 2h or 90d.");
-  return ms;
-}
-
-/** The token is only read from the environment, because other users can see a command's arguments. */
-function gatewayCommand(parent: Command, usage: string, description: string): Command {
-  const url = new Option(
-    "--url <urls>",
-    "the addresses of gateways, separated by commas; COTERIE_TOKEN has the token",
-  );
-  return parent
-    .command(usage)
-    .description(description)
-    .addOption(url.default("http://127.0.0.1:7200").env("COTERIE_URL"))
-    .option(...jsonOption);
-}
+import type { Command } from "commander";
+import { duration, whole } from "./arguments.ts";
+import { gatewayCommand } from "./options.ts";
+import { commandName } from "./terminal.ts";
 
 const withWait = (command: Command): Command =>
   command
@@ -32,17 +11,18 @@ const withWait = (command: Command): Command =>
 const jobs = (): Promise<typeof import("../commands/jobs.ts")> => import("../commands/jobs.ts");
 const tokens = (): Promise<typeof import("../commands/tokens.ts")> => import("../commands/tokens.ts");
 
-/** Adds the commands for `coterie serve`, and for any other gateway of `openCluster`. */
+/** Adds the commands for jobs, runs and tokens. */
 export function gatewayCommands(program: Command): void {
   const ofJobs = program
     .command("jobs")
-    .description("add jobs to a cluster of coterie serve, and read their results");
+    .description("add, read, retry and delete jobs, and pause their queues");
   withWait(gatewayCommand(ofJobs, "add <name>", "add a job, and print its number"))
     .argument("[json]", "the job's input; -: read it from standard input")
     .option("--id <text>", "an idempotency key: a second job with the same name and key is not added")
     .option("--delay <duration>", "start the job after this time, such as 30s or 2h", duration)
     .option("--keep <duration>", "keep the job for this time after its end; default: 1d", duration)
     .option("--tags <list>", "tags by which the job can be found, separated by commas")
+    .addHelpText("after", () => `\nExample:\n\n  ${commandName()} jobs add mail '{"to":"ada"}'`)
     .action(async (name, input, options) => (await jobs()).addJob(name, input, options));
   withWait(gatewayCommand(ofJobs, "get <name>", "print a job's state and output"))
     .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
@@ -57,7 +37,9 @@ export function gatewayCommands(program: Command): void {
     .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
     .action(async (name, id, options) => (await jobs()).cancelJob(name, id, options));
 
-  const ofTokens = program.command("tokens").description("manage the tokens of a cluster of coterie serve");
+  const ofTokens = program
+    .command("tokens")
+    .description("create, list and revoke the tokens of clients and operators");
   gatewayCommand(ofTokens, "create <name>", "create a token, and print its text, which cannot be shown again")
     .requiredOption(
       "--scope <scope>",
@@ -65,6 +47,14 @@ export function gatewayCommands(program: Command): void {
       (scope: string, earlier: readonly string[] = []) => [...earlier, scope],
     )
     .option("--ttl <duration>", "let the token expire after this time, such as 90d", duration)
+    .addHelpText(
+      "after",
+      () => `
+The services are store, jobs, locks, workflows and cluster. The rights are read, write, and for jobs also add.
+A cluster without tokens serves only its own machines. Its first token must have the scope all:
+
+  export COTERIE_TOKEN=$(${commandName()} tokens create admin --scope all)`,
+    )
     .action(async (name, options) => (await tokens()).createToken(name, options));
   gatewayCommand(ofTokens, "list", "show the valid tokens").action(async (options) =>
     (await tokens()).listTokens(options),

@@ -1,7 +1,7 @@
 import type { CreatedToken, TokenInfo } from "@coterie/cluster";
 import { askGateway, type GatewayOptions } from "../client/gateway.ts";
 import { sayResult } from "../command-line/terminal.ts";
-import { table } from "./output.ts";
+import { table } from "./table.ts";
 
 export async function createToken(
   name: string,

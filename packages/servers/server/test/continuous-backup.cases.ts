@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { openCluster } from "@coterie/cluster";
 import test from "ava";
 import { Command } from "commander";
-import { clusterCommands } from "../src/command-line/cluster.ts";
+import { backupCommands } from "../src/command-line/backups.ts";
 
 test.serial(
   "list-backup shows the times of a continuous backup, and verify-backup fails for a missing object",
@@ -24,7 +24,7 @@ test.serial(
     console.log = (line) => lines.push(line);
     const coterie = async (...words) => {
       const program = new Command().exitOverride();
-      clusterCommands(program);
+      backupCommands(program);
       await program.parseAsync(words, { from: "user" });
       return lines.splice(0).join("\n");
     };

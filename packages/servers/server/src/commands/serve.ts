@@ -1,8 +1,9 @@
+import { createHash, timingSafeEqual } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
-import { allowingForLinks, errorText } from "@coterie/host";
+import { allowingForLinks, errorText, plainValue } from "@coterie/host";
 import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/node-kit/web-server";
 import {
   addProcessMetrics,
@@ -13,10 +14,10 @@ import {
   surviveReloadSignal,
 } from "@coterie/server-shell/internal";
 import { systemClock } from "@coterie/transport";
-import { pino } from "pino";
-import { aborted, note } from "../command-line/terminal.ts";
+import { gatewayPath } from "../client/http.ts";
+import { aborted, note, say } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
-import { parseEndpoint } from "../node/settings.ts";
+import { parseEndpoint } from "../command-line/endpoint.ts";
 
 /** Also from `COTERIE_HTTP`, `COTERIE_VOTERS`, `COTERIE_TLS_CERT`, `COTERIE_TLS_KEY` and `COTERIE_LOG_FORMAT`. */
 export interface ServeFlags {
@@ -25,6 +26,10 @@ export interface ServeFlags {
   readonly tlsCert?: string;
   readonly tlsKey?: string;
   readonly logFormat?: "text" | "json";
+  readonly restore?: string;
+  readonly restoreAt?: string;
+  readonly restoreBranch?: string;
+  readonly restorePaused?: boolean;
 }
 
 type Route = (request: IncomingMessage, response: ServerResponse) => unknown;
@@ -43,10 +48,11 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   // npm and a terminal may both send the same Ctrl-C, so a second signal changes nothing.
   for (const name of ["SIGINT", "SIGTERM"] as const) process.on(name, () => stopping.abort());
   surviveReloadSignal();
+  setRestoreVariables(flags);
   const { host, port } = parseEndpoint("http", flags.http);
   const logger = flags.logFormat === "json" ? jsonLogger() : undefined;
   let cluster: ClusterHandle | undefined;
-  let route: Route = (_, response) => answer(response, 503, "The node is waiting for its cluster.\n");
+  let route: Route = whileStarting;
   const tell = (level: "info" | "warn", text: string): void =>
     void (logger ? logger[level]({ node: cluster?.host.id }, text) : note(text));
   const certificates = new ListenerCertificates({
@@ -91,8 +97,38 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   }
 }
 
+/** Prints one object for each message, with the fields of pino. */
 function jsonLogger(): Logger {
-  return pino({ base: null, formatters: { level: (level) => ({ level }) } });
+  const at =
+    (level: string) =>
+    (fields: object, msg: string): void =>
+      say(JSON.stringify({ level, time: Date.now(), ...fields, msg }));
+  return { info: at("info"), warn: at("warn"), error: at("error") };
+}
+
+/** The node reads these settings from its variables, and combines them with others such as the key. */
+function setRestoreVariables({ restore, restoreAt, restoreBranch, restorePaused }: ServeFlags): void {
+  const values = { "": restore, _AT: restoreAt, _BRANCH: restoreBranch, _PAUSED: restorePaused };
+  for (const [suffix, value] of Object.entries(values)) {
+    if (value === undefined) continue;
+    process.env[`COTERIE_RESTORE${suffix}`] = String(value);
+    if (!process.env.COTERIE_RESTORE) throw new SettingsError("Name the backup with --restore.");
+  }
+}
+
+const whileStarting: Route = (request, response) => {
+  const message = "The node is waiting for its cluster.";
+  if (!pathOf(request).startsWith(`${gatewayPath}/`)) return answer(response, 503, `${message}\n`);
+  response
+    .writeHead(503, { "content-type": "application/json", "retry-after": "1" })
+    .end(JSON.stringify({ error: { code: "STORE_UNAVAILABLE", message, mayHaveHappened: false } }));
+};
+
+/** The cluster's tokens would need a majority, but metrics must also work during an outage. */
+function mayReadMetrics(request: IncomingMessage): boolean {
+  const wanted = plainValue(process.env.COTERIE_METRICS_TOKEN ?? "");
+  const hashOf = (text: string): Buffer => createHash("sha256").update(text).digest();
+  return wanted === "" || timingSafeEqual(hashOf(wanted), hashOf(tokenOf(request) ?? ""));
 }
 
 const pathOf = ({ url = "" }: IncomingMessage): string => url.split("?", 1)[0]!;
@@ -159,6 +195,12 @@ function routesOf(cluster: ClusterHandle): Route {
           (error: unknown) => answer(response, 503, `${errorText(error)}\n`),
         );
       case "/metrics": {
+        if (!mayReadMetrics(request))
+          return answer(
+            response.setHeader("www-authenticate", "Bearer"),
+            401,
+            "Send COTERIE_METRICS_TOKEN as Authorization: Bearer TOKEN.\n",
+          );
         const ofProcess = new MetricsText();
         addProcessMetrics(ofProcess);
         return answer(response, 200, `${cluster.prometheus()}${ofProcess}`);

@@ -1,0 +1,3 @@
+import "./continuous-backup.cases.ts";
+import "./exact-arguments.cases.ts";
+import "./gateway.cases.ts";
