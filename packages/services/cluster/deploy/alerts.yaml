@@ -96,6 +96,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready."
           description: "The node's log says whether it is catching up, or lacks a majority."
+      - alert: CoterieTokenExpiring
+        expr: coterie_tokens_expiring > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Clients of {{ $labels.instance }} use a token that expires soon."
+          description: "The node's log names the token. Give its clients a new one."
       - alert: CoterieVoterDown
         expr: max by (job) (coterie_cluster_voters - coterie_cluster_voters_up) > 0
         for: 5m

@@ -12,6 +12,13 @@ export interface Scope {
   readonly right: Right;
 }
 
+/** The token behind an access. Times are milliseconds since 1970. */
+export interface TokenTerms {
+  readonly scopes: readonly string[];
+  readonly createdAt: number | null;
+  readonly expiresAt: number | null;
+}
+
 /** What the clients with one token may do. */
 export class Access {
   /** Part of the clients' ids, so that no client can use the sessions of a client with another token. At most 24 characters. */
@@ -19,13 +26,20 @@ export class Access {
   /** Aborted when the token expires or is revoked. Its reason is an `AccessDeniedError`. */
   readonly ended: AbortSignal | undefined;
   readonly #scopes: readonly Scope[] | "all";
+  readonly #terms: TokenTerms | undefined;
 
-  constructor(name: string, scopes: readonly Scope[] | "all", ended?: AbortSignal) {
+  constructor(name: string, scopes: readonly Scope[] | "all", ended?: AbortSignal, terms?: TokenTerms) {
     this.name = name;
     this.ended = ended;
     // Each connection listens, and Node.js 22 would warn of a leak.
     if (ended) setMaxListeners(0, ended);
     this.#scopes = scopes;
+    this.#terms = terms;
+  }
+
+  /** A new member would change the type that programs know. */
+  static termsOf(access: Access): TokenTerms | undefined {
+    return access.#terms;
   }
 
   /** The prefixes of the names for which the token has this right. */

@@ -181,7 +181,10 @@ export class NodeGateway implements Disposable {
     this.#serve(carrier, access, address);
     if (this.#refusal) this.refuseRemote();
     else this.#checkLater();
-    return () => void this.#remote.delete(carrier);
+    const endUse = this.#parts.tokens.noteConnection(access);
+    return () => {
+      if (this.#remote.delete(carrier)) endUse?.();
+    };
   }
 
   async #accept(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {

@@ -14,14 +14,16 @@ import {
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { hasExpired } from "../core/token-table.ts";
 import type { KnownToken } from "./token-options.ts";
-import { allScope, grantsOf } from "./token-scopes.ts";
+import { allScope, grantsOf, storedScope } from "./token-scopes.ts";
+import { TokenUse } from "./token-use.ts";
 
 /** The access of a token's clients. */
 export class TokenAccess extends Access {
   readonly token: KnownToken;
 
   constructor(token: KnownToken, ended?: AbortSignal) {
-    super(token.name, token.scopes.includes(allScope) ? "all" : token.scopes.flatMap(grantsOf), ended);
+    const terms = { ...token, scopes: token.scopes.map(storedScope) };
+    super(token.name, token.scopes.includes(allScope) ? "all" : token.scopes.flatMap(grantsOf), ended, terms);
     this.token = token;
   }
 }
@@ -55,7 +57,8 @@ export class TokenKeeper implements Disposable {
   readonly #declared: readonly KnownToken[];
   readonly #closing: AbortController = new AbortController();
   /** The tokens that clients have used, by their hashes. */
-  readonly #used: Map<string, { access: TokenAccess; ending: AbortController }> = new Map();
+  readonly #used: Map<string, { access: TokenAccess; ending: AbortController; use: TokenUse }> = new Map();
+  readonly #unmeasure: Cancel | undefined;
   #known: readonly { token: KnownToken; hash: Buffer }[] = [];
   #hasHadTokens = true;
   /** The index of the record's log at which `#known` was read. */
@@ -69,6 +72,16 @@ export class TokenKeeper implements Disposable {
     this.host = host;
     this.record = record;
     this.#declared = declared;
+    this.#unmeasure = host.measure?.("tokens", () => ({
+      expiring: [...this.#used.values()].filter(({ use }) => use.isExpiring).length,
+    }));
+  }
+
+  /** The token counts as used until the result is called. */
+  noteConnection(access: Access): Cancel | undefined {
+    return access instanceof TokenAccess
+      ? this.#used.get(access.token.hash)?.use.noteConnection()
+      : undefined;
   }
 
   /** If `catchUp` takes longer than this, the node cannot reach a majority. */
@@ -100,10 +113,13 @@ export class TokenKeeper implements Disposable {
     if (!this.#used.has(token.hash)) {
       const ending = new AbortController();
       setMaxListeners(0, ending.signal);
-      this.#used.set(token.hash, { access: new TokenAccess(token, ending.signal), ending });
+      const use = new TokenUse(this.host, token);
+      this.#used.set(token.hash, { access: new TokenAccess(token, ending.signal), ending, use });
       this.#endInvalid();
     }
-    return this.#used.get(token.hash)?.access ?? Promise.reject(this.#refusal(hash, token));
+    const used = this.#used.get(token.hash);
+    used?.use.noteRequest();
+    return used?.access ?? Promise.reject(this.#refusal(hash, token));
   }
 
   #find(hash: string | undefined): KnownToken | undefined {
@@ -158,15 +174,11 @@ export class TokenKeeper implements Disposable {
     const { clock } = this.host;
     const valid = new Map(this.valid.map((token) => [token.hash, token.createdAt]));
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const [
-      hash,
-      {
-        access: { token },
-        ending,
-      },
-    ] of this.#used) {
+    for (const [hash, { access, ending, use }] of this.#used) {
+      const { token } = access;
       if (token === anonymous ? !this.#hasHadTokens : valid.get(hash) === token.createdAt) {
         if (token.expiresAt !== null) nextMs = Math.min(nextMs, recheckMs, token.expiresAt - clock.wall());
+        use.warnIfExpiring();
         continue;
       }
       this.#used.delete(hash);
@@ -186,6 +198,7 @@ export class TokenKeeper implements Disposable {
 
   [Symbol.dispose](): void {
     this.#closing.abort(new StoppedError(`Node ${this.host.id} is stopping.`));
+    this.#unmeasure?.();
     this.#cancelCheck?.();
   }
 }

@@ -4,6 +4,7 @@ import { hostCounters, hostGauges } from "@coterie/server-shell/internal";
 export const gauges: Readonly<Record<string, string>> = {
   ...hostGauges,
   gateway_clients: "Number of clients that are connected to this node.",
+  tokens_expiring: "Number of tokens that expire soon, and that clients of this node still use.",
   cluster_ready:
     "1 if this node can do its work, otherwise 0. A scrape starts a read in each group, and later scrapes show the result.",
   cluster_nodes_with_problems: "Number of running nodes that report a problem, such as a disk that hangs.",
