@@ -2688,6 +2688,9 @@ importers:
       nx:
         specifier: 'catalog:'
         version: 24.0.6
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.6.0
       ts-proto:
         specifier: 'catalog:'
         version: 2.18.0

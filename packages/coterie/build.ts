@@ -1,10 +1,10 @@
-// For each entry of each published package, writes a module that re-exports the entry: `coterie/raft` and `@coterie/raft` are
+// For each public entry of each published package, writes a module that re-exports the entry: `coterie/raft` and `@coterie/raft` are
 // the same module. Also compiles the command line from apps/cluster.
 import { execSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { commandStart } from "../../tools/bundle/command.ts";
-import { root } from "../../tools/launch/projects.mjs";
+import { isInternal, root } from "../../tools/launch/projects.mjs";
 import { publishedPackages } from "../../tools/release/packages.ts";
 
 const dist = join(import.meta.dirname, "dist");
@@ -14,7 +14,7 @@ rmSync(dist, { recursive: true, force: true });
 for (const { manifest } of await publishedPackages(root)) {
   if (!manifest.name.startsWith(scope)) continue;
   for (const entry of Object.keys(manifest.exports ?? {})) {
-    if (entry === "./package.json") continue;
+    if (entry === "./package.json" || isInternal(entry)) continue;
     const from = manifest.name + entry.slice(1);
     const file = join(dist, from.slice(scope.length));
     mkdirSync(dirname(file), { recursive: true });

@@ -9,6 +9,6 @@ const others = Object.keys(manifest.dependencies).filter((name) => !name.startsW
 const ours = (await publishedPackages(workspace)).map((p) => p.manifest.name);
 const names = [...others, ...ours.filter((name) => name !== manifest.name)].sort();
 manifest.dependencies = Object.fromEntries(
-  names.map((name) => [name, name.startsWith("@coterie/") ? "workspace:^" : manifest.dependencies[name]]),
+  names.map((name) => [name, manifest.dependencies[name] ?? "workspace:^"]),
 );
 writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);

@@ -37,7 +37,7 @@ async function lint(): Promise<void> {
   const isPartial = changed?.length && !changed.includes("biome.json");
   const paths = isPartial ? ["--no-errors-on-unmatched", "--files-ignore-unknown=true", ...changed] : ["."];
   await results.check(["biome", "check", "--error-on-warnings", ...paths]);
-  for (const check of ["layers", "shape", "imports", "words", "links", "error-page"])
+  for (const check of ["layers", "shape", "imports", "exports", "internal", "words", "links", "error-page"])
     await results.check(["node", `tools/ci/${check}.ts`]);
 }
 

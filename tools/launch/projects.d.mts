@@ -12,3 +12,6 @@ export function projectFolders(): string[];
 
 /** The absolute path of a package's folder, or of a file in it. Throws if no package has this short name. */
 export function packagePath(name: string, ...inside: string[]): string;
+
+/** Whether an entry point, such as `./internal` or `@coterie/store/internal`, is only for our own packages. */
+export function isInternal(entry: string): boolean;

@@ -8,6 +8,8 @@ export const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
 export const groups = ["foundation", "testing", "protocols", "teaching", "documents", "services", "servers"];
 
+export const isInternal = (entry) => /\/internal(\/|$)/.test(entry);
+
 /** Git may leave a moved project's folder behind, so only folders with a package.json count. */
 function projectsIn(parent, workspace) {
   if (!existsSync(join(workspace, parent))) return [];

@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { cp, glob, readdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join, posix, relative, resolve, sep } from "node:path";
+import { isInternal } from "../launch/projects.mjs";
 import { groups } from "../launch/projects.mjs";
 import { type Package, publishedPackages, workspace } from "./packages.ts";
 
@@ -75,6 +76,7 @@ export async function assemble(into: string): Promise<void> {
   const bundles = entries(packages, "node");
   // `coterie/NAME` leads to the bundle in Node, and to the files of tsc elsewhere, like `@coterie/NAME`.
   for (const name of bundles.keys()) {
+    if (isInternal(name)) continue;
     const entry = join(into, name.slice("@coterie/".length));
     await cp(`${entry}.js`, `${entry}.bundle.js`);
   }

@@ -1,5 +1,6 @@
 import { copyFile, mkdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { isInternal } from "../launch/projects.mjs";
 import { run } from "./command.ts";
 import type { Manager } from "./managers.ts";
 import { entryNames, type Package } from "./packages.ts";
@@ -11,7 +12,9 @@ function exported(of: Package, packages: readonly Package[]): { entries: string[
   const manifests = (isAll ? packages : [of]).map((p) => p.manifest);
   const entries = manifests.flatMap(entryNames);
   return {
-    entries: isAll ? entries.map((entry) => entry.replace("@coterie/", "coterie/")) : entries,
+    entries: isAll
+      ? entries.filter((entry) => !isInternal(entry)).map((entry) => entry.replace("@coterie/", "coterie/"))
+      : entries,
     peers: manifests
       .flatMap((manifest) => Object.entries(manifest.peerDependencies ?? {}))
       .filter(([name]) => !(isAll && name.startsWith("@coterie/")))

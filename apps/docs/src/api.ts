@@ -1,4 +1,4 @@
-// Writes the API reference as Markdown, one page for each entry point of each published package.
+// Writes the API reference as Markdown, one page for each entry point for users.
 //
 //   node src/api.ts FOLDER
 import { mkdirSync, writeFileSync } from "node:fs";

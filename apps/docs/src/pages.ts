@@ -79,7 +79,7 @@ export function listPages(packages: readonly Package[], pages: readonly Page[]):
   return [
     list(
       "api/README.md",
-      "# API reference\n\nThese pages are generated from the TypeScript types. Each entry point of a package has its own page.",
+      "# API reference\n\nThese pages are generated from the TypeScript types. Each entry point for users has its own page. The [version policy](/docs/operations/upgrades.md#version-policy) explains the others.",
       ({ entries }) => entries.flatMap(({ name }) => link(name, apiSlugOf(name))),
     ),
     list(

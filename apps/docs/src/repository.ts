@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { groups, packageFolders, projectFolders, root } from "../../../tools/launch/projects.mjs";
+import { isPlumbing } from "./plumbing.ts";
 
 export { groups, root };
 
@@ -44,6 +45,7 @@ export interface Package {
   /** The name of the package's folder, such as `raft`. */
   readonly folder: string;
   readonly description: string;
+  /** The entry points that the API reference describes. */
   readonly entries: readonly Entry[];
   readonly dependencies: readonly string[];
 }
@@ -70,7 +72,8 @@ export function publishedPackages(): Package[] {
     if (manifest.private) return [];
     const entries = Object.entries(manifest.exports ?? {}).flatMap(([path, target]) => {
       const source = sourceOf(target);
-      return source ? [{ name: manifest.name + path.slice(1), source: posix.join(place, source) }] : [];
+      const name = manifest.name + path.slice(1);
+      return source && !isPlumbing(name) ? [{ name, source: posix.join(place, source) }] : [];
     });
     const { name, description = "", dependencies = {} } = manifest;
     return [{ name, folder, description, entries, dependencies: Object.keys(dependencies) }];

@@ -26,6 +26,13 @@ function folderWith(t: ExecutionContext, files: Record<string, string>): string 
   return folder;
 }
 
+test("the API reference has what authors of protocols need, and no plumbing", (t) => {
+  const names = publishedPackages().flatMap(({ entries }) => entries.map(({ name }) => name));
+  for (const name of ["host", "node-kit", "log-engine", "log-engine/contract", "objects/client"])
+    t.true(names.includes(`@coterie/${name}`), name);
+  t.notRegex(names.join(" "), /\/(internal|remote|face|leader|service-kit)/);
+});
+
 test("every page is in the menu, and has its own address", (t) => {
   t.deepEqual(menuOf(pages).unlisted, [], "Add these pages to apps/docs/src/menu.ts.");
   t.is(new Set(pages.map(({ slug }) => slug)).size, pages.length);

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "ava";
+import { isInternal } from "../../../tools/launch/projects.mjs";
 import { publishedPackages, workspace } from "../../../tools/release/packages.ts";
 
 const manifestAt = async (folder: string) =>
@@ -11,20 +12,21 @@ const others = packages.filter(({ manifest }) => manifest.name !== "coterie");
 test("every published package is a dependency", async (t) => {
   const { dependencies } = await manifestAt("packages/coterie");
   for (const { manifest } of others)
-    t.is(
-      dependencies[manifest.name],
-      "workspace:^",
+    t.regex(
+      dependencies[manifest.name] ?? "",
+      /^workspace:[*^]$/,
       `${manifest.name} is missing: npm run nx -- gather coterie`,
     );
 });
 
-test("every entry of every package is re-exported as the same module", async (t) => {
+test("every public entry of every package is re-exported as the same module", async (t) => {
   for (const { manifest } of others)
     for (const entry of Object.keys(manifest.exports ?? {})) {
       if (entry === "./package.json") continue;
       const theirs = manifest.name + entry.slice(1);
       const ours = theirs.replace("@coterie/", "coterie/");
-      t.deepEqual({ ...(await import(ours)) }, { ...(await import(theirs)) }, ours);
+      if (isInternal(entry)) await t.throwsAsync(import(ours), { code: "ERR_MODULE_NOT_FOUND" });
+      else t.deepEqual({ ...(await import(ours)) }, { ...(await import(theirs)) }, ours);
     }
 });
 

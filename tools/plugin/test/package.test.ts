@@ -149,6 +149,7 @@ inCopy(
     );
     await run("pnpm", "exec", "node", "tools/ci/layers.ts");
     await run("pnpm", "exec", "node", "tools/ci/shape.ts");
+    await run("pnpm", "exec", "node", "tools/ci/exports.ts");
     await run("pnpm", "exec", "node", "tools/ci/error-page.ts");
     await run("pnpm", "exec", "node", "--conditions=@coterie/source", "tools/ci/option-tables.ts");
     for (const check of [

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import test from "ava";
 import { metadataProblems } from "../metadata.ts";
 import "./finish.cases.ts";
+import "./version.cases.ts";
 import { changesClient, closure, type Package, publishedPackages, workspace } from "../packages.ts";
 
 const packages = (needs: Record<string, readonly string[]>): Package[] =>

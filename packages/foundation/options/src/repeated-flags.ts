@@ -7,7 +7,10 @@ interface Token {
   readonly value?: string | undefined;
 }
 
-/** Warns of each flag whose earlier value is dropped. It is no error, because a script may override its own defaults this way. */
+/**
+ * Warns of each flag whose earlier value is dropped. It is no error, because a script may override its own defaults this way.
+ * @internal
+ */
 export function warnOfRepeatedFlags(
   tokens: readonly Token[],
   values: Readonly<Record<string, unknown>>,

@@ -67,6 +67,7 @@ export default async function packageGenerator(tree: Tree, options: PackageOptio
     // The option tables are read from the packages' sources, which import generated code.
     pnpm("exec", "nx", "run-many", "-t", "generate");
     pnpm("exec", "node", "--conditions=@coterie/source", "tools/ci/option-tables.ts", "--write");
+    pnpm("exec", "node", "tools/ci/exports.ts", "--write");
     // Formats the generated files, because their line breaks depend on the length of the package's name.
     pnpm("exec", "biome", "check", "--write", root, "tsconfig.json");
   };

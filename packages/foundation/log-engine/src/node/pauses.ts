@@ -42,7 +42,10 @@ export async function* inTurns<Item>(clock: Clock, items: AsyncIterable<Item>): 
   }
 }
 
-/** Divides the chunks of a snapshot, so that a state machine needs little time for each. */
+/**
+ * Divides the chunks of a snapshot, so that a state machine needs little time for each.
+ * @internal
+ */
 export async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   for await (const chunk of chunks)
     for (let at = 0; at < chunk.length; at += pieceBytes) yield chunk.subarray(at, at + pieceBytes);

@@ -1,7 +1,10 @@
 import { type Clock, sleep } from "@coterie/host";
 import { DrainRate } from "./drain-rate.ts";
 
-/** The work for a call of this size. The constant stands for the time that even an empty command takes. */
+/**
+ * The work for a call of this size. The constant stands for the time that even an empty command takes.
+ * @internal
+ */
 export const costOfCall = (bytes: number): number => bytes + 256;
 
 /** A refusal takes this long, so that a caller who retries in a loop cannot block the event loop. */
@@ -21,6 +24,7 @@ const fullWindowFactor = 2.5;
 /** A line is long if it can fill the window this many times. */
 const longLineWindows = 2;
 
+/** @internal */
 export interface BacklogCall {
   readonly cost: number;
   readonly since: number;
@@ -28,6 +32,7 @@ export interface BacklogCall {
   readonly timeoutMs: number;
 }
 
+/** @internal */
 export interface BacklogParts<Call> {
   /** The cost of the calls that have started and not ended. */
   readonly running: () => number;
@@ -43,6 +48,7 @@ export interface BacklogParts<Call> {
  * Calls that wait for their start, in order. The backlog refuses those that would miss their deadlines at the measured rate.
  * So a single burst may use all of its time. But if calls keep failing, a long line only delays the recovery. The backlog then
  * counts as overloaded and keeps the line short, except for callers who are more patient than those that have failed.
+ * @internal
  */
 export class Backlog<Call extends BacklogCall> {
   readonly #clock: Clock;

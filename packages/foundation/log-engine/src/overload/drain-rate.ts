@@ -4,7 +4,10 @@ const intervalsMax = 4;
 /** A rate that rises by more than this factor has not reached its limit yet. */
 const risingFactor = 1.4;
 
-/** Measures how fast a backlog drains. It takes the best of the last intervals, so an election or a pause does not count. */
+/**
+ * Measures how fast a backlog drains. It takes the best of the last intervals, so an election or a pause does not count.
+ * @internal
+ */
 export class DrainRate {
   /** Cost per millisecond. Undefined while the limit is not known. */
   perMs: number | undefined;

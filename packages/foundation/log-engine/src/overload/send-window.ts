@@ -20,7 +20,10 @@ interface Train {
   cost: number;
 }
 
-/** What the window knew when it sent a command. */
+/**
+ * What the window knew when it sent a command.
+ * @internal
+ */
 export interface Flight {
   readonly cost: number;
   readonly sentAt: number;
@@ -36,6 +39,7 @@ export interface Flight {
 /**
  * Limits the work that is on its way, where it can no longer be dropped or overtaken. The window sees only latencies, so the
  * bottleneck may be a link, a disk or a CPU. Each command scales the load that it was sent with by target / latency.
+ * @internal
  */
 export class SendWindow {
   readonly #distanceMs: () => number;

@@ -17,7 +17,10 @@ export interface HeavyLoad {
   readonly except?: (name: string) => void;
 }
 
-/** The `exceptions` of a suite that passes `except` to `checkHeavyLoad`. */
+/**
+ * The `exceptions` of a suite that passes `except` to `checkHeavyLoad`.
+ * @internal
+ */
 export const heavyLoadExceptions: Readonly<Record<string, string>> = {
   "slow-start-on-long-links":
     "At round trips of a second, a forwarded write takes seconds, and the windows need several such rounds to open. The load lasts 20 seconds longer, and must use the links in that time.",
