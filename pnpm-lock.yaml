@@ -890,13 +890,13 @@ importers:
         specifier: workspace:^
         version: link:../protocols/replicated-log
       '@coterie/server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../servers/server
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../foundation/server-shell
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../foundation/service-blocks
       '@coterie/service-kit':
         specifier: workspace:^
@@ -1363,7 +1363,7 @@ importers:
         specifier: workspace:^
         version: link:../node-kit
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../service-blocks
       '@coterie/storage':
         specifier: workspace:^
@@ -1407,10 +1407,10 @@ importers:
   packages/foundation/service-kit:
     dependencies:
       '@coterie/client-protocol':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../client-protocol
       '@coterie/disk-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../disk-state
       '@coterie/host':
         specifier: workspace:^
@@ -1419,10 +1419,10 @@ importers:
         specifier: workspace:^
         version: link:../node-kit
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../server-shell
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../service-blocks
 
   packages/foundation/state-machine:
@@ -1808,10 +1808,10 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/raft
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/server-shell
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -1863,10 +1863,10 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/raft
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/server-shell
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/store':
         specifier: workspace:^
@@ -1924,7 +1924,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/options
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/server-shell
       '@coterie/transport':
         specifier: workspace:^
@@ -1954,10 +1954,10 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/raft
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/server-shell
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -2001,7 +2001,7 @@ importers:
   packages/services/cluster:
     dependencies:
       '@coterie/client-protocol':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/coordination':
         specifier: workspace:^
@@ -2010,7 +2010,7 @@ importers:
         specifier: workspace:^
         version: link:../../documents/crdt-sync
       '@coterie/disk-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/disk-state
       '@coterie/gossip':
         specifier: workspace:^
@@ -2025,7 +2025,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/node-kit
       '@coterie/objects':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../objects
       '@coterie/queue':
         specifier: workspace:^
@@ -2034,10 +2034,10 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/raft
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/server-shell
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -2092,10 +2092,10 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/node-kit
       '@coterie/server-shell':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/server-shell
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -2135,7 +2135,7 @@ importers:
   packages/services/coordination:
     dependencies:
       '@coterie/client-protocol':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/host':
         specifier: workspace:^
@@ -2144,7 +2144,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -2209,7 +2209,7 @@ importers:
   packages/services/objects:
     dependencies:
       '@coterie/client-protocol':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/hashing':
         specifier: workspace:^
@@ -2224,7 +2224,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/node-kit
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/storage':
         specifier: workspace:^
@@ -2282,7 +2282,7 @@ importers:
         specifier: workspace:^
         version: link:../queue
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -2328,10 +2328,10 @@ importers:
   packages/services/queue:
     dependencies:
       '@coterie/client-protocol':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/disk-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/disk-state
       '@coterie/host':
         specifier: workspace:^
@@ -2340,7 +2340,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -2371,10 +2371,10 @@ importers:
   packages/services/store:
     dependencies:
       '@coterie/client-protocol':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/disk-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/disk-state
       '@coterie/hashing':
         specifier: workspace:^
@@ -2386,7 +2386,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
@@ -2420,7 +2420,7 @@ importers:
   packages/services/tasks:
     dependencies:
       '@coterie/client-protocol':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/host':
         specifier: workspace:^
@@ -2429,7 +2429,7 @@ importers:
         specifier: workspace:^
         version: link:../queue
       '@coterie/service-blocks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
         specifier: workspace:^
