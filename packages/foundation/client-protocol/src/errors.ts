@@ -24,6 +24,16 @@ export class ClusterChangedError extends Error {
   readonly mayCommit: boolean = false;
 }
 
+/**
+ * The client's node does not know a method or an option of the call, because it runs an earlier release than the client.
+ * - May have happened: check `mayCommit`
+ * - What to do: Upgrade the nodes, or leave out what the message names.
+ */
+export class UnsupportedError extends kit.OptionError {
+  override readonly code: string = "COTERIE_UNSUPPORTED";
+  override readonly name: string = "UnsupportedError";
+}
+
 /** An error as a gateway sends it: its plain fields, and the names of its classes, beginning with its own. */
 export interface SentError {
   readonly classes: readonly string[];
@@ -38,6 +48,7 @@ const common: ErrorClasses = {
   AccessDeniedError,
   AnswerForgottenError,
   SessionExpiredError,
+  UnsupportedError,
   OptionError: kit.OptionError,
   TimeoutError: log.TimeoutError,
   BusyError: log.BusyError,

@@ -78,6 +78,8 @@ export interface Welcome {
   readonly node: string;
   /** Gateways of one cluster have one of these texts in common. */
   readonly cluster: readonly string[];
+  /** The names in the node's `features.ts`. A node that leaves them out drops the fields that it does not know. */
+  readonly features?: readonly string[];
   /** Whether the node knows urgent calls and reading calls. */
   readonly knowsUrgency?: boolean;
   /** Whether the connection uses pieces, receipts, holds and moves. */

@@ -9,7 +9,9 @@ export {
   receivedError,
   type SentError,
   sentError,
+  UnsupportedError,
 } from "./errors.ts";
+export { type Feature, features, MissingFeatures } from "./features.ts";
 export { frameBytesMax, protocolVersion, remoteLimits } from "./frames.ts";
 export { type MemoryShare, RequestMemory } from "./gateway/request-memory.ts";
 export { publicMarkOf } from "./public-mark.ts";

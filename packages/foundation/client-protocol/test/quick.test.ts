@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./changing-nodes.cases.ts";
+import "./features.cases.ts";
 import "./gateway.cases.ts";
 import "./link.cases.ts";
 import "./memory.cases.ts";

@@ -14,6 +14,7 @@ import { CommandTooLargeError } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
 import type { Carrier } from "../carrier.ts";
 import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
+import { type Feature, MissingFeatures } from "../features.ts";
 import {
   decode,
   encode,
@@ -28,7 +29,7 @@ import { shortBytes } from "../wire.ts";
 import { Line, type LineOwner } from "./line.ts";
 import { Move } from "./move.ts";
 import { type CallOptions, kindOf, type OpenCall, OpenCalls } from "./open-calls.ts";
-import { errorIn, refusal } from "./refusals.ts";
+import { errorIn, refusal, unsupported } from "./refusals.ts";
 import { Search } from "./search.ts";
 
 export type { CallOptions };
@@ -49,6 +50,8 @@ export interface LinkOptions {
   readonly silenceMs?: number;
   /** Whether `dial` leads to one node on this machine. The link then makes one attempt at a time, and does not pace its data. */
   readonly isLocal?: boolean;
+  /** The code of a timeout in the nodes' logs. Either end may notice a timeout first. Default: `LOG_TIMEOUT`. */
+  readonly timeoutCode?: string;
 }
 
 const defaultTimeoutMs = 10_000;
@@ -88,6 +91,7 @@ export class Link implements Disposable {
   #outage: { readonly since: number; warnedAt?: number } | undefined;
   #line: Line | undefined;
   #welcome: Welcome | undefined;
+  #missing: MissingFeatures | undefined;
   #tripMs: number | undefined;
   #problem = "";
   #holds = 0;
@@ -129,6 +133,11 @@ export class Link implements Disposable {
       onFailed: (error) => (isFinal(error) ? this.stop(error) : this.#onFailedAttempt(error)),
     });
     this.#move = new Move({ clock, open: (signal) => this.#open(signal, { isVisit: true }), onChange });
+  }
+
+  /** Whether the node of the current or the last connection has a feature. False before the first connection. */
+  static supports(link: Link, feature: Feature): boolean {
+    return link.#missing?.names.includes(feature) === false;
   }
 
   get #isConnected(): boolean {
@@ -195,7 +204,7 @@ export class Link implements Disposable {
     if (value.length > remoteLimits.callBytesMax)
       throw new CommandTooLargeError(value.length, remoteLimits.callBytesMax);
     const now = this.clock.now();
-    const call = this.#calls.add(value, now, timeoutMs, options);
+    const call = this.#calls.add(method, value, now, timeoutMs, options);
     const release = options.isBackground ? undefined : this.hold();
     let answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
     this.#counts.calls++;
@@ -230,7 +239,8 @@ export class Link implements Disposable {
       : `No node is connected: ${this.#problem || "the client is still connecting"}.`;
     const outcome = mayCommit ? "It may still take effect." : "It has no effect: retry it.";
     const message = `A call was not answered within ${Math.round(timeoutMs)} ms. ${why} ${outcome}`;
-    const fields = { name: "TimeoutError", code: "LOG_TIMEOUT", message, mayCommit, leader: null };
+    const { timeoutCode: code = "LOG_TIMEOUT" } = this.#options;
+    const fields = { name: "TimeoutError", code, message, mayCommit, leader: null };
     return receivedError({ classes: [fields.name], fields });
   }
 
@@ -276,6 +286,12 @@ export class Link implements Disposable {
       call;
       call = this.#calls.nextToSend(now, isMoving)
     ) {
+      const path = this.#missing!.usedBy(call.method, call.value);
+      if (path !== undefined) {
+        call.sendings--;
+        this.#refuse(call, withMayCommit(unsupported(line.welcome.node, path), mayCommit(call)));
+        continue;
+      }
       if (call.sendings > 1) this.#counts.resent++;
       if (call.options.isPinned) line.isPinned = true;
       call.kind = line.welcome.knowsUrgency ? kindOf(call.options) : kinds.call;
@@ -321,9 +337,12 @@ export class Link implements Disposable {
     const now = this.clock.now();
     if (now < (warnedAt === undefined ? since + outageMs.first : warnedAt + outageMs.again)) return;
     outage.warnedAt = now;
+    const advice = this.#options.isLocal
+      ? "If the process that runs the node blocks its event loop, open the cluster with thread: true."
+      : "Check the nodes and the network.";
     this.report(
       "warn",
-      `The client has had no connection to the cluster for ${this.#outageSeconds} s: ${this.#problem}. Its workers, watches and calls wait while it keeps trying. Check the nodes and the network.`,
+      `The client has had no connection to the cluster for ${this.#outageSeconds} s: ${this.#problem}. Its workers, watches and calls wait while it keeps trying. ${advice}`,
     );
   }
 
@@ -353,6 +372,7 @@ export class Link implements Disposable {
         ),
       );
     this.#welcome = welcome;
+    this.#missing = new MissingFeatures(welcome.features);
     this.#counts.connections++;
     line.use();
     this.#sendCalls();
@@ -384,6 +404,7 @@ export class Link implements Disposable {
         ({ welcome }) =>
           welcome.node !== this.node &&
           this.#isSameCluster(welcome) &&
+          !new MissingFeatures(welcome.features).names.some((name) => Link.supports(this, name)) &&
           (welcome.clients ?? Infinity) < clients,
       );
     }

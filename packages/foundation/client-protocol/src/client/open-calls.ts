@@ -31,6 +31,7 @@ export function kindOf({ isUrgent, isChange, isPoll }: CallOptions): Kind {
 }
 
 export interface OpenCall extends Parcel {
+  readonly method: string;
   kind: Kind;
   readonly timeoutMs: number;
   deadline: number;
@@ -89,7 +90,7 @@ export class OpenCalls {
   }
 
   /** Call `enqueue` next. Throws `BusyError`. */
-  add(value: Uint8Array, now: number, timeoutMs: number, options: CallOptions): OpenCall {
+  add(method: string, value: Uint8Array, now: number, timeoutMs: number, options: CallOptions): OpenCall {
     if (!options.isUrgent && (this.#all.size >= countMax || this.#bytes + value.length > bytesMax))
       throw new BusyError(`${this.#all.size} calls of this client wait for the cluster.`);
     do this.#number = (this.#number % numberMax) + 1;
@@ -98,6 +99,7 @@ export class OpenCalls {
     const deadline = now + timeoutMs;
     const refuseAt = lane === "main" && !options.isPatient ? deadline : Number.POSITIVE_INFINITY;
     const call: OpenCall = {
+      method,
       kind: kinds.call,
       number: this.#number,
       value,

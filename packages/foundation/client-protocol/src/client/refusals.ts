@@ -1,5 +1,5 @@
 import { BusyError } from "@coterie/log-engine";
-import { type ErrorClasses, receivedError, type SentError } from "../errors.ts";
+import { type ErrorClasses, receivedError, type SentError, UnsupportedError } from "../errors.ts";
 import { decode, kinds, type Message } from "../frames.ts";
 
 const causes = {
@@ -14,6 +14,13 @@ export function refusal(cause: keyof typeof causes, neededMs: number): Error {
   return new BusyError(
     `${causes[cause]}: this call would need about ${neededMs} ms, which is too long for its time limit.`,
   );
+}
+
+/** The error for a call that uses this path of a feature. */
+export function unsupported(node: string, path: string): Error {
+  const [method, ...steps] = path.split("/");
+  const what = steps.length === 0 ? `the method ${method}` : `${steps.at(-1)} in ${method}`;
+  return new UnsupportedError(`Node ${node} does not know ${what}. Upgrade the nodes first.`);
 }
 
 /** Returns undefined if the answer is a result. */

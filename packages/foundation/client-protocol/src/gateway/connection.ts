@@ -2,7 +2,8 @@ import { BusyError, type Cancel, type Host, OptionError, StoppedError, withoutCo
 import { encodePooled } from "@coterie/state-machine";
 import { DiskError } from "@coterie/storage";
 import type { Carrier } from "../carrier.ts";
-import { sentError } from "../errors.ts";
+import { sentError, UnsupportedError } from "../errors.ts";
+import { featureNames } from "../features.ts";
 import {
   encode,
   type Hello,
@@ -344,7 +345,7 @@ export class Connection implements Caller {
     this.#isVisit = this.#wire.isPaced && isVisit === true;
     if (this.#wire.isPaced && !this.#isVisit) this.#spreader.add(this);
     if (lost !== undefined && lost !== host.id) this.#spreader.start();
-    const abilities = { knowsUrgency: true, isPaced: this.#wire.isPaced };
+    const abilities = { features: featureNames, knowsUrgency: true, isPaced: this.#wire.isPaced };
     return { id: this.id, node: host.id, cluster: marks, clients: this.#spreader.size, ...abilities };
   }
 
@@ -372,7 +373,7 @@ export class Connection implements Caller {
 
   #run(call: RunningCall, name: string, method: Method | undefined, argument: unknown): unknown {
     if (method === undefined)
-      throw new OptionError(
+      throw new UnsupportedError(
         `Node ${this.#gateway.host.id} has no method ${name.slice(0, 100)}. Upgrade the nodes first.`,
       );
     if (method.isPoll) {

@@ -63,6 +63,12 @@ export class Gateway implements Disposable {
     return gateway.#memory;
   }
 
+  /** Opens all services, and returns their methods. */
+  static async methodsOf(gateway: Gateway): Promise<ReadonlyMap<string, Method>> {
+    for (const service of Object.keys(gateway.#services)) await gateway.method(service);
+    return gateway.#methods;
+  }
+
   /** Lets clients move to nodes that have fewer. Call it when a node has joined or returned. */
   static spread(gateway: Gateway): void {
     gateway.#spreader.start();

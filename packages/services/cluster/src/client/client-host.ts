@@ -36,6 +36,7 @@ export function createLink(
     clock: systemClock({ keepAlive: false }),
     random: seededRandom(crypto.randomUUID()),
     dial,
+    timeoutCode: "RAFT_TIMEOUT",
     ...options,
     keepAlive: (isNeeded) => void (isNeeded ? timer.ref() : timer.unref()),
   });

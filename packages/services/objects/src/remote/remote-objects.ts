@@ -1,11 +1,18 @@
-import { AccessDeniedError, type CallOptions, type Link } from "@coterie/client-protocol/internal";
+import {
+  AccessDeniedError,
+  type CallOptions,
+  type Link,
+  UnsupportedError,
+} from "@coterie/client-protocol/internal";
 import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
 import { type Store, StoreLimitError } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import type { KeyRange } from "../core/keys.ts";
 import type { Message } from "../core/messages.ts";
+import { failed } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
 import type { Definitions, Objects } from "../definition.ts";
+import { ObjectOptionError } from "../errors.ts";
 import { ObjectsNode, type Setup } from "../node/objects-node.ts";
 import type { DuePage, Endpoint, Listing, Port, Roster, Wiring } from "../node/wiring.ts";
 import { type ObjectsOptions, restMs } from "../options.ts";
@@ -137,7 +144,13 @@ class ClientPort implements Port {
     if (to === this.#address) return this.#endpoint.receive(to, message);
     this.#sentAt = this.#link.clock.now();
     if (this.#polling === undefined) this.#startPolling();
-    this.#ask("send", { to, message }, { timeoutMs: sendMs, isPatient: true }).catch(() => {});
+    this.#ask("send", { to, message }, { timeoutMs: sendMs, isPatient: true }).catch((error: unknown) => {
+      // The caller would repeat the call until its time is over.
+      if (!(error instanceof UnsupportedError) || message.kind !== "call") return;
+      const { session, attempt } = message;
+      const outcome = failed(new ObjectOptionError(error.message));
+      this.#endpoint.receive(to, { kind: "rejected", session, attempt, outcome });
+    });
   }
 
   #startPolling(): void {
