@@ -6,6 +6,7 @@ import { RequestMemory } from "@coterie/client-protocol/internal";
 import { Gateway } from "@coterie/client-protocol/internal/gateway";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import test from "ava";
+import { numberOf } from "../src/gateway/http-values.ts";
 import { TestClock } from "../../../foundation/service-blocks/test/clock.ts";
 import { localAccess } from "../src/gateway/token-keeper.ts";
 import { HttpBudget } from "../src/http/budget.ts";
@@ -231,6 +232,7 @@ test("HTTP: a run has tags, is retried, and its stream is read from a cursor", a
   t.like(run, { status: "failed", tags: ["a", "b"], key: "acme" });
   const [, cursor] = /id: (\S+)\ndata: .*00\.001Z/.exec((await ask("GET /workflows/chat/1/stream")).value);
   t.is((await ask("POST /workflows/chat/1/retry", { from: "tlak" })).status, 400);
+  t.regex((await ask("POST /workflows/chat/1/retry", { form: "talk" })).value.error.message, /no form/);
   t.deepEqual((await ask("POST /workflows/chat/1/retry")).value, { isRetried: true });
   const { value: text } = await ask("GET /workflows/chat/1/stream", undefined, { "last-event-id": cursor });
   t.regex(text, /^[^{]*id: \S+\ndata: {"type":"restart"/);
@@ -404,4 +406,9 @@ test("HTTP: reading jobs reserves memory for their inputs, unless the request wa
     await ask(`GET /jobs/${path}`);
     t.is(reserved.at(-1) >> 20, mebibytes);
   }
+});
+
+test("the longest wait and a slow write end before a proxy gives up after 60 s", (t) => {
+  const request = { query: { waitMs: "60000" } };
+  t.true(numberOf(request, "waitMs") + numberOf(request, "timeoutMs") < 60_000);
 });

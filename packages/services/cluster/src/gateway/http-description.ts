@@ -40,7 +40,7 @@ export const parameters: Readonly<
     0,
     60_000,
     0,
-    "How long to wait for the end. After that, the answer has the current state.",
+    "How long to wait for the end. After that, or after 54 seconds, the answer has the current state.",
   ),
   delayMs: bounded(0, 3_650 * dayMs, 0, "How long the job waits before it may start."),
   keepMs: bounded(1_000, 30 * dayMs, dayMs, "How long the job is kept after its end."),

@@ -17,10 +17,14 @@ export async function jsonBody({ body }: ApiRequest): Promise<unknown> {
   }
 }
 
+/** Common proxies give up after 60 s, and the caller would not learn the number of its job. */
+const waitMsMax = 54_000;
+
 /** Reads a parameter within the bounds that the description gives. Throws `Problem`. */
 export function numberOf({ query }: ApiRequest, name: keyof typeof parameters): number {
   const { minimum, maximum, default: usual } = parameters[name].schema;
-  return wholeNumber(name, query[name] ?? usual, [minimum, maximum], "MALFORMED_REQUEST");
+  const value = wholeNumber(name, query[name] ?? usual, [minimum, maximum], "MALFORMED_REQUEST");
+  return name === "waitMs" ? Math.min(value, waitMsMax) : value;
 }
 
 /** The parameter `tags`. Spaces around a comma belong to no tag. */

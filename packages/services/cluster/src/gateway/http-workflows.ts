@@ -9,7 +9,7 @@ import { continuing } from "@coterie/service-blocks/internal";
 import type { Cluster } from "../cluster.ts";
 import { nextPartHeader } from "../http/exchange.ts";
 import { streamPart } from "./http-streams.ts";
-import { idempotencyKey, jsonBody, numberOf, plain, tagsIn } from "./http-values.ts";
+import { idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./http-values.ts";
 
 /** The errors of a run's methods arrive without their class. */
 function asProblem(error: Error & { readonly code?: string }): never {
@@ -82,6 +82,11 @@ export class HttpWorkflows {
   async retry(access: Access, request: ApiRequest): Promise<ApiAnswer> {
     access.demand("objects", "write", request.name);
     const options = (await jsonBody(request)) ?? {};
+    // A misspelled `from` must not retry the run from another step.
+    const names = typeof options === "object" ? Object.keys(options) : [];
+    const unknown = names.find((name) => name !== "from" && name !== "version");
+    if (unknown !== undefined)
+      throw malformed(`A retry takes from and version, but no ${unknown.slice(0, 20)}.`);
     return json({ isRetried: await this.#call(request, "retry", [options], idempotencyKey(request)) });
   }
 
