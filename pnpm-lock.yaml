@@ -3142,6 +3142,9 @@ importers:
       '@coterie/broker':
         specifier: workspace:*
         version: link:../../packages/servers/broker
+      '@coterie/deploy':
+        specifier: workspace:*
+        version: link:../deploy
       '@coterie/etcd':
         specifier: workspace:*
         version: link:../../packages/servers/etcd

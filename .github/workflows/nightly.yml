@@ -107,3 +107,21 @@ jobs:
         with:
           node-version: 24
       - run: npm run nx -- frameworks @coterie/frameworks
+
+  containers:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare-checks
+      - name: Install the programs of both trials
+        run: |
+          sudo apt-get update && sudo apt-get install -y debootstrap debian-archive-keyring iproute2 nftables
+          micromamba create -q -y -p "$RUNNER_TEMP/programs" -c conda-forge \
+            "bubblewrap>=0.11" docker-compose kubernetes-server=1.34 kubernetes-client=1.34
+          echo "$RUNNER_TEMP/programs/bin" >> "$GITHUB_PATH"
+      - run: npm run nx -- products @coterie/products manifests
+      - run: sudo env "PATH=$PWD/node_modules/.bin:$PATH" GITHUB_ACTIONS=true npm run --prefix tools/deploy images
+        if: ${{ !cancelled() }}

@@ -7,15 +7,14 @@ name: coterie
 
 x-image: &image
   image: coterie
-  build:
-    context: ../../..
-    dockerfile: apps/cluster/deploy/Dockerfile
+  pull_policy: never
+  read_only: true
+  tmpfs: ["/tmp:mode=1777"]
+  cap_drop: [ALL]
 
 x-node: &node
   <<: *image
   command: [node]
-  read_only: true
-  tmpfs: ["/tmp:mode=1777"]
   restart: unless-stopped
   # Longer than a node needs to hand over its leadership and to stop.
   stop_grace_period: 20s
@@ -41,6 +40,11 @@ services:
   # Creates missing keys, and exits.
   keys:
     <<: *image
+    # Only this service builds the image, because parallel builds of one tag can fail.
+    pull_policy: build
+    build:
+      context: ../../..
+      dockerfile: apps/cluster/deploy/Dockerfile
     command: [keygen, n1, n2, n3, n4, n5, --keys, /keys]
     volumes: ["keys:/keys"]
 

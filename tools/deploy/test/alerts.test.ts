@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import test from "ava";
 import { parse } from "yaml";
-import { root } from "./containers.ts";
+import { root } from "../src/files.ts";
 
 const rules = join(root, "packages/services/cluster/deploy/alerts.yaml");
 const hasPromtool = spawnSync("promtool", ["--version"]).status === 0;

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
+import { root } from "../src/files.ts";
 
-export const root = join(import.meta.dirname, "../../..");
 const read = (server, name) => readFileSync(join(root, "packages/servers", server, "deploy", name), "utf8");
 
 export function compose(server) {
@@ -27,6 +27,32 @@ export function compose(server) {
 export const objectsOf = (server) =>
   parseAllDocuments(read(server, "kubernetes.yaml")).map((one) => one.toJS());
 
+export const podsOf = ({ metadata, spec }) =>
+  Array.from({ length: spec.replicas }, (_, i) => {
+    const index = i + (spec.ordinals?.start ?? 0);
+    return { name: `${metadata.name}-${index}`, index };
+  });
+
+/** The arguments and variables that a container has in one pod. */
+export function resolveFields(container, pod, secrets = {}) {
+  const fields = {
+    "metadata.name": pod.name,
+    "metadata.namespace": "default",
+    "metadata.labels['apps.kubernetes.io/pod-index']": `${pod.index}`,
+    "metadata.labels['topology.kubernetes.io/zone']": "",
+    "status.podIP": pod.address,
+  };
+  const lookUp = ({ fieldRef, secretKeyRef }) =>
+    fieldRef ? fields[fieldRef.fieldPath] : secrets[secretKeyRef.name][secretKeyRef.key];
+  const variables = Object.fromEntries(
+    container.env.map(({ name, value, valueFrom }) => [name, value ?? lookUp(valueFrom)]),
+  );
+  return {
+    variables,
+    args: container.args?.map((arg) => arg.replace(/\$\((\w+)\)/g, (_all, name) => variables[name])),
+  };
+}
+
 export function kubernetes(server) {
   const objects = objectsOf(server);
   const { metadata, spec } = objects.find(({ kind }) => kind === "StatefulSet");
@@ -35,23 +61,10 @@ export function kubernetes(server) {
   const mountOf = ({ name }) => container.volumeMounts.find((one) => one.name === name).mountPath;
   // The comment at the top of the file creates the secret.
   const keys = [...read(server, "kubernetes.yaml").matchAll(/--from-literal=(\w+)/g)].map(([, key]) => key);
-  return Array.from({ length: spec.replicas }, (_, i) => {
-    const index = i + (spec.ordinals?.start ?? 0);
-    const fields = {
-      "metadata.name": `${metadata.name}-${index}`,
-      "metadata.namespace": "default",
-      "metadata.labels['apps.kubernetes.io/pod-index']": `${index}`,
-    };
-    const variables = Object.fromEntries(
-      container.env.map(({ name, value, valueFrom }) => [
-        name,
-        value ?? fields[valueFrom.fieldRef.fieldPath],
-      ]),
-    );
+  return podsOf({ metadata, spec }).map((pod) => {
     return {
-      host: `${fields["metadata.name"]}.${spec.serviceName}`,
-      args: container.args.map((arg) => arg.replace(/\$\((\w+)\)/g, (_all, name) => variables[name])),
-      variables,
+      host: `${pod.name}.${spec.serviceName}`,
+      ...resolveFields(container, pod),
       volume: mountOf(spec.volumeClaimTemplates[0].metadata),
       secrets: keys.map((key) => `${mountOf(spec.template.spec.volumes[0])}/${key}`),
       clientPorts: service.spec.ports.map(({ port }) => port),

@@ -1,7 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { compose, kubernetes, objectsOf, root } from "./containers.ts";
+import "./compose.cases.ts";
+import { root } from "../src/files.ts";
+import { compose, kubernetes, objectsOf } from "./containers.ts";
 
 /** The packages do not export their command lines. */
 const load = (server, file) => import(join(root, "packages/servers", server, "src/run", file));
@@ -85,18 +87,9 @@ for (const [server, parse] of Object.entries(parsers)) {
       t.true(allowed.includes(port), `${port}`);
   });
 
-  test(`${server}: Compose builds the server's image, and publishes its ports on loopback only`, (t) => {
+  test(`${server}: Compose builds an image with the server's command`, (t) => {
     const { bin } = JSON.parse(readFileSync(join(root, "packages/servers", server, "package.json"), "utf8"));
-    for (const { service } of compose(server)) {
-      const { context, dockerfile, args } = service.build;
-      const text = readFileSync(
-        join(root, "packages/servers", server, "deploy", context, dockerfile),
-        "utf8",
-      );
-      const [, command] = /\.bin\/(\S+)/.exec(text);
-      t.true(command.replace(/\$\{(\w+)\}/, (_all, name) => args[name]) in bin);
-      for (const port of service.ports) t.regex(port, /^127\.0\.0\.1:/);
-    }
+    t.true(`coterie-${compose(server)[0].service.build.args.SERVER}` in bin);
   });
 }
 

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import test from "ava";
 import { parse, parseAllDocuments } from "yaml";
-import { root } from "./containers.ts";
+import { root } from "../src/files.ts";
 
 const deploy = join(root, "packages/services/cluster/deploy");
 const { services } = parse(readFileSync(join(deploy, "compose.yaml"), "utf8"), { merge: true });
@@ -85,7 +85,12 @@ test.runIf(process.platform === "linux")(
     const startNode = (i) => {
       const { hostname, command } = services[`node${i}`];
       const more = { COTERIE_ID: hostname, COTERIE_LISTEN: `tcp://${network}.${i}:${ports}01` };
-      start(hostname, `${network}.${i}`, [join(root, "apps/cluster/src/main.ts"), ...command], more);
+      start(
+        hostname,
+        `${network}.${i}`,
+        [join(root, "packages/servers/server/src/main.ts"), ...command],
+        more,
+      );
     };
 
     startNode(1);
@@ -109,7 +114,7 @@ test.runIf(process.platform === "linux")(
     const source = pathToFileURL(join(root, "packages/services/cluster/src/index.ts"));
     for (const name of ["web", "worker"]) {
       const program = readFileSync(services[name].command[0].replace("/coterie", deploy), "utf8");
-      writeFileSync(join(folder, `${name}.mjs`), program.replace("coterie/cluster", source.href));
+      writeFileSync(join(folder, `${name}.mjs`), program.replace("@coterie/cluster", source.href));
       start(name, `${network}.4`, [join(folder, `${name}.mjs`)], { PORT: `${ports}80` });
     }
     const welcome = async (body) => {

@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { celery } from "./celery/scenario.ts";
+import { manifests } from "./kubernetes/manifests.ts";
 import { kubernetes } from "./kubernetes/scenario.ts";
 import { migration } from "./migration/scenario.ts";
 import { patroni } from "./patroni.ts";
@@ -8,6 +9,7 @@ import { type Scenario, type Settings, Testbed } from "./testbed.ts";
 
 const scenarios: Record<string, Scenario> = {
   kubernetes,
+  manifests,
   "patroni-etcd": patroni("etcd"),
   "patroni-zookeeper": patroni("zookeeper"),
   "celery-classic": celery("classic"),

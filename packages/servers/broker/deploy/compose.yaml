@@ -8,11 +8,7 @@ name: coterie-broker
 
 x-member: &member
   image: coterie-broker
-  pull_policy: build
-  build:
-    context: ../../../..
-    dockerfile: tools/deploy/Dockerfile
-    args: { SERVER: broker }
+  pull_policy: never
   read_only: true
   tmpfs: ["/tmp:mode=1777"]
   cap_drop: [ALL]
@@ -27,6 +23,12 @@ x-member: &member
 services:
   broker1:
     <<: *member
+    # Only this service builds the image, because parallel builds of one tag can fail.
+    pull_policy: build
+    build:
+      context: ../../../..
+      dockerfile: tools/deploy/Dockerfile
+      args: { SERVER: broker }
     command:
       - --id=broker1
       - --data=/data/member

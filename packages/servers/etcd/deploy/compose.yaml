@@ -7,11 +7,7 @@ name: coterie-etcd
 
 x-member: &member
   image: coterie-etcd
-  pull_policy: build
-  build:
-    context: ../../../..
-    dockerfile: tools/deploy/Dockerfile
-    args: { SERVER: etcd }
+  pull_policy: never
   read_only: true
   tmpfs: ["/tmp:mode=1777"]
   cap_drop: [ALL]
@@ -26,6 +22,12 @@ x-member: &member
 services:
   etcd1:
     <<: *member
+    # Only this service builds the image, because parallel builds of one tag can fail.
+    pull_policy: build
+    build:
+      context: ../../../..
+      dockerfile: tools/deploy/Dockerfile
+      args: { SERVER: etcd }
     command:
       - --name=etcd1
       - --data-dir=/data/member

@@ -7,11 +7,7 @@ name: coterie-zookeeper
 
 x-member: &member
   image: coterie-zookeeper
-  pull_policy: build
-  build:
-    context: ../../../..
-    dockerfile: tools/deploy/Dockerfile
-    args: { SERVER: zookeeper }
+  pull_policy: never
   read_only: true
   tmpfs: ["/tmp:mode=1777"]
   cap_drop: [ALL]
@@ -36,6 +32,12 @@ x-settings: &settings
 services:
   zoo1:
     <<: *member
+    # Only this service builds the image, because parallel builds of one tag can fail.
+    pull_policy: build
+    build:
+      context: ../../../..
+      dockerfile: tools/deploy/Dockerfile
+      args: { SERVER: zookeeper }
     environment: { <<: *settings, ZOO_MY_ID: "1" }
     ports: ["127.0.0.1:2181:2181"]
     volumes: ["zoo1:/data"]

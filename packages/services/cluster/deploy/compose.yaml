@@ -7,11 +7,8 @@
 name: coterie
 
 x-image: &image
-  image: coterie
-  pull_policy: build
-  build:
-    context: ../../../..
-    dockerfile: apps/cluster/deploy/Dockerfile
+  image: coterie-server
+  pull_policy: never
   read_only: true
   # `coterie verify-backup` restores into /tmp. Mount a volume there if the data does not fit into memory.
   tmpfs: ["/tmp:mode=1777"]
@@ -49,6 +46,11 @@ services:
   # The host name is the node's id.
   node1:
     <<: *node
+    # Only this service builds the image, because parallel builds of one tag can fail.
+    pull_policy: build
+    build:
+      context: ../../../..
+      dockerfile: tools/deploy/Dockerfile
     hostname: node1
     ports: ["127.0.0.1:7200:7200"]
     volumes: ["node1:/data"]

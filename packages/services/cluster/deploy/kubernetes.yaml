@@ -95,8 +95,8 @@ spec:
             matchLabels: { app: coterie }
       containers:
         - name: node
-          # Replace this with the image of apps/cluster/deploy/Dockerfile in your registry.
-          image: registry.example/coterie
+          # Replace this with the image of tools/deploy/Dockerfile in your registry.
+          image: registry.example/coterie-server
           args: [serve]
           env:
             - { name: COTERIE_DATA, value: /data/coterie }
@@ -157,6 +157,11 @@ spec:
       labels: { app: web }
     spec:
       enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: web
           # Replace this with your application.
@@ -175,6 +180,14 @@ spec:
             preStop: { sleep: { seconds: 5 } }
           resources:
             requests: { cpu: 250m, memory: 128Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -200,6 +213,11 @@ spec:
       labels: { app: worker }
     spec:
       enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: worker
           # Replace this with your application.
@@ -211,6 +229,14 @@ spec:
               valueFrom: { secretKeyRef: { name: coterie, key: token } }
           resources:
             requests: { cpu: 250m, memory: 128Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }
 ---
 # To scale by the backlog instead of CPU time, replace this with keda.yaml.
 apiVersion: autoscaling/v2

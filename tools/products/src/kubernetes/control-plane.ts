@@ -62,7 +62,7 @@ export class ControlPlane {
       "--leader-elect-lease-duration=60s",
       "--leader-elect-renew-deadline=45s",
     ];
-    const controllers = "--controllers=deployment,replicaset,garbagecollector,serviceaccount";
+    const controllers = "--controllers=deployment,replicaset,statefulset,garbagecollector,serviceaccount";
     testbed.start("kube-controller-manager", program("kube-controller-manager"), [...shared, controllers]);
     testbed.start("kube-scheduler", program("kube-scheduler"), shared);
     return plane;
@@ -113,10 +113,14 @@ export class ControlPlane {
 
   /** Runs kubectl until it succeeds. A write may fail while etcd elects a leader, so commands must be idempotent. */
   kubectl(...args: string[]): Promise<string> {
-    const testbed = this.#testbed;
-    return testbed.until(`kubectl ${args.join(" ")} succeeds`, () =>
-      testbed.run(program("kubectl"), [`--kubeconfig=${testbed.path("kubeconfig")}`, ...args]),
-    );
+    return this.#testbed.until(`kubectl ${args.join(" ")} succeeds`, () => this.kubectlOnce(...args));
+  }
+
+  kubectlOnce(...args: string[]): Promise<string> {
+    return this.#testbed.run(program("kubectl"), [
+      `--kubeconfig=${this.#testbed.path("kubeconfig")}`,
+      ...args,
+    ]);
   }
 
   open(method: string, path: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {

@@ -1,7 +1,7 @@
 // Adds a job for each request.
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
-import { openCluster } from "coterie/cluster";
+import { openCluster } from "@coterie/cluster";
 
 const cluster = await openCluster();
 const tasks = await cluster.tasks();

@@ -1,5 +1,5 @@
 // Runs the jobs that web.mjs adds.
-import { openCluster } from "coterie/cluster";
+import { openCluster } from "@coterie/cluster";
 
 const cluster = await openCluster();
 const tasks = await cluster.tasks();

@@ -1,0 +1,210 @@
+// Builds every image and starts every deployment, with bubblewrap in place of an engine. See ../README.md.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join, relative } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import test from "ava";
+import { parseAllDocuments } from "yaml";
+import { missing, Network } from "../../../apps/cluster/hosts/network.ts";
+import { Builder, online } from "../src/builder.ts";
+import { hasCompose, planService, readProject } from "../src/compose.ts";
+import { Container } from "../src/container.ts";
+import { composeFiles, dockerfiles, manifestFiles, root } from "../src/files.ts";
+import { hasProgram, run } from "../src/programs.ts";
+import { layersOf, sandbox } from "../src/sandbox.ts";
+import { podsOf } from "./containers.ts";
+import { createSecret, planPod } from "./pods.ts";
+
+const obstacle = [
+  await missing(),
+  !hasProgram("bwrap", "--overlay") && "bubblewrap 0.11 is missing",
+  !hasProgram("debootstrap", "--variant") && "debootstrap is missing",
+  !hasProgram("curl", "--fail") && "curl is missing",
+  !hasCompose && "docker-compose is missing",
+].find(Boolean);
+if (obstacle && process.env.GITHUB_ACTIONS) throw new Error(`The images cannot be tried: ${obstacle}`);
+if (obstacle) console.error(`The images are not tried: ${obstacle}`);
+const trial = obstacle ? test.serial.skip : test.serial;
+
+let scratch;
+let builder;
+/** The stages of each tag. */
+const built = new Map();
+const imageOf = (tag) => built.get(tag).at(-1);
+const newFolder = () => mkdtempSync(join(scratch, "files-"));
+const read = (path) => readFileSync(join(root, path), "utf8");
+const outputOf = async (image, ...command) =>
+  (await run(sandbox(image, ["--unshare-net"], command))).stdout.trim();
+
+/** Builds the manual's Dockerfile around the manual's server.js. The tarballs take the place of a registry. */
+async function buildApplication({ path, text }) {
+  const context = newFolder();
+  const [packed] = built.get("coterie-server");
+  const mounts = [...layersOf(packed), "--ro-overlay", "/mnt"];
+  writeFileSync(
+    join(context, "server.js"),
+    /```js file=server\.js.*?\n(.*?)```/s.exec(read("docs/operations/production.md"))[1],
+  );
+  writeFileSync(join(context, "package.json"), '{ "type": "module" }');
+  const lock =
+    "npm install --package-lock-only --no-audit /mnt/source/out/packages/coterie-cluster-[0-9]*.tgz";
+  await run(
+    sandbox(
+      { ...packed, workdir: "/app" },
+      [...online, ...mounts, "--bind", context, "/app"],
+      ["sh", "-c", lock],
+    ),
+  );
+  const ignoreFile = /Add (.*) to `\.dockerignore`/
+    .exec(read(path))[1]
+    .match(/[\w.]+(?=`)/g)
+    .join("\n");
+  return builder.build({ dockerfile: text, ignoreFile, context, mounts });
+}
+
+test.before("every Dockerfile builds", async (t) => {
+  scratch = mkdtempSync(join(tmpdir(), "images-"));
+  builder = new Builder(process.env.IMAGE_LAYERS ?? join(scratch, "layers"));
+  const paths = new Set();
+  for (const file of composeFiles)
+    for (const { image, build } of Object.values((await readProject(file, newFolder())).services)) {
+      if (!build) continue;
+      const path = relative(root, join(build.context, build.dockerfile));
+      built.set(
+        image,
+        await builder.build({ ...build, dockerfile: read(path), ignoreFile: read(`${path}.dockerignore`) }),
+      );
+      paths.add(path);
+    }
+  const others = dockerfiles.filter(({ path }) => !paths.has(path));
+  t.deepEqual(
+    others.map(({ path }) => path),
+    ["docs/operations/kubernetes.md"],
+  );
+  built.set("app", await buildApplication(others[0]));
+});
+test.after.always(() => scratch && rmSync(scratch, { recursive: true }));
+
+async function until(containers, attempt) {
+  const end = performance.now() + 180_000;
+  for (;;) {
+    const ended = containers.find(({ hasEnded }) => hasEnded);
+    if (ended) throw new Error(`${ended.plan.hostname} has exited with ${await ended.ended}`);
+    try {
+      if ((await attempt()) !== false) return;
+    } catch (error) {
+      if (performance.now() > end) throw error;
+    }
+    if (performance.now() > end) throw new Error(`Never: ${attempt}`);
+    await sleep(1_000);
+  }
+}
+
+/** Gives each name a network namespace, and resolves with the steps of a deployment's life. */
+async function deploy(t, names, planOf) {
+  const network = await Network.create(names);
+  t.teardown(() => network[Symbol.asyncDispose]());
+  const plans = new Map();
+  for (const name of names) plans.set(name, await planOf(name, network.addressOf(name)));
+  const hosts = join(newFolder(), "hosts");
+  const lines = [...plans].map(([name, plan]) =>
+    [network.addressOf(name), plan.hostname, ...plan.names].join(" "),
+  );
+  writeFileSync(hosts, ["127.0.0.1 localhost", ...lines, ""].join("\n"));
+  const outside = (...command) => run(["ip", "netns", "exec", network.space("switch"), ...command]);
+  const curl = (...args) =>
+    outside("curl", "--fail", "--silent", "--show-error", "--max-time", "30", ...args);
+
+  function start(name) {
+    const container = new Container(plans.get(name), network.space(name), hosts);
+    t.teardown(async () => {
+      await container[Symbol.asyncDispose]();
+      if (!t.passed) t.log(`${name}: ${container.output.slice(-1_500)}`);
+    });
+    return container;
+  }
+
+  /** Starts the containers, waits until they are healthy, calls `use`, and stops them. */
+  async function serve(chosen, use = () => {}) {
+    const byName = Object.fromEntries(chosen.map((name) => [name, start(name)]));
+    const all = Object.values(byName);
+    for (const [name, container] of Object.entries(byName)) {
+      const { ports, healthCheck, probes = [] } = container.plan;
+      for (const port of ports)
+        await until(all, () => outside("bash", "-c", `: </dev/tcp/${network.addressOf(name)}/${port}`));
+      if (healthCheck) await until(all, () => container.exec(...healthCheck));
+      for (const url of probes) await until(all, () => curl(url));
+      t.regex(await container.exec("cat", "/proc/self/status"), /^Uid:\t1000\t.*^CapEff:\t0+$/ms);
+      await t.throwsAsync(container.exec("touch", "/home/node/file"), { message: /Read-only file system/ });
+      await container.exec("touch", "/tmp/file");
+    }
+    await use(byName);
+    for (const container of all.reverse()) {
+      const late = sleep(120_000, "still running", { ref: false });
+      t.is(await Promise.race([container.stop("SIGTERM"), late]), 0, container.plan.hostname);
+      t.notRegex(container.output, /CoterieOptionWarning|EROFS|EACCES/);
+    }
+    const checked = all.find(({ plan }) => plan.healthCheck);
+    if (checked) await t.throwsAsync(checked.exec(...checked.plan.healthCheck), { code: 1 });
+  }
+  return { network, start, serve, curl };
+}
+
+trial("the server's image has fewer than 45 packages, and no code of the demo", async (t) => {
+  const pattern = String.raw`.*/node_modules/\(@[^/]+/\)?[^/]+/package\.json`;
+  const files = await outputOf(imageOf("coterie-server"), "find", "/coterie", "-regex", pattern);
+  const names = files.split("\n").map((file) => /.*node_modules\/(.*)\/package\.json/.exec(file)[1]);
+  t.log(`${names.length} packages`);
+  t.true(names.includes("@coterie/server") && names.length < 45, names.join());
+  for (const name of ["coterie", "@coterie/demo"]) t.false(names.includes(name), name);
+  await t.throwsAsync(outputOf(imageOf("coterie-server"), "ls", "/source"), { message: /No such file/ });
+});
+
+trial("both images of a node have `coterie serve`", async (t) => {
+  for (const tag of ["coterie", "coterie-server"])
+    t.regex(await outputOf(imageOf(tag), "coterie", "serve", "--help"), /--http/, tag);
+});
+
+for (const file of composeFiles)
+  trial(`the services of ${file.path} become healthy, and stop on SIGTERM`, async (t) => {
+    const folder = newFolder();
+    const project = await readProject(file, folder);
+    const names = Object.keys(project.services);
+    const { network, start, serve, curl } = await deploy(t, names, (name) =>
+      planService(project, name, imageOf(project.services[name].image), folder),
+    );
+    const jobs = names.filter((name) =>
+      Object.values(project.services).some(
+        ({ depends_on }) => depends_on?.[name]?.condition === "service_completed_successfully",
+      ),
+    );
+    // Each `docker compose up` runs a job again.
+    for (const name of [...jobs, ...jobs]) t.is(await start(name).ended, 0, name);
+    await serve(
+      names.filter((name) => !jobs.includes(name)),
+      async ({ web, worker }) => {
+        if (!web) return;
+        await curl("--data", "ada", `http://${network.addressOf("web")}:8080/`);
+        await until([worker], () => worker.output.includes("Welcome, ada"));
+        t.regex(await web.exec("coterie", "status"), /node3/);
+      },
+    );
+  });
+
+for (const { path, text } of manifestFiles) {
+  const objects = parseAllDocuments(text).map((document) => document.toJS());
+  const set = objects.find(({ kind }) => kind === "StatefulSet");
+  if (!set) continue;
+  trial(`the StatefulSet of ${path} passes its probes, also after a restart`, async (t) => {
+    const folder = newFolder();
+    const image = imageOf(basename(set.spec.template.spec.containers[0].image).split(":")[0]);
+    const secrets = await createSecret(path, image, folder);
+    const pods = new Map(podsOf(set).map((pod) => [pod.name, pod]));
+    const names = [...pods.keys()];
+    const { serve } = await deploy(t, names, (name, address) =>
+      planPod(objects, pods.get(name), { image, secrets, address, folder }),
+    );
+    await serve(names);
+    await serve(names);
+  });
+}
