@@ -69,6 +69,21 @@ export interface Hello {
   readonly isVisit?: boolean;
   /** The node that the client has lost. */
   readonly lost?: string | undefined;
+  /** The pass of the last welcome, or null to ask for one. Only a client that may change its token sends this. */
+  readonly pass?: Pass | null;
+}
+
+/** Lets a client keep its id, and so its sessions, with another token that has the same scopes. */
+export interface Pass {
+  readonly id: string;
+  readonly signatures: readonly string[];
+}
+
+/** Describes a token that expires. It has durations, because the client's clock may be wrong. */
+export interface TokenLife {
+  readonly name: string;
+  readonly ttlMs: number;
+  readonly leftMs: number;
 }
 
 /** The result of the call `hello`, with which every connection begins. */
@@ -86,6 +101,8 @@ export interface Welcome {
   readonly isPaced?: boolean;
   /** The node's clients that can move, without visitors. */
   readonly clients?: number;
+  readonly pass?: Pass;
+  readonly token?: TokenLife;
 }
 
 const codec = values<unknown>();

@@ -1,6 +1,7 @@
 // A client's end of the protocol between clients and nodes.
 export { type Carrier, type CarrierListener, carrierPair } from "./carrier.ts";
 export { type CallOptions, Link, type LinkOptions } from "./client/link.ts";
+export type { LinkToken } from "./client/link-options.ts";
 export { type LogReply, RemoteLog, type RemoteLogOptions } from "./client/remote-log.ts";
 export {
   AccessDeniedError,
@@ -12,6 +13,6 @@ export {
   UnsupportedError,
 } from "./errors.ts";
 export { type Feature, features, MissingFeatures } from "./features.ts";
-export { frameBytesMax, protocolVersion, remoteLimits } from "./frames.ts";
+export { frameBytesMax, protocolVersion, remoteLimits, type TokenLife, type Welcome } from "./frames.ts";
 export { type MemoryShare, RequestMemory } from "./gateway/request-memory.ts";
 export { publicMarkOf } from "./public-mark.ts";

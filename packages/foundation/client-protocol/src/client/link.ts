@@ -12,7 +12,6 @@ import {
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
-import type { Carrier } from "../carrier.ts";
 import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
 import { type Feature, MissingFeatures } from "../features.ts";
 import {
@@ -27,32 +26,13 @@ import {
 } from "../frames.ts";
 import { shortBytes } from "../wire.ts";
 import { Line, type LineOwner } from "./line.ts";
+import type { LinkOptions } from "./link-options.ts";
 import { Move } from "./move.ts";
 import { type CallOptions, kindOf, type OpenCall, OpenCalls } from "./open-calls.ts";
 import { errorIn, refusal, unsupported } from "./refusals.ts";
 import { Search } from "./search.ts";
 
-export type { CallOptions };
-
-export interface LinkOptions {
-  /** Its wake-ups must not keep the process running. */
-  readonly clock: Clock;
-  readonly random: Random;
-  /** The second part of the client's id: at most 32 small letters and digits, which no other client uses. Default: random. */
-  readonly name?: string | undefined;
-  /** Connects to a gateway, and to the next one on each call. An `AccessDeniedError` or an `OptionError` stops the link. */
-  readonly dial: (signal: AbortSignal) => Promise<Carrier>;
-  /** Called when the link begins or ceases to need the process. */
-  readonly keepAlive?: (isNeeded: boolean) => void;
-  /** Gets the reports about a lost connection, until `Link.report` is replaced. */
-  readonly warn?: (text: string) => void;
-  /** The time within which the link leaves a silent gateway while a call or a poll waits. Default: 3,000. */
-  readonly silenceMs?: number;
-  /** Whether `dial` leads to one node on this machine. The link then makes one attempt at a time, and does not pace its data. */
-  readonly isLocal?: boolean;
-  /** The code of a timeout in the nodes' logs. Either end may notice a timeout first. Default: `LOG_TIMEOUT`. */
-  readonly timeoutCode?: string;
-}
+export type { CallOptions, LinkOptions };
 
 const defaultTimeoutMs = 10_000;
 const answerBytesMax = 2 ** 30;
@@ -120,7 +100,7 @@ export class Link implements Disposable {
       },
       onMessage: (message) => this.#onMessage(message),
       onChange,
-      onEnded: (error) => (isFinal(error) ? this.stop(error) : this.#drop(errorText(error))),
+      onEnded: (error) => (this.#isFinal(error) ? this.stop(error) : this.#drop(errorText(error))),
     };
     this.#search = new Search({
       clock,
@@ -130,7 +110,7 @@ export class Link implements Disposable {
       isHeld: () => this.#holds > 0,
       open: (signal) => this.#open(signal, { lost: this.node }),
       onFound: (line) => this.#use(line),
-      onFailed: (error) => (isFinal(error) ? this.stop(error) : this.#onFailedAttempt(error)),
+      onFailed: (error) => (this.#isFinal(error) ? this.stop(error) : this.#onFailedAttempt(error)),
     });
     this.#move = new Move({ clock, open: (signal) => this.#open(signal, { isVisit: true }), onChange });
   }
@@ -138,6 +118,25 @@ export class Link implements Disposable {
   /** Whether the node of the current or the last connection has a feature. False before the first connection. */
   static supports(link: Link, feature: Feature): boolean {
     return link.#missing?.names.includes(feature) === false;
+  }
+
+  /** Greets a node through a `dial` with another token. Throws unless the client could continue there. */
+  static async tryDial(link: Link, dial: LinkOptions["dial"], signal: AbortSignal): Promise<Welcome> {
+    const line = await link.#open(signal, { isVisit: true }, dial);
+    line.close();
+    return line.welcome;
+  }
+
+  /** Replaces the connection between two calls, unless the client would lose something. */
+  static reconnect(link: Link): void {
+    if (link.#isConnected && link.#mayLeave(link.#line!))
+      void link.#move.start(({ welcome }) => link.#isSameCluster(welcome));
+  }
+
+  /** Whether later attempts would be refused too. */
+  #isFinal(error: unknown): error is Error {
+    if (error instanceof AccessDeniedError) return !(this.#welcome && this.#options.token?.mayChange);
+    return error instanceof OptionError;
   }
 
   get #isConnected(): boolean {
@@ -174,6 +173,7 @@ export class Link implements Disposable {
     return {
       ...now,
       ...outage,
+      ...this.#options.token?.metrics(),
       calls_total: calls,
       calls_resent_total: resent,
       connections_total: connections,
@@ -346,12 +346,28 @@ export class Link implements Disposable {
     );
   }
 
-  async #open(signal: AbortSignal, reason: Pick<Hello, "lost" | "isVisit">): Promise<Line> {
-    const line = new Line(this.#lineOwner, await this.#options.dial(signal));
+  async #open(
+    signal: AbortSignal,
+    reason: Pick<Hello, "lost" | "isVisit">,
+    dial: LinkOptions["dial"] = this.#options.dial,
+  ): Promise<Line> {
+    const { token } = this.#options;
+    const line = new Line(this.#lineOwner, await dial(signal));
     if (signal.aborted) line.close();
     signal.throwIfAborted();
     signal.addEventListener("abort", () => line.close());
-    await line.greet({ ...this.#hello, ...reason });
+    await line.greet({
+      ...this.#hello,
+      ...reason,
+      ...(token?.mayChange && { pass: this.#welcome?.pass ?? null }),
+    });
+    try {
+      if (this.#welcome && this.#isSameCluster(line.welcome))
+        token?.demandSameClient(this.#welcome, line.welcome);
+    } catch (error) {
+      line.close();
+      throw error;
+    }
     return line;
   }
 
@@ -373,6 +389,7 @@ export class Link implements Disposable {
       );
     this.#welcome = welcome;
     this.#missing = new MissingFeatures(welcome.features);
+    this.#options.token?.onConnected(welcome);
     this.#counts.connections++;
     line.use();
     this.#sendCalls();
@@ -471,10 +488,6 @@ export class Link implements Disposable {
 }
 
 const mayCommit = ({ options, sendings }: OpenCall): boolean => options.isChange === true && sendings > 0;
-
-/** Whether other nodes would refuse the client too. */
-const isFinal = (error: unknown): error is Error =>
-  error instanceof AccessDeniedError || error instanceof OptionError;
 
 /** Returns a copy of an error, because several calls may fail with it. */
 function withMayCommit(error: Error, mayCommit: boolean): Error {

@@ -1,4 +1,4 @@
-import { BusyError, type Cancel, type Host, OptionError, StoppedError, withoutContext } from "@coterie/host";
+import { BusyError, type Cancel, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { encodePooled } from "@coterie/state-machine";
 import { DiskError } from "@coterie/storage";
 import type { Carrier } from "../carrier.ts";
@@ -21,6 +21,7 @@ import type { Access } from "./access.ts";
 import { Arrivals } from "./arrivals.ts";
 import { type Caller, type Method, RunningCall, smallBytes } from "./call.ts";
 import { decoded } from "./fields.ts";
+import { identify, type PassSigner } from "./pass.ts";
 import type { MemoryShare, RequestMemory } from "./request-memory.ts";
 import type { Spreader } from "./spreader.ts";
 import { defaultLimits, type GatewayLimits, Throttle } from "./throttle.ts";
@@ -30,8 +31,7 @@ export type { Call, Caller, Method, Methods } from "./call.ts";
 export type { GatewayLimits };
 
 /** What a connection needs from its gateway. */
-export interface Served {
-  readonly host: Host;
+export interface Served extends PassSigner {
   readonly limits: GatewayLimits;
   readonly turns: Turns;
   readonly counts: { calls: number; errors: number; throttled: number; dropped: number };
@@ -332,21 +332,22 @@ export class Connection implements Caller {
     this.#wire.tell({ kind, number, timeoutMs: neededMs });
   }
 
-  #greet({ version, name, isPaced, isLocal, isVisit, lost }: Hello): Welcome {
+  #greet({ version, name, isPaced, isLocal, isVisit, lost, pass }: Hello): Welcome {
     const { host, marks } = this.#gateway;
     if (typeof name !== "string" || !/^[a-z0-9]{1,32}$/.test(name)) throw new RangeError();
     if (version !== protocolVersion)
       throw new OptionError(
         `Node ${host.id} runs an earlier release than this client. Upgrade the nodes first.`,
       );
-    this.id = `${this.access.name}.${name}`;
+    const identity = identify(this.#gateway, this.access, { name, pass });
+    this.id = identity.id;
     this.#marksUrgency = isPaced === true;
     this.#wire.isPaced = isPaced === true && !isLocal;
     this.#isVisit = this.#wire.isPaced && isVisit === true;
     if (this.#wire.isPaced && !this.#isVisit) this.#spreader.add(this);
     if (lost !== undefined && lost !== host.id) this.#spreader.start();
     const abilities = { features: featureNames, knowsUrgency: true, isPaced: this.#wire.isPaced };
-    return { id: this.id, node: host.id, cluster: marks, clients: this.#spreader.size, ...abilities };
+    return { ...identity, node: host.id, cluster: marks, clients: this.#spreader.size, ...abilities };
   }
 
   #begin(call: RunningCall, bytes: Uint8Array): unknown {

@@ -29,7 +29,7 @@ export const warn = (text: string): void => withoutContext(() => emitWarning(tex
 /** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
 export function createLink(
   dial: LinkOptions["dial"],
-  options: Pick<LinkOptions, "name" | "isLocal"> = {},
+  options: Pick<LinkOptions, "name" | "isLocal" | "token"> = {},
 ): Link {
   const timer = withoutContext(() => setInterval(() => {}, 2 ** 30).unref());
   const link = new Link({

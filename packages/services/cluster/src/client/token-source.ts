@@ -1,0 +1,47 @@
+import { readFile } from "node:fs/promises";
+import { plainValue } from "@coterie/host";
+import { ClusterOptionError } from "../errors.ts";
+
+type TokenFunction = (call: { readonly signal: AbortSignal }) => string | Promise<string>;
+
+/** Where a client gets its token. */
+export interface TokenSource {
+  /** For messages. */
+  readonly name: string;
+  /** A token that never changes. */
+  readonly text?: string | undefined;
+  readonly read?: TokenFunction;
+  readonly isFile?: boolean;
+}
+
+/** Takes the option `token`, or else the variables. Throws `ClusterOptionError`. */
+export function tokenSourceOf(option: string | TokenFunction | undefined): TokenSource {
+  if (typeof option === "function") return { name: "the token's function", read: option };
+  const name = "token (COTERIE_TOKEN)";
+  const text = option ?? accessTokenVariable();
+  if (text !== undefined) return { name, text: checkedToken(text, name) };
+  const path = plainValue(process.env.COTERIE_TOKEN_FILE ?? "");
+  return path === "" ? { name } : { name: "COTERIE_TOKEN_FILE", isFile: true, read: () => tokenIn(path) };
+}
+
+/** Throws `ClusterOptionError`, which does not quote the value. */
+export function checkedToken(value: unknown, what: string): string {
+  if (typeof value === "string" && /^[!-~]+$/.test(value)) return value;
+  throw new ClusterOptionError(`${what} must be the text of a token, without spaces.`);
+}
+
+/** `coterie lock` may have put a fencing token into the variable. No access token is a number with fewer than 16 digits. */
+function accessTokenVariable(): string | undefined {
+  const text = plainValue(process.env.COTERIE_TOKEN ?? "");
+  return /^\d{0,15}$/.test(text) || text === process.env.COTERIE_FENCING_TOKEN ? undefined : text;
+}
+
+/** The errors leave out the path, which may be a token by mistake. */
+async function tokenIn(path: string): Promise<string> {
+  const text = await readFile(path, "utf8").catch(({ code }: NodeJS.ErrnoException) => {
+    throw new ClusterOptionError(
+      `COTERIE_TOKEN_FILE must be the path of a file that this process can read (${code}).`,
+    );
+  });
+  return checkedToken(text.trim(), "The content of COTERIE_TOKEN_FILE");
+}
