@@ -46,7 +46,7 @@ const routes =
  * The HTTP API of one node. Any node serves any request; the store finds the leader. Every response that is not a success is
  * JSON: `{ error: { code, message, ... } }`.
  */
-export function createServer(store: ReplicatedStore, options: ServerOptions): FastifyInstance {
+export function createServer(untraced: ReplicatedStore, options: ServerOptions): FastifyInstance {
   const server = createBareServer(options.logger);
   // The API has no login, so a page of another site must not reach it through the user's browser.
   server.addHook("onRequest", ({ raw }, _reply, done) => {
@@ -54,7 +54,7 @@ export function createServer(store: ReplicatedStore, options: ServerOptions): Fa
     done(refusal && new Problem(403, refusal.code, refusal.message));
   });
   traceRequests(server);
-  traceStore(store);
+  const store = traceStore(untraced);
   drainOnClose(server);
   const unknownRoute = refuseUnknownRoutes(server, routes);
   const { cluster, members, extension, metrics = createMetrics() } = options;

@@ -1,3 +1,4 @@
+import { decorated } from "@coterie/host/internal";
 import {
   type Attributes,
   context,
@@ -42,7 +43,7 @@ export function traceRequests(server: FastifyInstance): void {
 }
 
 /** Records a span for each read and write of a store. It shows how long the request waited for the cluster, and the leader. */
-export function traceStore(store: ReplicatedStore): void {
+export function traceStore(store: ReplicatedStore): ReplicatedStore {
   const traced = <Answer>(name: string, act: () => Promise<Answer>): Promise<Answer> =>
     tracer().startActiveSpan(name, async (span) => {
       try {
@@ -55,9 +56,10 @@ export function traceStore(store: ReplicatedStore): void {
         span.end();
       }
     });
-  const [execute, read] = [store.execute.bind(store), store.read.bind(store)];
-  store.execute = (command, wait) => traced("write", () => execute(command, wait));
-  store.read = (key, consistency, wait) => traced("read", () => read(key, consistency, wait));
+  return decorated<ReplicatedStore>(store, {
+    execute: (command, wait) => traced("write", () => store.execute(command, wait)),
+    read: (key, consistency, wait) => traced("read", () => store.read(key, consistency, wait)),
+  });
 }
 
 function attributesOf(store: ReplicatedStore): Attributes {

@@ -47,6 +47,7 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   version: true,
   log: true,
   logger: true,
+  middleware: true,
   documents: true,
   voters: true,
   steadyMs: true,

@@ -1,3 +1,4 @@
+import { checkMiddleware } from "@coterie/host/internal";
 import { checkNode, openLog, warnOfSetting, warnOfUnknown } from "@coterie/host";
 import { connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
@@ -5,7 +6,7 @@ import { type ClusterOptions, informing, optionNames } from "./cluster-options.t
 import { ClusterOptionError } from "./errors.ts";
 import { folderKey } from "./local/handles.ts";
 import { replaceOnReload } from "./local/reload.ts";
-import { reloadScope } from "./local/reload-scope.ts";
+import { type ReloadScope, reloadScope } from "./local/reload-scope.ts";
 import { openFolder } from "./local/share-folder.ts";
 import { settingsOf } from "./settings.ts";
 
@@ -14,6 +15,7 @@ const clientOptions: readonly string[] = [
   "token",
   "log",
   "logger",
+  "middleware",
   "version",
   "signal",
   "coordination",
@@ -62,10 +64,11 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
 async function openHandle(
   options: ClusterOptions,
   inform: (line: string) => void,
-  scope: string | undefined,
+  scope: ReloadScope | undefined,
 ): Promise<ClusterHandle> {
   warnOfUnknown("openCluster", options, optionNames);
   checkRole(options);
+  checkMiddleware(options.middleware);
   // A test that asks for a node in memory must not reach the cluster of its environment.
   const urls = options.inMemory && options.url === undefined ? [] : urlsOf(options);
   if (urls.length > 0) reportUnused(options, inform);
@@ -78,9 +81,13 @@ async function openHandle(
       : options.inMemory || options.exclusive
         ? undefined
         : folderKey(settingsOf(options).directory);
-  if (key !== undefined && scope !== undefined)
-    replaceOnReload(handle, { key: key + scope, log: inform, openAnother: (signal) => open({ signal }) });
-  return handle;
+  if (key === undefined || scope === undefined) return handle;
+  return replaceOnReload(handle, {
+    key: key + scope.file,
+    edition: scope.edition,
+    log: inform,
+    openAnother: (signal) => open({ signal }),
+  });
 }
 
 function checkRole({ thread = false, exclusive = false }: ClusterOptions): void {

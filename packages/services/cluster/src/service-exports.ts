@@ -168,3 +168,4 @@ export {
   type TaskWorkOptions,
   type WorkOptions,
 } from "@coterie/tasks";
+export type { HandlerCall, Middleware } from "@coterie/host/internal";

@@ -369,6 +369,7 @@ test.serial("a later handle replaces the definitions of objects, until it closes
 for (const [mode, secondFile, isReplaced] of [
   ["production", "a.mjs?again", false],
   ["", "b.mjs", false],
+  ["", "a.mjs", false],
   ["", "a.mjs?edited", true],
   ["development", "b.mjs", true],
 ])
@@ -380,8 +381,8 @@ for (const [mode, secondFile, isReplaced] of [
       process.env.NODE_ENV = mode;
       const scheduleIn = async (file, input) => {
         const url = new URL(file, pathToFileURL(directory));
-        writeFileSync(url, `export const ${input} = (open, options) => open(options);`);
-        const cluster = await (await import(url))[input](openCluster, { directory, log() {} });
+        writeFileSync(url, `export default (open, options) => open(options);`);
+        const cluster = await (await import(url)).default(openCluster, { directory, log() {} });
         t.teardown(() => cluster.close());
         const tasks = await cluster.tasks();
         await tasks.every("report", "0 8 1 1 *", input).stored;

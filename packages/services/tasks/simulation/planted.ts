@@ -32,7 +32,7 @@ export const planted: readonly PlantedBug[] = [
     "A task is acknowledged when it starts.",
     "assigned-worker.ts",
     {
-      find: "await asRunningWork(() => this.#handler(message));",
+      find: "await this.#handler(message);",
       replace: "void (async () => this.#handler(message))().catch(() => {});",
     },
     10,

@@ -157,7 +157,7 @@ export class AssignedWorker<Body> implements Consumer {
     if (this.#isInterrupted) return void message.requeue().catch(() => {});
     this.#started.add(message);
     try {
-      const result = await asRunningWork(() => this.#handler(message));
+      const result = await this.#handler(message);
       message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;

@@ -1,3 +1,5 @@
+import { startProcess } from "./task-spans.ts";
+import { beginWork, callHandler, type HandlerCall } from "@coterie/host/internal";
 import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
 import {
@@ -90,10 +92,13 @@ export class Attempts {
   readonly #schemas: Pick<AnyTaskDefinition, "input" | "output">;
   readonly #host: Host;
   readonly #replies: Replies;
+  /** Coterie's own workers have no spans and no middleware. */
+  readonly #isOwn: boolean;
   #warned = "";
   readonly #running: Set<AttemptSignal> = new Set();
 
-  constructor(host: Host, task: string | AnyTaskDefinition, replies: Replies) {
+  constructor(host: Host, task: string | AnyTaskDefinition, replies: Replies, isOwn: boolean) {
+    this.#isOwn = isOwn;
     this.#host = host;
     this.name = nameOf(task);
     this.#schemas = isDefinition(task) ? task : {};
@@ -114,16 +119,23 @@ export class Attempts {
   run<Input>(
     handler: (task: TaskContext<Input>) => unknown,
     message: Delivery<TaskMessage<Input>>,
-    span: Span | undefined,
   ): Promise<unknown> {
-    if (span === undefined) return this.#run(handler, message, span);
-    span.failOn(message.signal);
-    const output = this.#run((task) => span.run(() => handler(task)), message, span);
+    const span = this.#isOwn ? undefined : startProcess(message);
+    span?.failOn(message.signal);
+    const describe = () => this.#callOf(message, message.body?.input);
+    const output = Promise.resolve(
+      beginWork(this.#host, { describe }, () => this.#run(handler, message, span)),
+    );
+    if (span === undefined) return output;
     output.then(
       () => span.end(),
       (error: unknown) => span.fail(error),
     );
     return output;
+  }
+
+  #callOf({ id, attempt }: Delivery, input: unknown): HandlerCall | undefined {
+    return this.#isOwn ? undefined : { kind: "job", name: this.name, id, attempt, input };
   }
 
   async #run<Input>(
@@ -184,7 +196,12 @@ export class Attempts {
     let wasCancelled = false;
     this.#running.add(own);
     try {
-      output = await handler(task);
+      const parts = {
+        describe: () => this.#callOf(message, input),
+        span,
+        isPostponed: () => dueAt !== undefined,
+      };
+      output = await callHandler(this.#host, parts, () => handler(task));
       isOver = true;
       if (stored) await stored.close();
     } catch (error) {

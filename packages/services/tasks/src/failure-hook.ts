@@ -1,3 +1,5 @@
+import type { Host } from "@coterie/host";
+import { type HandlerCall, ownHandler, runHandler } from "@coterie/host/internal";
 import { type Consumer, type Delivery, type Queue, reasonOf } from "@coterie/queue";
 import { idempotencyKeyOf } from "./attempts.ts";
 import { TaskFailedError } from "./errors.ts";
@@ -12,6 +14,7 @@ export function failureQueueOf(name: string): string {
 
 /** The command that fails a task also puts a copy into `queue`. So the hook runs at least once, whichever process crashes. */
 export function consumeFailures<Input>(
+  host: Host,
   queue: Queue<TaskMessage<Input>>,
   onFailure: (task: FailedTaskContext<Input>) => unknown,
   concurrency: number,
@@ -29,9 +32,16 @@ export function consumeFailures<Input>(
         input: body.input,
         error: new TaskFailedError(name, id, reason, attempts, "failed", cause),
       });
+    const describe = (): HandlerCall => ({
+      kind: "job-failure",
+      name,
+      id,
+      attempt: message.attempt,
+      input: body.input,
+    });
     const span = startProcess(message);
     try {
-      await (span ? span.run(call) : call());
+      await runHandler(host, { describe, span }, call);
       span?.end();
     } catch (error) {
       span?.fail(error);
@@ -40,5 +50,5 @@ export function consumeFailures<Input>(
       reject({ reason: reasonOf(error), cause }).catch(() => {});
     }
   };
-  return queue.notify(handle, { concurrency });
+  return queue.notify(ownHandler(handle), { concurrency });
 }

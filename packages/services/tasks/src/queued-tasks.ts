@@ -1,3 +1,4 @@
+import { hookOf, ownHandler } from "@coterie/host/internal";
 import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
 import { type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
@@ -49,7 +50,6 @@ import {
   type TaskRecordsPage,
 } from "./task-history.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
-import { startProcess } from "./task-spans.ts";
 import { TaskWorker } from "./task-worker.ts";
 import type { RunOptions } from "./tasks.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
@@ -104,6 +104,16 @@ export class QueuedTasks implements TasksHandle {
     handler: ((task: TaskContext<never>) => unknown) | URL,
     options: TaskWorkOptions<never> = {},
   ): Promise<Consumer> {
+    const start = (): Promise<Consumer> => this.#startWorker(task, handler, options);
+    const first = await start();
+    return hookOf(this.#host).reloader?.consumer(`the worker of ${nameOf(task)}`, first, start) ?? first;
+  }
+
+  async #startWorker(
+    task: Named,
+    handler: ((task: TaskContext<never>) => unknown) | URL,
+    options: TaskWorkOptions<never>,
+  ): Promise<Consumer> {
     const name = nameOf(task);
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
@@ -122,14 +132,13 @@ export class QueuedTasks implements TasksHandle {
         ...(failures && { failureQueue: failures.name }),
       });
       if (this.#isClosing) throw stopped();
-      const attempts = new Attempts(this.#host, task, this.#replies);
+      const attempts = new Attempts(this.#host, task, this.#replies, traceOption(options) === false);
       const run = typeof handler === "function" ? handler : threads!.run;
-      const isTraced = traceOption(options) !== false;
-      const handle = (message: Delivery<TaskMessage<never>>): Promise<unknown> =>
-        attempts.run(run, message, isTraced ? startProcess(message) : undefined);
+      const handle = ownHandler((message: Delivery<TaskMessage<never>>) => attempts.run(run, message));
       const { weight: _, ...others } = own;
       const consumers = [this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others)];
-      if (failures) consumers.push(consumeFailures(failures, onFailure, own.concurrency ?? 1, attempts.warn));
+      if (failures)
+        consumers.push(consumeFailures(this.#host, failures, onFailure, own.concurrency ?? 1, attempts.warn));
       const worker: Consumer = new TaskWorker(this.#host, consumers, attempts, () => {
         threads?.[Symbol.dispose]();
         this.#consumers.delete(worker);
@@ -191,6 +200,11 @@ export class QueuedTasks implements TasksHandle {
   }
 
   every(task: Named, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
+    const start = (): Schedule => this.#startSchedule(task, pattern, input, options);
+    return hookOf(this.#host).reloader?.schedule(nameOf(task), options?.id, start) ?? start();
+  }
+
+  #startSchedule(task: Named, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
     if (options !== undefined) checkOptions("every", options, '{ timeZone: "Europe/Vienna" }');
     if (this.#isClosing) throw stopped();
     const name = nameOf(task);

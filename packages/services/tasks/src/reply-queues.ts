@@ -1,3 +1,5 @@
+import { withoutContext } from "@coterie/host";
+import { ownHandler } from "@coterie/host/internal";
 import { BusyError, type Clock, type Deadline, endsWithin, type Host, type Wait } from "@coterie/host";
 import { type Consumer, QueueFullError, type Queues } from "@coterie/queue";
 import { insist } from "@coterie/service-blocks/internal";
@@ -82,7 +84,10 @@ export class ReplyQueue implements ReplyRoute {
   async #consume(onReply: (reply: Reply) => void): Promise<Consumer> {
     try {
       const queue = await this.#queues.open<Reply>(this.address.queue, queueOptions);
-      return queue.notify(({ body }) => onReply(body), { prefetch: 100 });
+      return queue.notify(
+        ownHandler(({ body }) => withoutContext(() => onReply(body))),
+        { prefetch: 100 },
+      );
     } catch (error) {
       // The next call tries again.
       this.#consumer = undefined;

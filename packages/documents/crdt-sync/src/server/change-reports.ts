@@ -1,3 +1,4 @@
+import { runHandler } from "@coterie/node-kit/internal";
 import { errorText, type Host, withoutContext } from "@coterie/node-kit";
 import type { Content } from "../content.ts";
 import { DocumentDeletedError } from "../errors.ts";
@@ -113,8 +114,11 @@ export class ChangeReports {
         withoutContext(() => controller.abort(new Error(reason)));
         reject(controller.signal.reason);
       });
-      const called = withoutContext(async () =>
-        this.#settings.onChange({ ...change, signal: controller.signal }),
+      const describe = () => ({ kind: "document", name: change.document }) as const;
+      const called = Promise.resolve(
+        runHandler(this.#host, { describe, share: 0 }, async () =>
+          this.#settings.onChange({ ...change, signal: controller.signal }),
+        ),
       );
       called.then(() => resolve(), reject).finally(cancel);
     });

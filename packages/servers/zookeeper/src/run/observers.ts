@@ -1,4 +1,5 @@
 import { type OpenLog as OpenMember, openGroup } from "@coterie/service-blocks/internal";
+import { decorated } from "@coterie/host/internal";
 import type { Command, Result } from "../core/commands.ts";
 import type { OpenLog } from "../options.ts";
 
@@ -6,11 +7,10 @@ import type { OpenLog } from "../options.ts";
 export function withObservers(open: OpenMember<Command, Result, null, null>, isObserver: boolean): OpenLog {
   return async (host, options) => {
     const { log, followers } = await openGroup(host, open, { ...options, votes: !isObserver });
-    const close = log[Symbol.asyncDispose].bind(log);
-    return Object.assign(log, {
+    return decorated(log, {
       async [Symbol.asyncDispose]() {
         followers?.[Symbol.dispose]();
-        await close();
+        await log[Symbol.asyncDispose]();
       },
     });
   };

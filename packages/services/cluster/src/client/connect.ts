@@ -1,4 +1,5 @@
 import type { Link } from "@coterie/client-protocol/internal";
+import { type Middleware, useMiddleware } from "@coterie/host/internal";
 import { type Logger, plainValue, splitList, TimeoutError, type Wait } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
@@ -25,6 +26,8 @@ export interface ClientOptions {
    * messages go to standard error.
    */
   readonly logger?: Logger | undefined;
+  /** Runs around each handler of this handle, such as a job, a step or an object's method. The first is the outermost. Default: none. */
+  readonly middleware?: readonly Middleware[] | undefined;
 }
 
 /** The gateways of the option or of the variable; none if neither is set. Throws `ClusterOptionError`. */
@@ -82,13 +85,15 @@ export async function connectTo(
 /** Resolves once the link has connected. If it throws, the link is closed. */
 export async function openClient(
   link: Link,
-  options: Pick<ClientOptions, "logger"> & ServicesOptions & Wait,
+  options: Pick<ClientOptions, "logger" | "middleware"> & ServicesOptions & Wait,
   local?: LocalNode,
 ): Promise<ClusterClient> {
   try {
     const view = new NodeView(link, local);
     await view.start({ signal: options.signal, timeoutMs: options.timeoutMs ?? defaultWaitMs });
-    return new ClusterClient(clientHost(link, local, options.logger), link, options, view, local);
+    const host = clientHost(link, local, options.logger);
+    useMiddleware(host, options.middleware);
+    return new ClusterClient(host, link, options, view, local);
   } catch (error) {
     link[Symbol.dispose]();
     throw error;

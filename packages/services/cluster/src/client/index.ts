@@ -1,5 +1,6 @@
 // All that `@coterie/client` exports. Its build fails if this file reaches the code of a node.
 
+import { checkMiddleware } from "@coterie/host/internal";
 import type { Coordination } from "@coterie/coordination";
 import { checkNode, type Host, openLog, type Wait, warnOfUnknown } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
@@ -64,6 +65,7 @@ const optionNames: Readonly<Record<keyof ConnectOptions, true>> = {
   url: true,
   token: true,
   logger: true,
+  middleware: true,
   coordination: true,
   store: true,
   queues: true,
@@ -98,6 +100,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
 
 function connectWith(options: ConnectOptions): Promise<Client> {
   warnOfUnknown("connect", options, optionNames);
+  checkMiddleware(options.middleware);
   const urls = urlsOf(options);
   if (urls.length === 0)
     throw new ClusterOptionError(

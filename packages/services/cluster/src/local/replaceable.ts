@@ -1,8 +1,7 @@
 // Handlers that a later handle can suspend. To their program, they seem to wait for work meanwhile, because it may exit when they end.
-import type { Coordination, Work } from "@coterie/coordination";
 import { errorText, type Host, isError, StoppedError, type Wait } from "@coterie/host";
-import type { Consumer, Queue } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import type { Consumer } from "@coterie/queue";
 import type { Handlers } from "./handles.ts";
 
 /** Wraps a consumer that has started. `start` begins another one like it. */
@@ -100,41 +99,41 @@ class Turns implements Disposable {
   }
 }
 
-/** Like `for await` over the queue. A suspended loop finishes its message, and takes no more. */
-export async function* replaceableLoop<Body>(
-  queue: Queue<Body>,
-  iterate: Queue<Body>[typeof Symbol.asyncIterator],
+/** The messages for a `for await` over a queue. A suspended loop finishes its message, and takes no more. */
+export function replaceableLoop<Message>(
+  name: string,
+  take: (wait: Wait) => Promise<Message>,
   handlers: Handlers,
   host: Host,
-): ReturnType<typeof iterate> {
-  const get: Queue<Body>["get"] = async () => {
+): Disposable & { get(): Promise<Message> } {
+  const turns = new Turns(name, take, handlers, host);
+  const get = async (): Promise<Message> => {
     for (;;) {
       await turns.next();
       const { signal } = turns;
       try {
-        return await queue.get({ signal });
+        return await take({ signal });
       } catch (error) {
         if (!signal.aborted || error !== signal.reason) throw error;
       }
     }
   };
-  using turns = new Turns(`the consumer of ${queue.name}`, get, handlers, host);
-  // The queue's own loop settles the messages, and takes each with `get`.
-  yield* { [Symbol.asyncIterator]: () => iterate.call({ get }) };
+  return { get, [Symbol.dispose]: () => turns[Symbol.dispose]() };
 }
 
 const replaced: unique symbol = Symbol("replaced");
 
 /** Like `lead`. A suspended call aborts its work, as if it had lost the leadership. */
-export async function replaceableLead<Result>(
-  lead: Coordination["lead"],
-  [name, work, options]: readonly [string, Work<Result>, (Pick<Wait, "signal"> | undefined)?],
+export async function replaceableLead<Holding extends { readonly signal: AbortSignal }>(
+  name: string,
+  work: (holding: Holding) => unknown,
+  lead: (work: (holding: Holding) => unknown) => Promise<unknown>,
+  signal: AbortSignal | undefined,
   handlers: Handlers,
   host: Host,
-): Promise<Result> {
-  if (typeof work !== "function" || options?.signal?.aborted) return lead(name, work, options);
+): Promise<unknown> {
   using turns = new Turns(`the work of lead(${JSON.stringify(name)})`, work, handlers, host);
-  const inTurn: Work<Result | typeof replaced> = async (holding) => {
+  const inTurn: typeof work = async (holding) => {
     const turn = turns.signal;
     if (turn.aborted) return replaced;
     try {
@@ -151,8 +150,8 @@ export async function replaceableLead<Result>(
     }
   };
   for (;;) {
-    const result = await lead(name, inTurn, options);
+    const result = await lead(inTurn);
     if (result !== replaced) return result;
-    await turns.next(options?.signal);
+    await turns.next(signal);
   }
 }

@@ -1,3 +1,4 @@
+import { checkMiddleware } from "@coterie/host/internal";
 import { warnOfUnknown } from "@coterie/host";
 import type { World } from "@coterie/simulation";
 import { ClusterOptionError } from "../errors.ts";
@@ -15,6 +16,7 @@ const optionNames: Readonly<Record<keyof SimulationOptions, true>> = {
   coordination: true,
   queues: true,
   documents: true,
+  middleware: true,
 };
 
 const defaultRunsMax = 100;
@@ -34,6 +36,7 @@ export async function simulateCluster(
     );
   warnOfUnknown("simulateCluster", given, optionNames);
   checkOptions(given);
+  checkMiddleware(given.middleware);
   const { seed: only, nodes, runs, timeoutMs = 1_800_000 } = given;
   const parts = { World: await loadWorld(), test, options: { ...given, timeoutMs } };
   const summary = { runs: 0, crashes: 0, partitions: 0, repeats: 0 };

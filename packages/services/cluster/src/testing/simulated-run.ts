@@ -1,3 +1,4 @@
+import { useMiddleware } from "@coterie/host/internal";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createMembership } from "@coterie/gossip";
 import { type Cancel, type Host, type Random, seededRandom, withHost } from "@coterie/host";
@@ -218,9 +219,10 @@ export class SimulatedRun {
       ...(documents && { documents }),
       ...(host.stateDisk && { stateFolder: "state" }),
     };
-    const cluster = await startCluster(host, membership, { ...services, founders: nodeIds, log: () => {} });
-    watchWork(cluster, (work, run) => this.#watch(process, work, run));
-    watchWrites(cluster, (describe, written) => this.#watchWrite(describe, written));
+    useMiddleware(host, this.#parts.options.middleware);
+    watchWork(host, (work, run) => this.#watch(process, work, run));
+    const node = await startCluster(host, membership, { ...services, founders: nodeIds, log: () => {} });
+    const cluster = watchWrites(node, (describe, written) => this.#watchWrite(describe, written));
     const app = await contexts.run({ process }, () => this.#startApp!(cluster));
     this.nemesis.onStarted(id);
     return { process, cluster, app };

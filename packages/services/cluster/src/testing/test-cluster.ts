@@ -1,6 +1,8 @@
+import { checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
 import { createMembership } from "@coterie/gossip";
 import { StoppedError, systemClock, type Wait, warnOfUnknown } from "@coterie/host";
-import type { Store } from "@coterie/store";
+import { lengthenLeases } from "@coterie/store/internal";
+import type { ClientOptions } from "../client/connect.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { ServicesOptions } from "../node/services.ts";
@@ -9,10 +11,12 @@ import { Advancer } from "./advancer.ts";
 import { loneHost } from "./lone-host.ts";
 import { demandRealTimers } from "./real.ts";
 import { TestClock } from "./test-clock.ts";
-import { adapt, watchWork } from "./watch-work.ts";
+import { watchWork } from "./watch-work.ts";
+import { watchCalls, withServices } from "./with-services.ts";
 
 /** The options of the services that a test may set. The state is always in memory. */
-export type TestServicesOptions = Pick<ServicesOptions, "coordination" | "queues" | "documents">;
+export type TestServicesOptions = Pick<ServicesOptions, "coordination" | "queues" | "documents"> &
+  Pick<ClientOptions, "middleware">;
 
 /** Options of `testCluster`. */
 export interface TestClusterOptions extends TestServicesOptions {
@@ -45,6 +49,7 @@ const optionNames: Readonly<Record<keyof TestClusterOptions, true>> = {
   coordination: true,
   queues: true,
   documents: true,
+  middleware: true,
 };
 
 // The node never fails, so all leases get the longest time that their service allows. They then need few renewals.
@@ -60,6 +65,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
   const start = typeof now === "object" ? Number(now ?? Number.NaN) : now;
   if (!Number.isSafeInteger(start) || start < 0)
     throw new ClusterOptionError(`now must be a Date or milliseconds since 1970, not ${String(now)}.`);
+  checkMiddleware(options.middleware);
   demandDuration("workWaitMs must be", workWaitMs ?? 0);
   for (const [name, value] of Object.entries({ onTime, onWarning }))
     if (value !== undefined && typeof value !== "function")
@@ -78,30 +84,35 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
     queues: { ...queues, leaseMs },
     ...(documents && { documents }),
   };
-  const cluster = await startCluster(host, membership, own, async () => membership[Symbol.asyncDispose]());
+  useMiddleware(host, options.middleware);
+  watchWork(host, (work, run) => advancer.watch(work, run));
+  const node = await startCluster(host, membership, own, async () => membership[Symbol.asyncDispose]());
   onTime?.(start);
-  watchWork(cluster, (work, run) => advancer.watch(work, run));
-  adapt(cluster, "store", lengthenLeases);
-  adapt(cluster, "tasks", (tasks) => {
-    for (const name of ["run", "runFlow", "result"] as const) {
-      const call = tasks[name].bind(tasks) as (...args: unknown[]) => Promise<unknown>;
-      const explained: typeof call = (...args) => advancer.explainWait(`tasks.${name}`, call(...args));
-      Object.assign(tasks, { [name]: explained });
-    }
-  });
   // The default time limit of `withLock` would follow the long lease.
-  if (coordination?.timeoutMs === undefined) {
-    const lockTimeoutMs = Math.max(10_000, 2 * (coordination?.leaseMs ?? 10_000));
-    adapt(cluster, "coordination", (service) => {
-      const withLock = service.withLock.bind(service);
-      service.withLock = (name, work, given) =>
-        withLock(name, work, { ...given, timeoutMs: given?.timeoutMs ?? lockTimeoutMs });
-    });
-  }
+  const lockTimeoutMs = Math.max(10_000, 2 * (coordination?.leaseMs ?? 10_000));
+  const cluster = withServices(node, {
+    store(store) {
+      lengthenLeases(store, storeLeaseMs);
+      return store;
+    },
+    tasks: (tasks) =>
+      watchCalls(tasks, ["run", "runFlow", "result"], (method, _, result) =>
+        advancer.explainWait(`tasks.${method}`, result),
+      ),
+    coordination(service) {
+      if (coordination?.timeoutMs !== undefined) return service;
+      const withLock: typeof service.withLock = (name, work, given) =>
+        service.withLock(name, work, { ...given, timeoutMs: given?.timeoutMs ?? lockTimeoutMs });
+      return decorated(service, { withLock });
+    },
+  });
 
-  const [objects, close] = [cluster.objects.bind(cluster), cluster.close.bind(cluster)];
   let isClosed = false;
-  const members: Pick<TestCluster, "advance" | "objects" | "close"> = {
+  const members: Pick<TestCluster, "now" | "advance" | "objects" | "close" | typeof Symbol.asyncDispose> = {
+    get now() {
+      return host.clock.wall();
+    },
+    [Symbol.asyncDispose]: () => members.close(),
     async advance(ms) {
       demandDuration("advance takes", ms);
       if (isClosed) throw new StoppedError("The test cluster was closed.");
@@ -109,32 +120,23 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       host.failed.throwIfAborted();
     },
     async objects(definitions, given) {
-      const opened = await objects(definitions, given);
+      // The objects need the long leases too.
+      await cluster.store({ signal: given?.signal, timeoutMs: given?.timeoutMs });
+      const opened = await node.objects(definitions, given);
       advancer.follow(opened);
       return opened;
     },
     async close(wait?: Wait) {
       // The time limits of closing must pass, too.
-      await advancer.advanceUntil(close(wait));
+      await advancer.advanceUntil(node.close(wait));
       isClosed = true;
       clock.clear();
     },
   };
-  return Object.defineProperty(Object.assign(cluster, members), "now", {
-    get: host.clock.wall,
-  }) as TestCluster;
+  return decorated(cluster, members);
 }
 
 function demandDuration(what: string, ms: number): void {
   if (!(Number.isFinite(ms) && ms >= 0))
     throw new ClusterOptionError(`${what} a number of milliseconds from 0, not ${String(ms)}.`);
-}
-
-function lengthenLeases(store: Store): void {
-  const lease = store.lease.bind(store);
-  store.lease = async (given) => {
-    // The store checks the options.
-    await (await lease(given))[Symbol.asyncDispose]();
-    return lease({ ...given, ttlMs: storeLeaseMs });
-  };
 }

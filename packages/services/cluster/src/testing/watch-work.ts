@@ -1,5 +1,6 @@
-import { stepWatchers } from "@coterie/objects/testing";
-import type { Delivery, Queues } from "@coterie/queue";
+import { type CallWatcher, watchCalls, withServices } from "./with-services.ts";
+import type { Host } from "@coterie/host";
+import { attachToHook, type WatchedCall } from "@coterie/host/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import { brief } from "./story.ts";
 
@@ -16,97 +17,56 @@ export interface Work {
 /** Calls `run`, and settles like it. */
 export type Watcher = (work: Work, run: () => unknown) => Promise<unknown>;
 
-/** The queues that carry the results of jobs. */
-const ownQueues = /^(coterie\.|replies\.|workflow-results-)/;
-
-/** Changes a service once, before the cluster's own code or the application gets it. */
-export function adapt<Name extends "queues" | "tasks" | "store" | "coordination">(
-  cluster: ClusterHandle,
-  name: Name,
-  change: (service: Awaited<ReturnType<ClusterHandle[Name]>>) => void,
-): void {
-  const open = cluster[name].bind(cluster) as (wait: unknown) => Promise<never>;
-  let isChanged = false;
-  const adapted = async (wait: unknown): Promise<unknown> => {
-    const service = await open(wait);
-    if (!isChanged) change(service);
-    isChanged = true;
-    return service;
-  };
-  Object.assign(cluster, { [name]: adapted });
+/** Lets `watcher` make all calls of handlers of jobs and messages, of steps, and of work under locks. */
+export function watchWork(host: Host, watcher: Watcher): void {
+  attachToHook(host, {
+    watch(call, run) {
+      const work = workOf(call);
+      return work ? watcher(work, run) : run();
+    },
+  });
 }
 
-/** Lets `watcher` make all calls of handlers of jobs and messages, of steps, and of work under locks. */
-export function watchWork(cluster: ClusterHandle, watcher: Watcher): void {
-  const taskNames = new Set<string>();
-  adapt(cluster, "tasks", (tasks) => {
-    const work = tasks.work.bind(tasks) as (task: string | { name: string }, ...rest: unknown[]) => unknown;
-    const noting: typeof work = (task, ...rest) => {
-      taskNames.add(typeof task === "string" ? task : task?.name);
-      return work(task, ...rest);
-    };
-    Object.assign(tasks, { work: noting });
-  });
-  adapt(cluster, "queues", (queues) => watchQueues(queues, taskNames, watcher));
-  adapt(cluster, "coordination", (coordination) => {
-    const withLock = coordination.withLock.bind(coordination);
-    coordination.withLock = (name, work, options) => {
-      if (typeof work !== "function") return withLock(name, work, options);
-      const about: Work = { kind: "lock", handler: "lock", title: `the work under lock "${name}"` };
-      return withLock(name, (...args) => watcher(about, () => work(...args)) as never, options);
-    };
-  });
-  stepWatchers.set(cluster.host, ({ type, id, name }, run) => {
-    // The names of steps in a loop differ by a number.
-    const handler = `${type} ${name.replace(/\d+/g, "")}`;
-    return watcher({ kind: "step", handler, title: `step "${name}" of ${type} "${id}"` }, run);
-  });
+function workOf(call: WatchedCall): Work | undefined {
+  const { kind, name } = call;
+  switch (kind) {
+    case "job":
+    case "message":
+      return { kind, handler: name, title: `${kind} ${call.id} of "${name}"`, input: call.input };
+    case "job-failure": {
+      const title = `onFailure for job ${call.id} of "${name}"`;
+      return { kind: "job", handler: `${name}.failures`, title, input: call.input };
+    }
+    case "step":
+    case "run-failure": {
+      // The names of steps in a loop differ by a number.
+      const handler = `${name} ${call.step.replace(/\d+/g, "")}`;
+      return { kind: "step", handler, title: `step "${call.step}" of ${name} "${call.id}"` };
+    }
+    case "lock":
+      return { kind, handler: "lock", title: `the work under lock "${name}"` };
+    default:
+      return undefined;
+  }
 }
 
 /** Gets the description and the promise of a write. The caller of the write gets the returned promise. */
 export type WriteWatcher = (describe: () => string, written: Promise<unknown>) => Promise<unknown>;
 
-/** Lets `watcher` see the writes to the store, and the jobs that are added. */
-export function watchWrites(cluster: ClusterHandle, watcher: WriteWatcher): void {
-  const watch = (name: "store" | "tasks", methods: readonly string[]): void =>
-    adapt(cluster, name, (service) => {
-      for (const method of methods) {
-        const write = (Reflect.get(service, method) as (...args: unknown[]) => Promise<unknown>).bind(
-          service,
-        );
-        const watched: typeof write = (...args) =>
-          watcher(() => `${name}.${method}(${brief(subjectOf(args[0]))})`, write(...args));
-        Object.assign(service, { [method]: watched });
-      }
-    });
-  watch("store", ["put", "delete", "txn"]);
-  watch("tasks", ["add", "addAll", "addFlow"]);
+/** Returns a handle through which `watcher` sees the writes to the store, and the jobs that are added. */
+export function watchWrites(cluster: ClusterHandle, watcher: WriteWatcher): ClusterHandle {
+  const watch =
+    (service: string): CallWatcher =>
+    (method, [subject], written) =>
+      watcher(() => `${service}.${method}(${brief(subjectOf(subject))})`, written);
+  return withServices(cluster, {
+    store: (store) => watchCalls(store, ["put", "delete", "txn"], watch("store")),
+    tasks: (tasks) => watchCalls(tasks, ["add", "addAll", "addFlow"], watch("tasks")),
+  });
 }
 
 /** The steps of a transaction, or the name of a definition. */
 function subjectOf(given: unknown): unknown {
   const { do: steps, name } = Object(given) as { do?: unknown; name?: unknown };
   return steps ?? name ?? given;
-}
-
-/** The workers of tasks are consumers of queues too. */
-function watchQueues(queues: Queues, taskNames: ReadonlySet<string>, watcher: Watcher): void {
-  const open = queues.open.bind(queues);
-  queues.open = async <Body>(...args: Parameters<Queues["open"]>) => {
-    const queue = await open<Body>(...args);
-    const notify = queue.notify.bind(queue);
-    queue.notify = (handler, options) =>
-      typeof handler !== "function" || ownQueues.test(queue.name)
-        ? notify(handler, options)
-        : notify((message) => watcher(workOf(message, taskNames), () => handler(message)), options);
-    return queue;
-  };
-}
-
-function workOf({ id, queue, body, death }: Delivery<unknown>, taskNames: ReadonlySet<string>): Work {
-  const input = (body as { readonly input?: unknown } | null | undefined)?.input;
-  if (taskNames.has(queue)) return { kind: "job", handler: queue, title: `job ${id} of "${queue}"`, input };
-  if (death && taskNames.has(death.queue) && queue === `${death.queue}.failures`)
-    return { kind: "job", handler: queue, title: `onFailure for job ${death.id} of "${death.queue}"`, input };
-  return { kind: "message", handler: queue, title: `message ${id} of "${queue}"`, input: body };
 }

@@ -41,6 +41,7 @@ export function threadOptions({
   tasks: ___,
   thread: ____,
   logger: _____,
+  middleware: ______,
   ...options
 }: ClusterOptions): ClusterOptions {
   const check = (value: unknown, path: readonly string[]): void => {

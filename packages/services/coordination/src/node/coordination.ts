@@ -1,3 +1,4 @@
+import { callHandler, hookOf } from "@coterie/host/internal";
 import {
   BusyError,
   type Clock,
@@ -261,7 +262,9 @@ export class CoordinationNode implements Coordination {
     using stop = signal && anySignal(lost.signal, signal);
     const isLost = (): boolean => lost.signal.reason instanceof LockLostError || !this.#sessions.isAlive;
     try {
-      const result = await work({ name, token, signal: (stop ?? lost).signal });
+      const run = (): unknown => work({ name, token, signal: (stop ?? lost).signal });
+      const { watch } = hookOf(this.#host);
+      const result = (await (watch ? watch({ kind: "lock", name }, run) : run())) as Result;
       if (!isLost()) return result;
     } catch (cause) {
       if (!isLost() || cause === lost.signal.reason) throw cause;
@@ -274,9 +277,19 @@ export class CoordinationNode implements Coordination {
     warnOfUnknownOptions("lead", options);
     const { signal } = options;
     checkLock(name, work, {});
-    const watched: Work<Result> = async (holding) => {
+    const lead = (own: Work<unknown>): Promise<unknown> => this.#lead(name, own, signal);
+    const { reloader } = hookOf(this.#host);
+    return (
+      reloader && !signal?.aborted ? reloader.lead(name, work, lead, signal) : lead(work)
+    ) as Promise<Result>;
+  }
+
+  async #lead(name: string, work: Work<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
+    const watched: Work<unknown> = async (holding) => {
       try {
-        return await work(holding);
+        return await callHandler(this.#host, { describe: () => ({ kind: "lead", name }) }, () =>
+          work(holding),
+        );
       } catch (error) {
         // `lead` itself drops the error after a lost leadership. A caller that passes a signal often drops all errors.
         const mayBeDropped = signal !== undefined || holding.signal.aborted || !this.#sessions.isAlive;

@@ -1,5 +1,4 @@
 import {
-  asRunningWork,
   type Cancel,
   describeError,
   endsWithin,
@@ -273,7 +272,7 @@ export class Activation {
     const turn = new Turn(this.#turnParts, stored.draft, request);
     let ending: Ending;
     try {
-      const value = asRunningWork(() => turn.run(job.lostAttempts), shareOf(request, this.keys.name, false));
+      const value = turn.run(shareOf(request, this.keys.name, false), job.lostAttempts);
       if (typeof (value as PromiseLike<unknown> | null)?.then === "function")
         return this.#await(job, turn, Promise.resolve(value));
       ending = { value };

@@ -1,7 +1,14 @@
+import { type HandlerCall, runHandler } from "@coterie/host/internal";
 import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
 import { type Span, validTraceContext } from "@coterie/service-blocks/internal";
 import { audienceLine } from "../core/audience.ts";
-import { hasConnectionHooks, type OuterKeys, outerKeysKey } from "../core/connections.ts";
+import {
+  connectMethod,
+  disconnectMethod,
+  hasConnectionHooks,
+  type OuterKeys,
+  outerKeysKey,
+} from "../core/connections.ts";
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
 import { decode, encode } from "../core/json.ts";
 import { numberOf } from "../core/keys.ts";
@@ -75,8 +82,24 @@ export class Turn {
   }
 
   /** Runs the application's code, and returns or throws what that code does. A run is told if its alarm was lost too often. */
-  run(lostAttempts?: number): unknown {
-    return this.span ? this.span.run(() => this.#run(lostAttempts)) : this.#run(lostAttempts);
+  run(share: number, lostAttempts?: number): unknown {
+    const parts = { describe: () => this.#describe(), span: this.span, share };
+    return runHandler(this.#parts.host, parts, () => this.#run(lostAttempts));
+  }
+
+  #describe(): HandlerCall | undefined {
+    // The methods of a run only replay its function. Its steps pass the hook when they really run.
+    if (this.#type.workflow) return undefined;
+    const { type: name, name: id } = this.#draft.keys;
+    if (this.#request === undefined) return { kind: "alarm", name, id };
+    const { method, values } = this.#request;
+    const [caller, ...input] = values.map(decode);
+    if (method !== connectMethod && method !== disconnectMethod)
+      return { kind: "method", name, id, method, caller, input };
+    const hook = method === connectMethod ? "onConnect" : "onDisconnect";
+    const [, runsHook = true] = input;
+    if (!runsHook || !this.#type.definition[hook]) return undefined;
+    return { kind: "method", name, id, method: hook, caller, input: [] };
   }
 
   #run(lostAttempts: number | undefined): unknown {

@@ -1,4 +1,5 @@
-import { asRunningWork, describeError, messagesOf, type StoppedError, withoutContext } from "@coterie/host";
+import { type HandlerCall, runHandler } from "@coterie/host/internal";
+import { describeError, messagesOf, type StoppedError, withoutContext } from "@coterie/host";
 import type { ObjectKeys } from "../core/keys.ts";
 import type { ObjectContext } from "../definition.ts";
 import type { Parts } from "./parts.ts";
@@ -23,13 +24,16 @@ export class Works {
   }
 
   async start(work: Work): Promise<void> {
-    const { objects, counters, warn } = this.#parts;
+    const { host, types, objects, counters, warn } = this.#parts;
     const { type, name } = this.#keys;
     const controller = new AbortController();
     this.#running.add(controller);
     counters.works++;
+    // A run's background work is Coterie's own, except for its steps.
+    const describe = (): HandlerCall | undefined =>
+      types.get(type)?.workflow ? undefined : { kind: "background", name: type, id: name };
     try {
-      await asRunningWork(() => work(controller.signal, objects));
+      await runHandler(host, { describe }, () => work(controller.signal, objects));
     } catch (error) {
       if (!controller.signal.aborted) {
         counters.work_failures++;

@@ -18,7 +18,7 @@ import {
   stepKeyOf,
 } from "./state.ts";
 import { Postponement, runAttempt } from "./step-context.ts";
-import { runWatched } from "./step-watchers.ts";
+import { runStep } from "./step-watchers.ts";
 
 type StepCommand = Command & { readonly kind: "step" };
 
@@ -178,11 +178,11 @@ export class Attempts {
         const args = [address, attempt, command.options.timeoutMs];
         if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();
       }
-      const { name, at: firstAt } = command;
+      const { name, at: firstAt, runInput } = command;
       const watched = { type, id, name, attempt };
-      return inStepSpan(trace, watched, signal, async () => {
+      return inStepSpan(trace, watched, signal, async (span) => {
         const value = await runAttempt({ key, attempt, signal, objects, address, firstAt }, (context) =>
-          runWatched(objects.host, watched, () => command.work(context)),
+          runStep(objects.host, watched, { kind: "step", runInput, span }, () => command.work(context)),
         );
         return resultOf(name, value);
       });

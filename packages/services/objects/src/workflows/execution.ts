@@ -38,7 +38,12 @@ type Request = {
   /** Whether the step has the option `cleanup`, or counts as cleanup because it directly follows a failure or a cancellation. */
   readonly cleanup?: "marked" | "assumed" | undefined;
 } & (
-  | { readonly kind: "step"; readonly work: (step: WorkflowStep) => unknown; options: Chosen<StepOptions> }
+  | {
+      readonly kind: "step";
+      readonly work: (step: WorkflowStep) => unknown;
+      readonly runInput: () => unknown;
+      options: Chosen<StepOptions>;
+    }
   | { readonly kind: "sleep" | "event" }
   | { readonly kind: "child"; readonly type: string; readonly input: unknown; readonly labels: StartOptions }
   | {
@@ -187,7 +192,8 @@ export class Execution {
         const chosen = chooseOptions("step", options, stepTable);
         const isAssumed = options.cleanup === undefined && this.#isAfterFailure;
         const cleanup = chosen.cleanup ? "marked" : isAssumed ? "assumed" : undefined;
-        return this.#start({ kind: "step", name, work, options: chosen, cleanup });
+        const runInput = (): unknown => copy(this.#options.input);
+        return this.#start({ kind: "step", name, work, runInput, options: chosen, cleanup });
       },
       sleep: (name, waitMs, options = {}) => {
         if (typeof waitMs !== "number" || !(waitMs <= durationMsMax))

@@ -5,7 +5,7 @@ import { jobsOf } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { inStepSpan } from "./run-spans.ts";
 import type { RunObject } from "./state.ts";
-import { runWatched } from "./step-watchers.ts";
+import { runStep } from "./step-watchers.ts";
 import type { Workflow } from "./workflow.ts";
 
 /** Lost attempts count too, so that a hook cannot crash processes for ever. */
@@ -55,8 +55,8 @@ export async function continueFailureHook(
   const { trace } = run;
   const watched = { type, id, name: "onFailure", attempt };
   jobs.start(object, `${key} ${attempt}`, (signal, objects) =>
-    inStepSpan(trace, watched, signal, () =>
-      runWatched(objects.host, watched, () =>
+    inStepSpan(trace, watched, signal, (span) =>
+      runStep(objects.host, watched, { kind: "run-failure", runInput: () => input, span }, () =>
         onFailure({ id, input: input as never, error, key, idempotencyKey: key, attempt, signal, objects }),
       ),
     ),

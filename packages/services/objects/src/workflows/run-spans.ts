@@ -61,12 +61,12 @@ function recordAfterCommit(
   });
 }
 
-/** Runs one attempt of a step within its span. `trace` is the run's context. */
+/** Starts and ends the span of one attempt of a step. `trace` is the run's context. */
 export function inStepSpan<Result>(
   trace: unknown,
   { type, id, name, attempt }: WatchedStep,
   signal: AbortSignal,
-  work: () => Result,
+  work: (span?: Span) => Result,
 ): Result | Promise<Awaited<Result>> {
   const span = activeTracer()?.startFrom(trace, `step ${name}`, {
     attributes: {
@@ -81,11 +81,11 @@ export function inStepSpan<Result>(
 async function runWithin<Result>(
   span: Span,
   signal: AbortSignal,
-  work: () => Result,
+  work: (span: Span) => Result,
 ): Promise<Awaited<Result>> {
   span.failOn(signal);
   try {
-    return await span.run(work);
+    return await work(span);
   } catch (error) {
     if (error instanceof Postponement) span.end({ "coterie.outcome": "postponed" });
     else span.fail(error);

@@ -1,3 +1,5 @@
+import { Postponement } from "./step-context.ts";
+import { type CallParts, type HandlerCall, runHandler } from "@coterie/host/internal";
 import type { Host } from "@coterie/host";
 
 export interface WatchedStep {
@@ -10,10 +12,25 @@ export interface WatchedStep {
 /** Calls `work`, and returns its result. */
 export type StepWatcher = (step: WatchedStep, work: () => unknown) => unknown;
 
-/** The test kit of `@coterie/cluster` waits for steps, and crashes nodes around them. */
+/** @deprecated Use the option `middleware` of the cluster. */
 export const stepWatchers: WeakMap<Host, StepWatcher> = new WeakMap();
 
-export function runWatched(host: Host, step: WatchedStep, work: () => unknown): unknown {
+interface StepParts extends Pick<CallParts, "span"> {
+  readonly kind: "step" | "run-failure";
+  readonly runInput: () => unknown;
+}
+
+const isPostponed = (error: unknown): boolean => error instanceof Postponement;
+
+/** Passes one attempt to the hook of handlers. */
+export function runStep(
+  host: Host,
+  step: WatchedStep,
+  { kind, runInput, span }: StepParts,
+  work: () => unknown,
+): unknown {
+  const { type, id, name, attempt } = step;
+  const describe = (): HandlerCall => ({ kind, name: type, id, step: name, attempt, input: runInput() });
   const watch = stepWatchers.get(host);
-  return watch ? watch(step, work) : work();
+  return runHandler(host, { describe, span, isPostponed }, watch ? () => watch(step, work) : work);
 }

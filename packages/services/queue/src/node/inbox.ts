@@ -158,6 +158,10 @@ export class Inbox {
     return this.#sessions.isAlive;
   }
 
+  get host(): Host {
+    return this.#host;
+  }
+
   get clock(): Clock {
     return this.#host.clock;
   }

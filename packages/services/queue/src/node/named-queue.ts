@@ -1,3 +1,4 @@
+import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import { endsWithin, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { values } from "@coterie/state-machine";
@@ -164,13 +165,19 @@ export class NamedQueue<Body> implements Queue<Body> {
 
   notify(handler: Handler<Body>, options: NotifyOptions<Delivery<Body>> = {}): Consumer {
     this.#parts.demandConsumer?.(this.name);
-    return new Worker(this.#parts.inbox, this.name, handler, options);
+    const { inbox } = this.#parts;
+    const start = (): Consumer => new Worker(inbox, this.name, handler, options);
+    const first = start();
+    if (isOwnHandler(handler)) return first;
+    return hookOf(inbox.host).reloader?.consumer(`the consumer of ${this.name}`, first, start) ?? first;
   }
 
   /** Yields one message at a time. The next step of the loop acknowledges the message; leaving the loop rejects it. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Delivery<Body>, never, void> {
+    const { reloader } = hookOf(this.#parts.inbox.host);
+    using loop = reloader?.loop(`the consumer of ${this.name}`, (wait) => this.get(wait));
     for (;;) {
-      const message = (await this.get()) as HeldMessage<Body>;
+      const message = (await (loop ?? this).get()) as HeldMessage<Body>;
       try {
         yield message;
         // A step that took too long fails its message, not the loop.

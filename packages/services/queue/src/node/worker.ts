@@ -1,3 +1,4 @@
+import { type HandlerCall, isOwnHandler, runHandler } from "@coterie/host/internal";
 import {
   asRunningWork,
   type Cancel,
@@ -72,7 +73,9 @@ export class Worker<Body> implements Consumer {
       throw new OptionError(`The handler must be a function, not ${String(handler)}.`);
     const { concurrency, prefetch } = chooseOptions("notify", numbers, notifyTable);
     this.#inbox = inbox;
-    this.#handler = handler;
+    this.#handler = isOwnHandler(handler)
+      ? handler
+      : (message) => runHandler(inbox.host, { describe: () => callOf(message) }, () => handler(message));
     this.#concurrency = concurrency;
     this.#onError = onError;
     this.#retryAfterMs = retryAfterMs;
@@ -171,7 +174,7 @@ export class Worker<Body> implements Consumer {
     if (message.isCancelled) return void message.requeue().catch(() => {});
     if (this.#inbox.rejectIfLostTooOften(message)) return;
     try {
-      const result = await asRunningWork(() => this.#handler(message));
+      const result = await this.#handler(message);
       if (!message.isSettled) message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
@@ -233,4 +236,18 @@ export class Worker<Body> implements Consumer {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function callOf(message: Delivery<unknown>): HandlerCall {
+  const { queue: name, id, attempt } = message;
+  return {
+    kind: "message",
+    name,
+    id,
+    attempt,
+    // Reading a body that cannot be decoded throws, and the handler may not need it.
+    get input() {
+      return message.body;
+    },
+  };
 }

@@ -184,8 +184,9 @@ export class StoreNode implements Store {
   }
 
   async lease(options: LeaseOptions): Promise<Lease> {
-    const { ttlMs, ...wait } = given("lease", options);
-    demandTtl(ttlMs);
+    const { ttlMs: askedMs, ...wait } = given("lease", options);
+    demandTtl(askedMs);
+    const ttlMs = longLeases.get(this) ?? askedMs;
     const { clock } = this.#host;
     const askedAt = clock.now();
     const granted = await this.#propose({ type: "grant", ttlMs }, wait);
@@ -241,4 +242,11 @@ function after(key: string, keys: Keys): Keys {
   const { to } = rangeOf(keys);
   const from = fromLatin1(oneKey(key).to!);
   return to === null ? { from } : { from, to: fromLatin1(to) };
+}
+
+const longLeases: WeakMap<Store, number> = new WeakMap();
+
+/** Gives all later leases this time. A test cluster then needs few renewals while its clock moves by days. */
+export function lengthenLeases(store: Store, ttlMs: number): void {
+  longLeases.set(store, ttlMs);
 }

@@ -1,0 +1,6 @@
+// For the packages of Coterie only. Any release may change these exports.
+export { decorated } from "./decorated.ts";
+export type { HandlerCall, Middleware } from "./handlers/handler-call.ts";
+export * from "./handlers/hook.ts";
+export { checkMiddleware } from "./handlers/middleware.ts";
+export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";
