@@ -1935,6 +1935,13 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+    devDependencies:
+      '@coterie/objects':
+        specifier: workspace:^
+        version: link:../../services/objects
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
 
   packages/servers/zookeeper:
     dependencies:

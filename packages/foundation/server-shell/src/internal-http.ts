@@ -1,6 +1,7 @@
 // What the HTTP APIs of the console, of `coterie node` and of a gateway have in common.
 export type * from "./http-api/backend.ts";
 export { type Changes, parseChanges, unmetCondition } from "./http-api/changes.ts";
+export { clusterMembers, clusterStatus } from "./http-api/cluster-views.ts";
 export { type ConditionHeaders, entityTag, Preconditions } from "./http-api/conditions.ts";
 export { checkUtf8, decodeBody, decodeParameters, decodeQuery } from "./http-api/decoding.ts";
 export { HeldLocks, type LockAnswer, type Locks } from "./http-api/held-locks.ts";

@@ -1,3 +1,3 @@
-import { run } from "./index.ts";
+import { run } from "./run.ts";
 
 await run(process.argv.slice(2));

@@ -1,8 +1,9 @@
-import { Argument, Command } from "commander";
+import { Argument, Command, Help } from "commander";
 import { backupCommands } from "./command-line/backups.ts";
 import { clusterCommands } from "./command-line/cluster.ts";
 import { checkEncoding, guardRepeatedFlags } from "./command-line/exact-arguments.ts";
 import { gatewayCommands } from "./command-line/gateway.ts";
+import { healthCommands } from "./command-line/health.ts";
 import { keyCommands } from "./command-line/keys.ts";
 import { serveCommand } from "./command-line/serve.ts";
 import { note, say, setCommandName } from "./command-line/terminal.ts";
@@ -37,11 +38,15 @@ export function createProgram({ name, version, others, addCommands }: ProgramOpt
   const program = new Command(name)
     .description("Run and operate a replicated cluster for jobs, workflows, queues, locks and keys.")
     .version(version)
+    .configureHelp({
+      subcommandTerm: (command) => new Help().subcommandTerm(command).replace(" [options]", ""),
+    })
     .showHelpAfterError("Add --help to list the options.")
     .addHelpText("after", help(name))
     .hook("preSubcommand", (_, command) => tidyVariables(command, process.env));
   serveCommand(program.commandsGroup("Servers:"));
   clusterCommands(program.commandsGroup("Health and members:"));
+  healthCommands(program);
   gatewayCommands(program.commandsGroup("Work and access:"));
   backupCommands(program.commandsGroup("Backup and recovery:"), others);
   keyCommands(program.commandsGroup("Keys and locks:"));
@@ -67,8 +72,8 @@ function endWithReader(error: NodeJS.ErrnoException): void {
 
 /** Runs the command line, and sets the process's exit code. */
 export async function runProgram(program: Command, args: readonly string[]): Promise<void> {
-  process.stdout.on("error", endWithReader);
-  process.stderr.on("error", endWithReader);
+  for (const output of [process.stdout, process.stderr])
+    output.off("error", endWithReader).on("error", endWithReader);
   try {
     checkEncoding(args);
     await program.parseAsync(args, { from: "user" });

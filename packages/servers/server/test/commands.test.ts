@@ -1,3 +1,5 @@
 import "./continuous-backup.cases.ts";
 import "./exact-arguments.cases.ts";
 import "./gateway.cases.ts";
+import "./installation.cases.ts";
+import "./operating.cases.ts";

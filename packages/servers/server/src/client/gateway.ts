@@ -19,8 +19,10 @@ interface GatewayRequest {
   readonly body?: string | Uint8Array<ArrayBuffer> | undefined;
   /** Whether the request must not be sent again after it may have had an effect. */
   readonly isOnce?: boolean;
-  /** Whether the node may take a minute, instead of five seconds. */
+  /** Whether the node may take minutes, instead of five seconds. */
   readonly isSlow?: boolean;
+  /** How long to try again after the first failure. Default: 10,000. */
+  readonly retryMs?: number;
 }
 
 /** The addresses of the gateways' routes. Throws `SettingsError`. */
@@ -77,7 +79,8 @@ export async function askGateway<Answer>({ url }: GatewayOptions, request: Gatew
   const requester = new Requester(nodes, {
     ...explainWaiting(nodes),
     token: gatewayToken(),
-    timeoutMs: isSlow ? 120_000 : 10_000,
+    timeoutMs: request.retryMs ?? 10_000,
+    attemptMs: isSlow ? 290_000 : 10_000,
     waitMs: Number(query.waitMs ?? 0),
   });
   const search = new URLSearchParams();

@@ -18,6 +18,8 @@ export interface ClientOptions {
   readonly token?: string | undefined;
   /** How long a node may hold back its answer. If set, each attempt gets its full time, and `timeoutMs` counts from the first failure. */
   readonly waitMs?: number;
+  /** With `waitMs`: the time for one attempt, half of which the node may wait for its cluster. Default: 10,000. */
+  readonly attemptMs?: number;
   /** Called with the last failure when every node has failed once; at most once per call. */
   readonly onWaiting?: (why: string) => void;
 }
@@ -64,12 +66,12 @@ export class Requester {
       (this.#options.repeatWrites === true && init.headers === undefined),
     kind: "value" | "stream" = "value",
   ): Promise<Response> {
-    const { timeoutMs = 10_000, retryMs = 50, waitMs, onWaiting } = this.#options;
+    const { timeoutMs = 10_000, retryMs = 50, attemptMs = 10_000, waitMs, onWaiting } = this.#options;
     let deadline = performance.now() + timeoutMs;
     let effect = "";
     for (let tries = 1; ; tries++) {
       const node = this.#nodes[this.#current % this.#nodes.length]!;
-      const leftMs = waitMs === undefined ? deadline - performance.now() : timeoutMs;
+      const leftMs = waitMs === undefined ? deadline - performance.now() : attemptMs;
       const attempt = await this.#attempt(node, route, init, leftMs, kind);
       if ("response" in attempt) return attempt.response;
       if (tries === 1 && waitMs !== undefined) deadline = performance.now() + timeoutMs;

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { duration, whole } from "./arguments.ts";
 import { gatewayCommand } from "./options.ts";
 import { commandName } from "./terminal.ts";
+import { queueCommands, runCommands } from "./work.ts";
 
 const withWait = (command: Command): Command =>
   command
@@ -36,6 +37,9 @@ export function gatewayCommands(program: Command): void {
   gatewayCommand(ofJobs, "cancel <name>", "cancel a job, even if it is running, and print its state")
     .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
     .action(async (name, id, options) => (await jobs()).cancelJob(name, id, options));
+
+  queueCommands(ofJobs);
+  runCommands(program);
 
   const ofTokens = program
     .command("tokens")

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { pairs, revision, revisionOrNone } from "./arguments.ts";
 import { clientOf, clusterCommand, jsonOption } from "./options.ts";
 import { interrupted, note, say, sayResult } from "./terminal.ts";
@@ -30,10 +30,19 @@ export function keyCommands(program: Command): void {
       else program.error(`${program.name()}: there is no key ${key}`, { exitCode: 1 });
     });
 
-  clusterCommand(program, "delete <key>", "remove a key")
+  clusterCommand(program, "delete <key>", "remove a key, or all keys with a prefix")
+    .addOption(
+      new Option("--prefix", "remove all keys that begin with <key>; needs --url").conflicts("ifMatch"),
+    )
     .option(...jsonOption)
     .option("--if-match <revision>", "only if the key has this revision; *: only if it exists", revision)
-    .action(async (key, { nodes, token, ifMatch, json }) => {
+    .action(async (key, { nodes, token, ifMatch, json, prefix }) => {
+      if (prefix)
+        return (await import("../commands/many-keys.ts")).removeAll(
+          clientOf(nodes, { token, timeoutMs: 120_000 }),
+          key,
+          json,
+        );
       if (await clientOf(nodes, { token }).remove(key, ifMatch))
         sayResult(json, { key, removed: true }, "removed");
       else program.error(`${program.name()}: there is no key ${key}`, { exitCode: 1 });

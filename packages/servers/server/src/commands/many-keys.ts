@@ -32,3 +32,9 @@ export async function txn(client: StoreClient, changes: Changes, json = false): 
   for (const [key, revision] of Object.entries(revisions))
     say(`${key}: ${revision === 0 ? "removed" : `revision ${revision}`}`);
 }
+
+export async function removeAll(client: StoreClient, prefix: string, json = false): Promise<void> {
+  const route = `/keys?prefix=${encodeURIComponent(prefix)}`;
+  const { count } = await client.ask<{ count: number }>(route, { method: "DELETE" }, false, "count");
+  say(json ? JSON.stringify({ prefix, removed: count }) : `removed ${count}`);
+}

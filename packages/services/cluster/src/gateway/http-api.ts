@@ -13,18 +13,15 @@ import {
 import { errorText, isBytes, withoutContext } from "@coterie/host";
 import {
   type ApiAnswer,
-  type ApiKeys,
   type ApiRequest,
   answerSafely,
   bodyBytesMax,
   demandBody,
   json,
-  keyRoutes,
   noContent,
   Problem,
   type Routes,
   runRoute,
-  storeKeys,
 } from "@coterie/server-shell/internal/http";
 import { validTraceContext } from "@coterie/service-blocks/internal";
 import type { Cluster } from "../cluster.ts";
@@ -39,6 +36,12 @@ import {
 } from "../http/exchange.ts";
 import { type TokenOptions, type Tokens, tokensThrough } from "../tokens.ts";
 import { description, parametersOf } from "./http-description.ts";
+import { Downloads } from "../http/downloads.ts";
+import type { Inspector } from "../inspector.ts";
+import { clusterRoutes } from "./http-cluster.ts";
+import { keyAndLockRoutes } from "./http-keys.ts";
+import { queueRoutes } from "./http-queues.ts";
+import { runRoutes } from "./http-runs.ts";
 import { HttpJobs } from "./http-jobs.ts";
 import { jsonBody, malformed } from "./http-values.ts";
 import { HttpWorkflows } from "./http-workflows.ts";
@@ -61,27 +64,27 @@ export class HttpApi {
   readonly #cluster: Cluster;
   readonly #gateway: Gateway;
   readonly #tokens: TokenKeeper;
+  readonly #inspector: () => Inspector;
+  readonly #downloads: Downloads;
   readonly #jobs: HttpJobs;
   readonly #workflows: HttpWorkflows;
   readonly #callers: WeakMap<Access, { readonly routes: Routes; readonly budget: HttpBudget }> =
     new WeakMap();
 
-  constructor(cluster: Cluster, gateway: Gateway, tokens: TokenKeeper) {
+  constructor(cluster: Cluster, gateway: Gateway, tokens: TokenKeeper, inspector: () => Inspector) {
+    this.#inspector = inspector;
     this.#cluster = cluster;
     this.#gateway = gateway;
     this.#tokens = tokens;
     this.#jobs = new HttpJobs(cluster);
     this.#workflows = new HttpWorkflows(cluster, gateway.closed);
     setMaxListeners(0, gateway.closed);
+    this.#downloads = new Downloads(cluster.host, gateway.closed);
   }
 
   routesFor(access: Access): Routes {
     const [jobs, workflows] = [this.#jobs, this.#workflows];
     const tokens = tokensThrough(tokenCall(this.#tokens, access));
-    const keys = within(
-      access,
-      storeKeys((wait) => this.#cluster.store(wait)),
-    );
     return {
       "/jobs/{name}": {
         POST: (request) => jobs.add(access, request),
@@ -92,7 +95,7 @@ export class HttpApi {
         DELETE: (request) => jobs.cancel(access, request),
       },
       "/jobs/{name}/{number}/stream": { GET: (request) => jobs.stream(access, request) },
-      "/kv/": keyRoutes({ clock: this.#cluster.host.clock, keys })["/kv/"]!,
+      ...keyAndLockRoutes(this.#cluster, this.#inspector, access),
       "/workflows/{type}/{run}": {
         POST: (request) => workflows.start(access, request),
         GET: (request) => workflows.get(access, request),
@@ -105,6 +108,9 @@ export class HttpApi {
         POST: (request) => createToken(tokens, request),
       },
       "/tokens/{name}": { DELETE: ({ name, wait }) => tokens.revoke(name, wait).then(() => noContent) },
+      ...clusterRoutes(this.#cluster, access),
+      ...queueRoutes(this.#cluster, access),
+      ...runRoutes(this.#cluster, this.#inspector, access),
     };
   }
 
@@ -175,7 +181,9 @@ export class HttpApi {
         sent,
         forwardedFields,
       );
-      const answering = this.#answer({ ...head, bodyBytes: body.length, body: async () => body, signal });
+      const answering = this.#downloads.serve(head, () =>
+        this.#answer({ ...head, bodyBytes: body.length, body: async () => body, signal }),
+      );
       return answerSafely(head.method, answering.catch(unauthorized));
     };
     return { request: { isPoll: true, run } };
@@ -186,25 +194,6 @@ export class HttpApi {
 function readBytesOf(path: string, query: URLSearchParams): number {
   if (/^\/jobs\/[^/]+$/.test(path)) return 4 * bodyBytesMax;
   return /^\/jobs\/[^/]+\/\d+$/.test(path) && !Number(query.get("waitMs")) ? bodyBytesMax : 0;
-}
-
-function within(access: Access, keys: ApiKeys): ApiKeys {
-  return {
-    get(key, consistency, wait) {
-      access.demand("store", "read", key);
-      return keys.get(key, consistency, wait);
-    },
-    list(prefix, wait) {
-      access.demand("store", "read", prefix);
-      return keys.list(prefix, wait);
-    },
-    write(write, wait) {
-      for (const [key] of write.conditions) access.demand("store", "read", key);
-      for (const key of [...write.puts.map(([put]) => put), ...write.removals])
-        access.demand("store", "write", key);
-      return keys.write(write, wait);
-    },
-  };
 }
 
 async function createToken(tokens: Tokens, request: ApiRequest): Promise<ApiAnswer> {

@@ -45,13 +45,25 @@ export const parameters: Readonly<
   delayMs: bounded(0, 3_650 * dayMs, 0, "How long the job waits before it may start."),
   keepMs: bounded(1_000, 30 * dayMs, dayMs, "How long the job is kept after its end."),
   priority: bounded(-(2 ** 31), 2 ** 31 - 1, 0, "Jobs with a higher priority start first."),
-  limit: bounded(1, 1_000, 100, "The maximum number of jobs in the answer."),
+  limit: bounded(1, 1_000, 100, "The maximum number of jobs, runs or queues in the answer."),
 };
 
 export const jobStates = ["waiting", "delayed", "running", "done", "failed", "cancelled"] as const;
 
+export const runStatuses = ["running", "blocked", "completed", "failed", "cancelled"] as const;
+
 const all = {
   ...parameters,
+  status: named("query", "Lists only runs with this status.", { enum: runStatuses }),
+  prefix: named("query", "The beginning of the keys."),
+  holding: named("query", "From the answer that has granted the lock."),
+  allVoters: named("query", "Also waits until the other voters are up.", flag),
+  replaces: named("query", "The node to remove."),
+  group: named("query", "One replicated group. Default: all."),
+  to: named("query", "The voter that should lead, or the queue that gets the jobs."),
+  bytes: named("query", "The limit. Without it, the cluster manages the limit.", integer),
+  number: named("query", "One job. Default: all failed jobs.", integer),
+  only: named("query", "The jobs to delete. It must be given.", { enum: ["waiting", "failed"] }),
   id: named("query", "An idempotency key: a repeated request with the same id has no further effect."),
   key: named(
     "query",
@@ -198,6 +210,12 @@ const streaming = (operationId: string, summary: string): Operation =>
     },
   });
 
+const answer = (fields: object): object => ({ 200: json("The result.", object([], fields)) });
+const list = { type: "array", items: { type: "object" } };
+const done = { 204: { description: "Done." } };
+const [count, members] = [answer({ count: integer }), answer({ members: list })];
+const outcome = answer({ isDone: flag, hasWorker: flag });
+
 const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {
   "/jobs/{name}": {
     post: operation(
@@ -296,6 +314,86 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     delete: operation("revokeToken", "Revokes a token.", [], {
       204: { description: "The token was revoked." },
     }),
+  },
+  "/keys": {
+    get: operation("listKeys", "Lists keys in order.", ["prefix"], answer({ keys: list })),
+    delete: operation("deleteKeys", "Deletes the keys with a prefix.", ["prefix"], count),
+  },
+  "/txn": {
+    post: operation(
+      "transact",
+      "Changes several keys atomically.",
+      [],
+      answer({ revisions: {} }),
+      json("The changes.", object([], { if: {}, put: {}, delete: texts })),
+    ),
+  },
+  "/locks/{key}": {
+    put: operation(
+      "lock",
+      "Acquires a lock, or renews it on the same node.",
+      ["holding"],
+      answer({ holding: text, token: integer, silenceMs: integer }),
+    ),
+    delete: operation("unlock", "Releases a lock.", ["holding"], done),
+  },
+  "/status": {
+    get: operation("getStatus", "Shows the node's groups.", [], answer({ id: text, groups: {} })),
+  },
+  "/health": {
+    get: operation(
+      "getHealth",
+      "Shows cluster.status().",
+      [],
+      answer({ members: list, quotas: list, problems: list }),
+    ),
+  },
+  "/ready": {
+    get: operation("awaitReady", "Waits until the node is ready.", ["allVoters"], answer({ id: text })),
+  },
+  "/members": { get: operation("listMembers", "Lists the members.", [], members) },
+  "/members/{node}": {
+    put: operation("replaceMember", "Removes another node, if this one is running.", ["replaces"], members),
+    delete: operation("removeMember", "Removes a node for good.", [], members),
+  },
+  "/leaders": { post: operation("transferLeaders", "Moves the leaders.", ["group", "to"], done) },
+  "/verification": {
+    post: operation("verifyData", "Checks the node's files.", [], answer({ id: text, findings: texts })),
+  },
+  "/quota/{service}": { put: operation("setQuota", "Sets the limit of store or queues.", ["bytes"], done) },
+  "/backup": { get: operation("takeBackup", "Takes a backup.", [], { 200: bytes("The backup.") }) },
+  "/queues": {
+    get: operation(
+      "listQueues",
+      "Lists the queues.",
+      ["after", "limit"],
+      answer({ queues: list, next: text }),
+    ),
+  },
+  "/queues/{name}/options": {
+    post: operation("configureQueue", "Sets options.", [], done, json("Numbers by name; null for no limit.")),
+  },
+  "/queues/{name}/pause": { post: operation("pauseQueue", "Starts no more jobs.", [], done) },
+  "/queues/{name}/resume": { post: operation("resumeQueue", "Starts jobs again.", [], done) },
+  "/queues/{name}/retry": { post: operation("retryJobs", "Retries failed jobs.", ["number"], count) },
+  "/queues/{name}/purge": { post: operation("purgeJobs", "Deletes jobs.", ["only"], count) },
+  "/queues/{name}/move": { post: operation("moveJobs", "Moves the waiting jobs.", ["to"], count) },
+  "/schedules": {
+    get: operation("listSchedules", "Lists the stored schedules.", [], answer({ schedules: list })),
+  },
+  "/schedules/{name}/{schedule}": { delete: operation("removeSchedule", "Removes a schedule.", [], done) },
+  "/workflows/{type}": {
+    get: operation(
+      "listWorkflows",
+      "Lists runs, newest first.",
+      ["status", "after", "limit"],
+      answer({ runs: list, next: text }),
+    ),
+  },
+  "/workflows/{type}/{run}/cancel": { post: operation("cancelWorkflow", "Cancels a run.", once, outcome) },
+  "/workflows/{type}/{run}/end": { post: operation("endWorkflow", "Ends a run at once.", once, outcome) },
+  "/workflows/{type}/{run}/resume": {
+    post: operation("resumeWorkflow", "Continues a parked run.", once, outcome),
   },
 };
 

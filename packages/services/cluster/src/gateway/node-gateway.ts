@@ -142,7 +142,9 @@ export class NodeGateway implements Disposable {
   /** The routes for plain HTTP, which are loaded for the first request. */
   http(): Promise<HttpApi> {
     const { cluster, tokens } = this.#parts;
-    this.#http ??= import("./http-api.ts").then(({ HttpApi }) => new HttpApi(cluster, this.gateway, tokens));
+    this.#http ??= import("./http-api.ts").then(
+      ({ HttpApi }) => new HttpApi(cluster, this.gateway, tokens, this.#parts.inspector),
+    );
     return this.#http;
   }
 

@@ -37,7 +37,10 @@ export interface Operated<Value> {
 }
 
 /** Problems name queues, keys and workflows, so a token gets only those that it may read. */
-function readableBy({ access }: Caller, { problems: all = [], ...status }: ClusterStatus): ClusterStatus {
+export function readableBy(
+  { access }: Pick<Caller, "access">,
+  { problems: all = [], ...status }: ClusterStatus,
+): ClusterStatus {
   const problems = all.filter(({ kind, name }) => {
     const service = subjects[kind] === "queue" ? "queues" : "objects";
     return subjects[kind] === "worker" || access.allows(service, "read", name === otherName ? "" : name);
@@ -143,6 +146,12 @@ export function operatorMethods(
   };
 }
 
+/** A backup contains all data. Throws `AccessDeniedError`. */
+export function demandBackup(access: Caller["access"]): void {
+  access.demand("cluster", "write", "");
+  for (const service of ["store", "queues", "coordination", "objects"]) access.demand(service, "read", "");
+}
+
 /** The client asks for one chunk after another. A backup ends with its connection. */
 function backupMethods(cluster: Cluster): Methods {
   const open = new WeakMap<Caller, Map<number, AsyncIterator<Uint8Array>>>();
@@ -167,10 +176,7 @@ function backupMethods(cluster: Cluster): Methods {
     backup: {
       isPoll: true,
       async run(sent, { caller }): Promise<Uint8Array | null> {
-        // A backup contains all data.
-        caller.access.demand("cluster", "write", "");
-        for (const service of ["store", "queues", "coordination", "objects"])
-          caller.access.demand(service, "read", "");
+        demandBackup(caller.access);
         const fields = { number: whole, isFirst: flag, timeoutMs: whole };
         const { number, isFirst, timeoutMs } = fieldsOf<{
           number: number;

@@ -1,0 +1,93 @@
+import { askGateway, type GatewayOptions } from "../client/gateway.ts";
+import { sayResult } from "../command-line/terminal.ts";
+import { table } from "./table.ts";
+
+interface QueueRow {
+  readonly name: string;
+  readonly counts: Readonly<Record<"ready" | "waiting" | "held" | "consumers" | "bytes", number>> & {
+    readonly isPaused: boolean;
+  };
+}
+
+const results = {
+  retry: "retried",
+  purge: "deleted",
+  move: "moved",
+  pause: "paused",
+  resume: "resumed",
+} as const;
+
+export async function countJobs(options: GatewayOptions): Promise<void> {
+  const all: QueueRow[] = [];
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page: { queues: QueueRow[]; next?: string } = await askGateway(options, {
+      method: "GET",
+      path: ["queues"],
+      query: { after, limit: 1_000 },
+    });
+    all.push(...page.queues);
+    after = page.next;
+  }
+  const rows = all.map(({ name, counts: { ready, waiting, held, consumers, bytes, isPaused } }) => [
+    name,
+    ready + waiting,
+    held,
+    consumers,
+    bytes,
+    isPaused ? "yes" : "",
+  ]);
+  sayResult(options.json, all, table(["queue", "waiting", "running", "workers", "bytes", "paused"], rows));
+}
+
+export async function changeQueue(
+  name: string,
+  action: keyof typeof results,
+  options: GatewayOptions,
+  query: Readonly<Record<string, string | number | undefined>> = {},
+): Promise<void> {
+  const isBulk = action !== "pause" && action !== "resume";
+  const request = { method: "POST", path: ["queues", name, action], query, isOnce: isBulk, isSlow: isBulk };
+  const answer = await askGateway<{ count: number } | undefined>(options, request);
+  const result = results[action];
+  sayResult(
+    options.json,
+    { name, [result]: answer?.count ?? true },
+    answer ? `${result} ${answer.count}` : result,
+  );
+}
+
+export async function configureQueue(
+  name: string,
+  values: Readonly<Record<string, number | null>>,
+  options: GatewayOptions,
+): Promise<void> {
+  await askGateway(options, {
+    method: "POST",
+    path: ["queues", name, "options"],
+    body: JSON.stringify(values),
+  });
+  sayResult(options.json, { name, ...values }, "configured");
+}
+
+export async function listSchedules(options: GatewayOptions): Promise<void> {
+  type Schedule = Readonly<Record<"name" | "id" | "pattern" | "timeZone", string>> & {
+    readonly nextRun?: string;
+  };
+  const { schedules } = await askGateway<{ schedules: Schedule[] }>(options, {
+    method: "GET",
+    path: ["schedules"],
+  });
+  const rows = schedules.map(({ name, id, pattern, timeZone, nextRun = "" }) => [
+    name,
+    id,
+    pattern,
+    timeZone,
+    nextRun,
+  ]);
+  sayResult(options.json, schedules, table(["name", "id", "pattern", "time zone", "next run"], rows));
+}
+
+export async function removeSchedule(name: string, id: string, options: GatewayOptions): Promise<void> {
+  await askGateway(options, { method: "DELETE", path: ["schedules", name, id], isOnce: true });
+  sayResult(options.json, { name, id, removed: true }, "removed");
+}

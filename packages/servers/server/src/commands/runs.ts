@@ -1,0 +1,90 @@
+import { randomUUID } from "node:crypto";
+import { askGateway, type GatewayOptions } from "../client/gateway.ts";
+import { note, say, sayResult } from "../command-line/terminal.ts";
+import { RequestRefusedError, SettingsError } from "../errors.ts";
+
+interface Run {
+  readonly id: string;
+  readonly status: string;
+  readonly error?: string;
+}
+
+interface RunOptions extends GatewayOptions {
+  readonly status?: string;
+  readonly limit?: number;
+  readonly from?: string;
+  readonly toVersion?: number;
+}
+
+const actions = {
+  retry: ["retried", "Only a failed or blocked run can be retried."],
+  resume: ["resumed", "Only a parked run can be resumed."],
+  cancel: ["cancelled", "A run can be cancelled only once, before its end."],
+  end: ["ended", "The run has already ended."],
+} as const;
+
+async function* runsOf(type: string, options: RunOptions): AsyncGenerator<Run> {
+  let after: string | undefined;
+  do {
+    const page: { runs: Run[]; next?: string } = await askGateway(options, {
+      method: "GET",
+      path: ["workflows", type],
+      query: { status: options.status, after },
+    });
+    yield* page.runs;
+    after = page.next;
+  } while (after !== undefined);
+}
+
+export async function listRuns(type: string, options: RunOptions): Promise<void> {
+  let count = 0;
+  for await (const run of runsOf(type, options)) {
+    if (++count > (options.limit ?? 100))
+      return note("there are older runs: raise --limit, or pass --status");
+    sayResult(options.json, run, `${run.id} ${run.status}${run.error ? `: ${run.error}` : ""}`);
+  }
+  if (count === 0) note(`no run of ${type} matches`);
+}
+
+export async function getRun(type: string, id: string, options: GatewayOptions): Promise<void> {
+  const run = await askGateway(options, { method: "GET", path: ["workflows", type, id] });
+  say(JSON.stringify(run, undefined, options.json ? 0 : 2));
+}
+
+/** Acts on one run, or on all runs with a status. One run that refuses does not keep the others from the action. */
+export async function changeRuns(
+  action: keyof typeof actions,
+  type: string,
+  id: string | undefined,
+  options: RunOptions,
+): Promise<void> {
+  if ((id === undefined) === (options.status === undefined))
+    throw new SettingsError("Give either the id of a run or --status.");
+  const [result, refusal] = actions[action];
+  const body =
+    action === "retry" ? JSON.stringify({ from: options.from, version: options.toVersion }) : undefined;
+  let count = 0;
+  for await (const run of id === undefined ? runsOf(type, options) : [{ id }]) {
+    count++;
+    const request = {
+      method: "POST",
+      path: ["workflows", type, run.id, action],
+      query: { id: randomUUID() },
+      body,
+    };
+    const problem = await askGateway<{ isDone?: boolean; isRetried?: boolean }>(options, request).then(
+      ({ isDone, isRetried }) => (isDone || isRetried ? undefined : refusal),
+      (error: unknown) => {
+        if (error instanceof RequestRefusedError && [400, 404, 409].includes(error.status))
+          return error.message;
+        throw error;
+      },
+    );
+    if (problem === undefined) sayResult(options.json, { id: run.id, [result]: true }, `${run.id} ${result}`);
+    else {
+      note(`${run.id}: ${problem}`);
+      process.exitCode = 1;
+    }
+  }
+  if (count === 0) note(`no run of ${type} matches`);
+}

@@ -1,0 +1,168 @@
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { openCluster } from "@coterie/cluster";
+import { createConsole } from "@coterie/console";
+import { defineWorkflow } from "@coterie/objects/workflows";
+import { temporaryFolder } from "@coterie/test-support";
+import test from "ava";
+import { run } from "../src/run.ts";
+
+const admin = "0f3a9c1e7b5d42869d0c";
+
+/** Resolves with all that a command has printed, after `failed: ` if its exit code is 1. */
+async function command(line, variables = {}) {
+  const [{ log, error }, { env }, lines] = [console, process, []];
+  console.log = console.error = (text) => lines.push(text);
+  process.env = { ...env, ...variables };
+  try {
+    await run(Array.isArray(line) ? line : line.split(" "));
+    return `${process.exitCode ? "failed: " : ""}${lines.join("\n")}`;
+  } finally {
+    Object.assign(console, { log, error });
+    Object.assign(process, { env, exitCode: undefined });
+  }
+}
+
+async function listen(t, listener, upgrade = () => {}) {
+  const server = createServer(listener).on("upgrade", upgrade).listen(0, "127.0.0.1");
+  t.teardown(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  return `http://127.0.0.1:${server.address().port}`;
+}
+
+async function start(t) {
+  const logger = { info() {}, warn() {}, error() {} };
+  const cluster = await openCluster({ id: "a", inMemory: true, gateway: { tokens: admin }, logger });
+  t.teardown(() => cluster.close());
+  const url = await listen(t, cluster.handle, cluster.upgrade);
+  const ask = (line, variables) => command(line, { COTERIE_URL: url, COTERIE_TOKEN: admin, ...variables });
+  return { cluster, url, ask, file: join(await temporaryFolder(t), "file") };
+}
+
+test.serial("one address and one token serve the commands for nodes, keys and locks", async (t) => {
+  const { cluster, url, ask, file } = await start(t);
+  await ask("txn --put a/1=x --put a/2=y --put b=z");
+  t.is(await ask("delete a/ --prefix"), "removed 2");
+  for (const prefix of ["", "$"])
+    t.regex(await ask(["delete", prefix, "--prefix"]), /^failed: coterie-server: Nothing was deleted/);
+  t.is(await ask("list"), "b");
+  t.is(await ask(["lock", "x", "--", process.execPath, "-e", ""]), "");
+  t.like(JSON.parse(await ask("status --json")), [{ http: url, id: "a", keys: 1 }]);
+  t.is(await ask("ready --all-voters"), "a is ready");
+  t.is(await ask("problems"), "a knows of no problem");
+  t.is(await ask("verify-data"), "a has found no new damage");
+  t.regex(await ask("replace a b"), /^failed.*b is not a running member, so a stays/);
+  await ask("quota set queues 5000000");
+  t.is((await cluster.queues()).metrics().bytesMax, 5_000_000);
+  t.regex(await ask("quota show"), /queues .* 4\.8 /);
+  t.is(await ask("quota set store auto"), "set");
+  writeFileSync(file, `${admin}\n`);
+  t.regex(await ask("members", { COTERIE_TOKEN: "", COTERIE_TOKEN_FILE: file }), /a +│ leader/);
+  t.regex(await ask(["verify-backup", file]), /^failed/);
+
+  // A client passes the chunks on one by one.
+  for (const key of ["c", "d", "e"]) await (await cluster.store()).put(key, "x".repeat(700_000));
+  await using client = await openCluster({ url, token: admin });
+  for (const COTERIE_URL of [url, await listen(t, client.handle)])
+    t.regex(await ask(["backup", file], { COTERIE_URL }), /has a backup of cluster coterie.*store/);
+});
+
+test.serial("failed jobs and runs are retried, deleted and cancelled", async (t) => {
+  const { cluster, ask } = await start(t);
+  const tasks = await cluster.tasks();
+  const ids = [];
+  for (const name of ["mail", "other"]) {
+    await tasks.configure(name, { deadLetters: "shared" });
+    t.is(await ask(`jobs configure ${name} attemptsMax=1 ttlMs=1d rateMax=none`), "configured");
+    await tasks.work(name, () => Promise.reject(new Error("no")));
+    for (const input of [1, 2]) {
+      ids.push(await tasks.add(name, input));
+      await t.throwsAsync(tasks.result(ids.at(-1)));
+    }
+    t.is(await ask(`jobs pause ${name}`), "paused");
+  }
+  t.regex(await ask("jobs configure mail ttl=1"), /^failed.*ttl is unknown/);
+  t.regex(await ask("jobs pause mial"), /^failed.*no queue/);
+  t.regex(await ask(`jobs retry mail ${ids[2]}`), /^failed.*no failed job/);
+  t.is(await ask(`jobs retry mail ${ids[0]}`), "retried 1");
+  t.is(await ask("jobs purge mail --state failed"), "deleted 1");
+  t.is(await ask("jobs retry other --all"), "retried 2");
+  t.is(await ask("jobs move other mail"), "moved 2");
+  t.regex(await ask("jobs counts"), /mail +│ 3 .* yes/);
+  t.is(await ask("jobs purge mail --state waiting"), "deleted 3");
+  t.is(await ask("jobs resume mail"), "resumed");
+  await tasks.every("mail", "0 0 1 1 *", null, { stored: true, id: "yearly" }).stored;
+  t.regex(await ask("jobs schedules"), /mail +│ yearly/);
+  t.is(await ask("jobs unschedule mail yearly"), "removed");
+
+  let isBroken = true;
+  const order = defineWorkflow({
+    run: async (run) => (isBroken ? Promise.reject(new Error("broken")) : run.waitForEvent("never")),
+  });
+  const objects = await cluster.objects({ order });
+  await objects.get("order", "7").start();
+  while (!(await ask("runs list order --status failed")).startsWith("7 failed"));
+  isBroken = false;
+  t.is(await ask("runs retry order --status failed"), "7 retried");
+  t.regex(await ask("runs resume order 7"), /^failed.*Only a parked run/);
+  t.is(await ask("runs cancel order 7 --force"), "7 ended");
+  t.like(JSON.parse(await ask("runs get order 7")), { status: "cancelled" });
+});
+
+test.serial("each route demands its right", async (t) => {
+  const { cluster, url, ask, file } = await start(t);
+  const tokenFor = async (...scopes) => (await cluster.tokens.create({ scopes })).token;
+  const services = ["cluster", "store", "jobs", "locks", "workflows"];
+  const reader = await tokenFor(...services.map((service) => `${service}:read`));
+  const stranger = await tokenFor(...services.map((service) => `${service}:write:mine`));
+  const { paths } = await (await fetch(`${url}/coterie/v1/openapi.json`)).json();
+  for (const [path, { parameters: _, ...methods }] of Object.entries(paths))
+    for (const method of path.startsWith("/tokens") ? [] : Object.keys(methods))
+      for (const token of [reader, stranger]) {
+        const body = method === "post" ? '{"delete":["1"]}' : null;
+        const headers = { authorization: `Bearer ${token}` };
+        const { status } = await fetch(`${url}/coterie/v1${path.replaceAll(/\{\w+\}/g, "1")}`, {
+          method,
+          headers,
+          body,
+        });
+        t.is(status !== 403, token === reader && method === "get" && path !== "/backup", `${method} ${path}`);
+      }
+  for (const name of ["mine", "theirs"]) await ask(`jobs add ${name}`);
+  t.regex(await ask("jobs move mine theirs", { COTERIE_TOKEN: stranger }), /^failed.*theirs/);
+  t.regex(await ask(["backup", file], { COTERIE_TOKEN: await tokenFor("cluster:write") }), /^failed.*store/);
+});
+
+test.serial("a server without the operator's routes is asked through its console", async (t) => {
+  const { cluster, url, ask } = await start(t);
+  const pages = createConsole(cluster, {
+    authorize: ({ headers }) => (headers.authorization === `Bearer ${admin}` ? "write" : undefined),
+  });
+  const old = await listen(t, (request, response) =>
+    request.url.startsWith("/console")
+      ? pages(request, response)
+      : response.writeHead(404).end('{"error":{"code":"ROUTE_UNKNOWN","message":"No."}}'),
+  );
+  t.regex(await ask(`members --url ${old}`), /leader/);
+  t.regex(await ask(`problems --url ${old}`), /^failed.*upgrade it/);
+  // COTERIE_NODES counts before COTERIE_URL, and does not get COTERIE_TOKEN.
+  const COTERIE_NODES = `${old}/console`;
+  t.regex(await ask("members", { COTERIE_NODES }), /^failed.*denies access/);
+  t.regex(await ask("members", { COTERIE_NODES, COTERIE_API_TOKEN: admin }), /leader/);
+  t.regex(await ask(`members --url ${url}`, { COTERIE_NODES }), /leader/);
+});
+
+test.serial("recover and adopt take only the folder of a stopped node", async (t) => {
+  const directory = await temporaryFolder(t);
+  const ask = (line) => command(line, { COTERIE_DATA: directory });
+  for (const name of ["recover", "adopt"]) t.regex(await ask(name), /^failed.*No node has used/);
+  {
+    await using _node = await openCluster({ id: "a", directory, log() {} });
+    for (const name of ["recover", "adopt"]) t.regex(await ask(name), /^failed/);
+  }
+  t.regex(await ask("recover --id b --accept-loss"), /^failed.*belongs to a/);
+  t.regex(await ask("recover"), /cluster .* needs no recovery/);
+  t.regex(await ask("adopt"), /is adopted/);
+});

@@ -1,0 +1,117 @@
+import type { Access } from "@coterie/client-protocol/internal/gateway";
+import type { Wait } from "@coterie/host";
+import type { Queue, QueueOptions } from "@coterie/queue";
+import {
+  type ApiAnswer,
+  type ApiRequest,
+  json,
+  noContent,
+  Problem,
+  type Routes,
+  wholeNumber,
+} from "@coterie/server-shell/internal/http";
+import type { TasksHandle, TasksPage } from "@coterie/tasks";
+import type { Cluster } from "../cluster.ts";
+import { jsonBody, malformed, numberOf, plain } from "./http-values.ts";
+import { isReserved } from "./reserved-queues.ts";
+
+/** The routes with which an operator repairs queues and schedules. */
+export function queueRoutes(cluster: Cluster, access: Access): Routes {
+  const tasksOf = (wait: Wait): Promise<TasksHandle> => cluster.tasks(wait) as Promise<TasksHandle>;
+  const open = async (name: string, wait: Wait): Promise<Queue> => {
+    access.demand("queues", "write", name);
+    const queues = await cluster.queues(wait);
+    // A misspelled name must not look like a success.
+    if (!isReserved(name) && (await queues.names(wait)).includes(name)) return queues.existing(name);
+    throw new Problem(404, "JOB_NOT_FOUND", `There is no queue with the name ${name.slice(0, 200)}.`);
+  };
+  const changing =
+    (change: (queue: Queue, request: ApiRequest) => Promise<unknown>) =>
+    async (request: ApiRequest): Promise<ApiAnswer> => {
+      const count = await change(await open(request.name, request.wait), request);
+      return count === undefined ? noContent : json({ count });
+    };
+  return {
+    "/queues": {
+      async GET(request) {
+        const { query, wait } = request;
+        access.demand("queues", "read", "");
+        const page = { after: query.after ?? "", limit: numberOf(request, "limit"), ...wait };
+        const { queues, next } = await (await cluster.queues(wait)).list(page);
+        return json({ queues: queues.filter(({ name }) => !isReserved(name)), next });
+      },
+    },
+    "/queues/{name}/options": {
+      POST: changing(async (queue, request) => {
+        const options = await optionsIn(request, queue);
+        await (await tasksOf(request.wait)).configure(queue.name, { ...options, ...request.wait });
+      }),
+    },
+    "/queues/{name}/pause": { POST: changing((queue, { wait }) => queue.pause(wait)) },
+    "/queues/{name}/resume": { POST: changing((queue, { wait }) => queue.resume(wait)) },
+    "/queues/{name}/retry": {
+      POST: changing(async ({ name }, { query, wait }) => {
+        const tasks = await tasksOf(wait);
+        if (query.number === undefined) return tasks.retryAll(name, wait);
+        const id = wholeNumber("number", query.number, [1, Number.MAX_SAFE_INTEGER], "MALFORMED_REQUEST");
+        if ((await tasks.get(name, id, wait)) !== null && (await tasks.retry(id, wait))) return 1;
+        throw new Problem(404, "JOB_NOT_FOUND", `There is no failed job ${id} with the name ${name}.`);
+      }),
+    },
+    "/queues/{name}/purge": {
+      POST: changing(async (queue, { query: { only }, wait }) => {
+        if (only === "waiting") return queue.purge(wait);
+        if (only === "failed") return deleteFailed(cluster, queue, wait);
+        throw malformed("only must be waiting or failed.");
+      }),
+    },
+    "/queues/{name}/move": {
+      POST: changing(async (queue, { query: { to }, wait }) => {
+        if (to === undefined) throw malformed("Name the other queue in the parameter to.");
+        return queue.moveTo((await open(to, wait)).name, wait);
+      }),
+    },
+    "/schedules": {
+      async GET({ wait }) {
+        access.demand("queues", "read", "");
+        const all = await (await tasksOf(wait)).storedSchedules(wait);
+        return json({ schedules: all.map(({ input: _, ...schedule }) => plain(schedule)) });
+      },
+    },
+    "/schedules/{name}/{schedule}": {
+      async DELETE({ name, moreNames, wait }) {
+        access.demand("queues", "write", name);
+        if (await (await tasksOf(wait)).removeSchedule(name, moreNames![0]!, wait)) return noContent;
+        throw new Problem(404, "JOB_NOT_FOUND", "No stored schedule has this name and id.");
+      },
+    },
+  };
+}
+
+/** Takes only numbers, because the other options reach queues that the token may not use. Throws `Problem`. */
+async function optionsIn(request: ApiRequest, queue: Queue): Promise<QueueOptions> {
+  const [body, current] = [await jsonBody(request), await queue.options(request.wait)];
+  if (typeof body !== "object" || body === null) throw malformed('Send an object such as {"ttlMs":60000}.');
+  const known = Object.entries(current).flatMap(([name, value]) => (typeof value === "number" ? name : []));
+  return Object.fromEntries(
+    Object.entries(body).map(([name, value]) => {
+      if (!known.includes(name))
+        throw malformed(`The option ${name.slice(0, 40)} is unknown. Use ${known.join(", ")}.`);
+      return [name, value ?? Number.POSITIVE_INFINITY];
+    }),
+  );
+}
+
+/** Other names may share the dead-letter queue, and keep their jobs. */
+async function deleteFailed(cluster: Cluster, queue: Queue, wait: Wait): Promise<number> {
+  const { tasks, queues } = await cluster.services(["tasks", "queues"], wait);
+  const { deadLetters } = await queue.options(wait);
+  let count = 0;
+  for (let after: string | undefined = ""; deadLetters !== null && after !== undefined; ) {
+    const page: TasksPage = await tasks.list(queue.name, { state: "failed", after, limit: 1_000, ...wait });
+    const ids = page.tasks.map(({ id }) => id);
+    if (ids.length > 0) count += (await queues.existing(deadLetters).delete(ids, wait)).length;
+    after = page.next;
+  }
+  return count;
+}
