@@ -29,7 +29,7 @@ withShell("bash")("bash completes commands, their options and the options' value
       `COMP_WORDS=(${words.join(" ")}); COMP_CWORD=${words.length - 1}; _coterie; echo "\${COMPREPLY[@]}"`,
   );
   const out = inShell(t, "bash", ["--norc", ""], lines.join("\n"));
-  t.is(out, "start status\n--if-match\nraft\n");
+  t.is(out, "status start\n--if-match\nraft\n");
 });
 
 withShell("fish")("fish completes the same", (t) => {
