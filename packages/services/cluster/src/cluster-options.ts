@@ -1,6 +1,6 @@
 import { type Log, withoutContext } from "@coterie/host";
 import type { ClientOptions } from "./client/connect.ts";
-import type { ServicesOptions } from "./node/services.ts";
+import type { ServicesOptions } from "./services/options.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
 import type { NodeOptions } from "./settings.ts";
 

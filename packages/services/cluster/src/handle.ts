@@ -21,17 +21,23 @@ export function deadlineOf(clock: Clock, wait: Wait, defaultMs: number): Deadlin
   return new Deadline(clock, wait, defaultMs);
 }
 
+/** `described` has the names of the services that `open` opens. A handle has its own method for most of them. */
 export async function openServices<Name extends keyof ClusterServices>(
   cluster: Pick<Cluster, keyof ClusterServices>,
+  described: readonly string[],
+  open: (name: string) => Promise<unknown>,
   names: readonly Name[],
   wait: Wait,
 ): Promise<Pick<HandleServices, Name>> {
-  const known = ["coordination", "store", "queues", "tasks", "documents"];
+  const known = [...described, "tasks"];
   if (!Array.isArray(names) || !names.every((name) => known.includes(name)))
     throw new ClusterOptionError(
       `services takes a list of ${known.join(", ")}, not ${JSON.stringify(names)}.`,
     );
-  const opened = (names as readonly Name[]).map(async (name) => [name, await cluster[name](wait)]);
+  const opened = (names as readonly Name[]).map(async (name) => [
+    name,
+    await (cluster[name]?.(wait) ?? open(name)),
+  ]);
   return Object.fromEntries(await Promise.all(opened));
 }
 
@@ -39,11 +45,12 @@ export function timeToClose(clock: Clock, { timeoutMs }: Wait, objects: ClusterO
   return deadlineOf(clock, { timeoutMs }, Math.max(closeMs, (objects.graceMs || 0) + afterJobsMs));
 }
 
-export interface OpenServices {
+export interface RunningWork {
   readonly tasks: Tasks | undefined;
   readonly objects: ClusterObjects;
-  closeQueues(wait: Wait): Promise<void>;
-  closeOthers(): Promise<unknown>;
+  /** Drains the services, as their descriptions say. */
+  drain(wait: Wait): Promise<unknown>;
+  dispose(): Promise<unknown>;
 }
 
 /** Lets running work end, and closes the services. `signal` ends the time for running jobs. */
@@ -51,7 +58,7 @@ export async function closeServices(
   host: Host,
   deadline: Deadline,
   signal: AbortSignal | undefined,
-  { tasks, objects, closeQueues, closeOthers }: OpenServices,
+  { tasks, objects, drain, dispose }: RunningWork,
 ): Promise<void> {
   const { clock } = host;
   const { timeoutMs } = deadline;
@@ -62,9 +69,9 @@ export async function closeServices(
     // Tasks and steps may use each other and the queues until they have ended.
     await Promise.all([tasks?.drain?.(left()), objects.drain(timeoutMs - reserveMs, signal)]);
     await tasks?.close(left());
-    await closeQueues(left());
+    await drain(left());
     await objects[Symbol.asyncDispose]();
-    await closeOthers();
+    await dispose();
   };
   try {
     // A node needs the rest of the time for the transfer of leaderships.

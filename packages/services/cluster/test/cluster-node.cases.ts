@@ -1,5 +1,6 @@
 // The calls of a node that have several steps, with fake groups, so that the cluster can change between the steps.
 import { Deadline, TimeoutError } from "@coterie/host";
+import { PartStack } from "@coterie/host/internal";
 import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/server-shell/internal";
 import test from "ava";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
@@ -7,6 +8,7 @@ import { ClusterNode } from "../src/node/cluster-node.ts";
 import { inStep } from "../src/node/in-step.ts";
 import { moveLeader } from "../src/node/members/leaders.ts";
 import { QuotaKeeper } from "../src/node/quota/quota-keeper.ts";
+import { nodeServices } from "../src/services/list.ts";
 import { FakeGroup, never, outcomeOf, silent, surroundings } from "./fakes.ts";
 import { began, greeting, sleep, together } from "./nodes.ts";
 
@@ -24,16 +26,19 @@ function node(up = "abcd", voters = "abc", learners = "d") {
   record.answer = scene.commit;
   const origin = { earlierServices: [], update: async (changed) => void Object.assign(origin, changed) };
   Object.assign(scene, { record, state, origin, ended: [] });
+  const stack = new PartStack();
+  stack.defer(() => scene.ended.push("groups"));
   scene.node = new ClusterNode({
     ...scene,
     ...{ log: { lines: [], write() {} }, options: {}, version: "" },
     damagedLogs: { [Symbol.dispose]: () => scene.ended.push("repairs") },
-    gateway: gatewaySettings(undefined),
+    gatewaySettings: gatewaySettings(undefined),
     groups: new Map(),
     meter: { problems: [] },
     quotas: new QuotaKeeper(scene),
     voting: { voters: 3, steadyMs: 0, replaceAfterMs: 60_000 },
-    release: async () => void scene.ended.push("groups"),
+    stack,
+    serviceList: nodeServices,
   });
   /** Lets b report this state of the record's group. */
   scene.reportAtB = (...values) => {

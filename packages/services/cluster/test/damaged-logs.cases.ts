@@ -6,7 +6,8 @@ import { JournalCorruptError, openAtomicFile } from "@coterie/storage";
 import test from "ava";
 import { DamagedLogs } from "../src/node/damaged-logs.ts";
 import { Origin } from "../src/node/founding/origin.ts";
-import { Services } from "../src/node/services.ts";
+import { OpenServices } from "../src/node/open-services.ts";
+import { nodeServices } from "../src/services/list.ts";
 import { outcomeOf, silent, surroundings } from "./fakes.ts";
 
 const damage = () => new JournalCorruptError("journal", 0, "a flipped bit");
@@ -219,7 +220,8 @@ test("services: a service that does not open leaves no group, is reported once, 
     steps.push(`discard ${name}`);
   };
   const checkDocuments = () => Promise.reject(damage());
-  const services = new Services({
+  const services = new OpenServices({
+    serviceList: nodeServices,
     host,
     raft,
     groups,

@@ -185,8 +185,8 @@ test("quota: the size of a service lowers the other one's limit only once the no
   await keeper.start();
   let bytesMax = GiB;
   store.answer = () => Promise.reject(new Error("No leader."));
-  keeper.add("store", { metrics: () => ({ store_bytes: 6 * MiB }) }, {});
-  keeper.add("queues", { metrics: () => ({ bytesMax }), setLimit: (bytes) => (bytesMax = bytes) }, {});
+  keeper.addStore({ metrics: () => ({ store_bytes: 6 * MiB }) }, {});
+  keeper.addQueues({ metrics: () => ({ bytesMax }), setLimit: (bytes) => (bytesMax = bytes) });
   await keeper.prepare("queues", {});
   await scene.clock.pass(3_000);
   t.is(inMiB(bytesMax), 8);

@@ -4,7 +4,7 @@ import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { checkBackup } from "../src/index.ts";
 import { provenVersion } from "../src/node/latest-version.ts";
-import { versionOfService } from "../src/node/service-machines.ts";
+import { nodeServices, versionOfService } from "../src/services/list.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
 
@@ -213,12 +213,20 @@ test("a service that is first used while a node is down gets its latest version"
   await nodes.ask("a", async (node) => {
     const { host, tokenKeeper } = node;
     for (const name of ["coordination", "queues"])
-      t.is((await node[name]()).log.status().requiredVersion, await versionOfService(host, name), name);
-    t.is(provenVersion(tokenKeeper.record, "store"), await versionOfService(host, "store"));
-    t.is(provenVersion(tokenKeeper.record, "shard"), await versionOfService(host, "store", true));
+      t.is(
+        (await node[name]()).log.status().requiredVersion,
+        versionOfService(host, nodeServices.get(name)),
+        name,
+      );
+    const store = nodeServices.get("store");
+    t.is(provenVersion(tokenKeeper.record, store), versionOfService(host, store));
+    t.is(
+      provenVersion(tokenKeeper.record, store, true),
+      versionOfService(host, store, { shards: 2, replicas: 1 }),
+    );
   });
   const duringUpgrade = { status: () => ({ requiredVersion: 2 }) };
-  t.is(provenVersion(duringUpgrade as never, "queues"), 0);
+  t.is(provenVersion(duringUpgrade as never, nodeServices.get("queues")), 0);
 });
 
 test("a founder that fails before the first election does not hold back the latest versions", async (t) => {

@@ -3,6 +3,7 @@ import { createServer, type RequestListener } from "node:http";
 import { join, posix } from "node:path";
 import { createHost, type Host, type HostOptions, OptionError, OutdatedFolderError } from "@coterie/host";
 import { Marker, openReports } from "@coterie/service-blocks/internal";
+import { PartStack } from "@coterie/host/internal";
 import { isDamage } from "@coterie/storage";
 import type { Rpc } from "@coterie/transport";
 import { openCalls, serveGroups } from "./calls.ts";
@@ -35,7 +36,7 @@ export class RunningNode implements AsyncDisposable {
   readonly groups: Map<string, Group> = new Map();
   readonly #options: NodeOptions;
   readonly #rpc: Rpc;
-  readonly #closers: (() => unknown)[] = [];
+  readonly #parts: PartStack = new PartStack();
   /** Set from the deletion of damaged data until the first group has a new log. */
   #isDiscarded = false;
   #closed: Promise<void> | undefined;
@@ -103,8 +104,7 @@ export class RunningNode implements AsyncDisposable {
 
   /** Closes a part with the node. */
   use<Part extends AsyncDisposable | Disposable>(part: Part): Part {
-    this.defer(() => (Symbol.asyncDispose in part ? part[Symbol.asyncDispose]() : part[Symbol.dispose]()));
-    return part;
+    return this.#parts.use(part);
   }
 
   /** Serves HTTP on 127.0.0.1 until the node closes. Resolves with the URL. Throws the system's error if the port is in use. */
@@ -115,7 +115,7 @@ export class RunningNode implements AsyncDisposable {
   }
 
   defer(close: () => unknown): void {
-    this.#closers.push(close);
+    this.#parts.defer(close);
   }
 
   async #giveUpData(damage: Error): Promise<void> {
@@ -153,15 +153,9 @@ export class RunningNode implements AsyncDisposable {
   }
 
   /** Closes every part even if one of them throws. */
-  async #closeParts(): Promise<void> {
+  #closeParts(): Promise<void> {
     this.groups.clear();
-    const close = this.#closers.pop();
-    if (close === undefined) return;
-    try {
-      await close();
-    } finally {
-      await this.#closeParts();
-    }
+    return this.#parts[Symbol.asyncDispose]();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -4,7 +4,7 @@ import { isDamage, isDiskFull } from "@coterie/storage/errors";
 import type { ClusterStatus } from "../../src/index.ts";
 import { Origin } from "../../src/node/founding/origin.ts";
 import { recoverOn } from "../../src/node/recovery.ts";
-import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
+import type { NodeStartOptions } from "../../src/node/start-options.ts";
 import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";

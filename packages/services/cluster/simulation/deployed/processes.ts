@@ -10,7 +10,7 @@ import * as library from "../../src/index.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { inStep } from "../../src/node/in-step.ts";
 import { measureMachine } from "../../src/node/quota/capacity.ts";
-import type { NodeStartOptions } from "../../src/node/start-cluster.ts";
+import type { NodeStartOptions } from "../../src/node/start-options.ts";
 import { type Application, openApplication } from "../workload/application.ts";
 import type { SimulatedBucket } from "./bucket.ts";
 import { linkTo, serveClients } from "./connections.ts";

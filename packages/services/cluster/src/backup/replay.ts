@@ -14,9 +14,9 @@ import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { isReserved } from "../gateway/reserved-queues.ts";
 import type { AfterReplay, Origin } from "../node/founding/origin.ts";
-import { machinesOf } from "../node/service-machines.ts";
-import type { ServicesParts } from "../node/services.ts";
 import { checkShards } from "../options.ts";
+import type { ServiceList } from "../services/list.ts";
+import type { NodeServicesOptions } from "../services/options.ts";
 import { type BackupPart, readBackup } from "./backup-file.ts";
 import type { RestorePath } from "./paths.ts";
 import { progressTo } from "./progress.ts";
@@ -28,7 +28,8 @@ export interface ReplayParts {
   readonly host: Host;
   readonly raft: RaftGroupsHandle;
   readonly origin: Origin;
-  readonly options: ServicesParts["options"] & { readonly cluster?: string | undefined };
+  readonly serviceList: ServiceList;
+  readonly options: NodeServicesOptions & { readonly cluster?: string | undefined };
   readonly signal: AbortSignal;
   readonly tell: (text: string, isProblem?: boolean) => void;
 }
@@ -99,12 +100,13 @@ export class Replay implements AsyncDisposable {
 
   /** Resolves with whether all states are intact. */
   async #open(services: readonly string[], counts: ShardCounts | undefined): Promise<boolean> {
-    const { host, options } = this.#parts;
+    const { host, options, serviceList } = this.#parts;
     const [groups, layout] = [groupsOf(services, counts), restoredCounts(counts, checkShards(options.store))];
     await this.#closeStates();
     let isIntact = true;
     for (const service of services)
-      for (const [group, machine] of await machinesOf(host, service, layout, options)) {
+      for (const [group, machine] of serviceList.get(service)?.replication?.machines(host, options, layout) ??
+        []) {
         if (!groups.includes(group)) continue;
         const state = new RestoredState(host, group, machine);
         this.#states.set(group, state);

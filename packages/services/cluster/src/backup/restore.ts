@@ -1,8 +1,6 @@
 import { serveDocuments } from "@coterie/crdt-sync";
-import type { Host } from "@coterie/host";
 import { groupsOf } from "../core/shard-nodes.ts";
-import { versionOfService } from "../node/service-machines.ts";
-import { unknownService } from "../node/services.ts";
+import { versionOfService } from "../services/list.ts";
 import { Archive } from "./archive.ts";
 import { type BackupHeader, newerBackup, readBackup } from "./backup-file.ts";
 import type { SegmentHeader } from "./layout.ts";
@@ -42,7 +40,7 @@ async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts):
     signal,
   })) {
     const { cluster, services, time, run } = path.header;
-    await demandReadable(host, path.header);
+    demandReadable(parts, path.header);
     if (!folder) {
       folder = await RestoreFolder.open(host.disk);
       // An interrupted restore may have merged other documents.
@@ -76,7 +74,7 @@ async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<Ba
   const { cluster, services, tokens, counts, takenAt } = await readBackup(read(), async (part) => {
     if ("group" in part) versions[part.group] = part.version;
   });
-  await demandReadable(host, { services, counts, versions });
+  demandReadable(parts, { services, counts, versions });
   if (origin.afterReplay) throw otherRestore();
   await origin.update({
     restored: services,
@@ -94,16 +92,16 @@ async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<Ba
   return { cluster, services, takenAt };
 }
 
-async function demandReadable(
-  host: Host,
+function demandReadable(
+  { host, serviceList }: ReplayParts,
   { services, counts, versions }: Pick<SegmentHeader, "services" | "counts" | "versions">,
-): Promise<void> {
-  const unknown = unknownService(services);
+): void {
+  const unknown = services.find((name) => !serviceList.has(name));
   if (unknown !== undefined)
     throw newerBackup(undefined, `The backup has the service ${unknown}, which this release does not have`);
   for (const service of services) {
     const version = Math.max(0, ...groupsOf([service], counts).map((group) => versions[group] ?? 0));
-    if (version > (await versionOfService(host, service, counts !== undefined)))
+    if (version > versionOfService(host, serviceList.get(service)!, counts))
       throw newerBackup(undefined, `The backup needs version ${version} of the service ${service}`);
   }
 }

@@ -15,7 +15,7 @@ import { fillLog } from "@coterie/raft/leader";
 import { Replica } from "@coterie/state-machine";
 import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { ClusterBackupError } from "../errors.ts";
-import type { ServiceMachine } from "../node/service-machines.ts";
+import type { ServiceMachine } from "../services/description.ts";
 import { restoreFolder } from "./restore-folder.ts";
 
 const turnMs = 5;
@@ -27,7 +27,7 @@ const positionOf = ({ index, term, time }: Position): Position => ({ index, term
 export class RestoredState implements AsyncDisposable {
   readonly #host: Host;
   readonly #group: string;
-  readonly #replica: Replica<never, unknown, never, unknown>;
+  readonly #replica: Replica<unknown, unknown, unknown, unknown>;
   /** Keeps a state in memory for the next start. */
   #snapshots: SnapshotStore | undefined;
   #position: Position = logStart;

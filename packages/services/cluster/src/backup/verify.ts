@@ -5,7 +5,7 @@ import { checkNode, errorText, systemClock, type Wait, withTimeLimit } from "@co
 import { SnapshotFormatError } from "@coterie/state-machine";
 import { ClusterBackupError } from "../errors.ts";
 import { openNode } from "../node/open-node.ts";
-import type { ServicesOptions } from "../node/services.ts";
+import type { ServicesOptions } from "../services/options.ts";
 import { Archive, type ArchiveSettings, BucketError } from "./archive.ts";
 import { checkBackup } from "./backup-file.ts";
 import { openBranches } from "./branches.ts";

@@ -1,15 +1,12 @@
 import type { Link } from "@coterie/client-protocol/internal";
 import type { Coordination } from "@coterie/coordination";
-import { remoteCoordination } from "@coterie/coordination/remote";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { type Deadline, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
 import { remoteObjects } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
-import { remoteQueues } from "@coterie/queue/remote";
 import type { Store } from "@coterie/store";
-import { remoteStore } from "@coterie/store/remote";
 import type { TasksHandle } from "@coterie/tasks";
 import { remoteTasks } from "@coterie/tasks/remote";
 import type {
@@ -21,6 +18,7 @@ import type {
   HandleServices,
   NodeReport,
   ReadyOptions,
+  ServiceName,
   TransferOptions,
 } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
@@ -31,12 +29,12 @@ import type { HttpHandler } from "../http/handler.ts";
 import { type UpgradeHandler, upgradeHandler } from "../http/upgrade-handler.ts";
 import { type Inspector, remoteInspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
-import type { ServicesOptions } from "../node/services.ts";
+import type { ClientDescription } from "../services/description.ts";
+import { clientServices } from "../services/on-clients.ts";
+import type { ServicesOptions } from "../services/options.ts";
 import { remoteTokens, type Tokens } from "../tokens.ts";
 import { onlyOnNodes } from "./client-host.ts";
 import { clusterErrors, type LocalNode, type NodeView, remoteBackup } from "./node-view.ts";
-
-type RemoteName = "coordination" | "store" | "queues";
 
 /** The time for a round trip. */
 const answerMs = 2_000;
@@ -53,7 +51,8 @@ export class ClusterClient implements ClusterHandle {
   readonly upgrade: UpgradeHandler = upgradeHandler((...offer) => this.#local?.upgrade(...offer) ?? false);
   readonly #link: Link;
   readonly #options: ServicesOptions;
-  readonly #services: { -readonly [Name in RemoteName]?: ClusterServices[Name] } = {};
+  readonly #serviceList: readonly ClientDescription[];
+  readonly #services: Map<ClientDescription, AsyncDisposable> = new Map();
   readonly #objects: ClusterObjects;
   readonly #view: NodeView;
   readonly #local: LocalNode | undefined;
@@ -62,7 +61,15 @@ export class ClusterClient implements ClusterHandle {
   #closed: Promise<void> | undefined;
 
   /** The link must have connected, so that the host has its id. */
-  constructor(host: Host, link: Link, options: ServicesOptions, view: NodeView, local?: LocalNode) {
+  constructor(
+    host: Host,
+    link: Link,
+    options: ServicesOptions,
+    view: NodeView,
+    local?: LocalNode,
+    serviceList: readonly ClientDescription[] = clientServices,
+  ) {
+    this.#serviceList = serviceList;
     this.#view = view;
     this.#local = local;
     this.host = host;
@@ -84,34 +91,30 @@ export class ClusterClient implements ClusterHandle {
   }
 
   /** The gateway opens a service at the first call of a method. That may take longer than a call may, so the client waits here. */
-  async #service<Name extends RemoteName>(
-    name: Name,
-    wait: Wait,
-    create: () => ClusterServices[Name],
-  ): Promise<ClusterServices[Name]> {
+  async #service<Service extends AsyncDisposable>(name: string, wait: Wait): Promise<Service> {
     const deadline = this.#begin(wait);
-    if (this.#services[name] === undefined) {
+    const description = this.#serviceList.find((one) => one.name === name);
+    if (description?.connect === undefined) throw onlyOnNodes(name, this.#local);
+    if (!this.#services.has(description)) {
       await this.#link.call("cluster.open", name, deadline.rest());
-      await this.#view.noteService(name, deadline.rest());
+      await this.#view.noteService(name as ServiceName, deadline.rest());
     }
     this.#begin({});
-    const services = this.#services as Partial<ClusterServices>;
-    services[name] ??= create();
-    return services[name] as ClusterServices[Name];
+    if (!this.#services.has(description))
+      this.#services.set(description, description.connect(this.host, this.#link, this.#options));
+    return this.#services.get(description) as Service;
   }
 
   coordination(wait: Wait = {}): Promise<Coordination> {
-    return this.#service("coordination", wait, () =>
-      remoteCoordination(this.host, this.#link, this.#options.coordination),
-    );
+    return this.#service("coordination", wait);
   }
 
   store(wait: Wait = {}): Promise<Store> {
-    return this.#service("store", wait, () => remoteStore(this.host, this.#link, this.#options.store));
+    return this.#service("store", wait);
   }
 
   queues(wait: Wait = {}): Promise<Queues> {
-    return this.#service("queues", wait, () => remoteQueues(this.host, this.#link, this.#options.queues));
+    return this.#service("queues", wait);
   }
 
   async tasks(wait: Wait = {}): Promise<TasksHandle> {
@@ -146,7 +149,8 @@ export class ClusterClient implements ClusterHandle {
     names: readonly Name[],
     wait: Wait = {},
   ): Promise<Pick<HandleServices, Name>> {
-    return openServices(this, names, wait);
+    const described = this.#serviceList.map(({ name }) => name);
+    return openServices(this, described, (name) => this.#service(name, wait), names, wait);
   }
 
   async ready({ allVoters = false, ...wait }: ReadyOptions = {}): Promise<void> {
@@ -252,15 +256,14 @@ export class ClusterClient implements ClusterHandle {
   }
 
   async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
-    const { queues } = this.#services;
+    const services = [...this.#services];
     const release = this.#link.hold();
     try {
       await closeServices(this.host, deadline, signal, {
         tasks: this.#tasks,
         objects: this.#objects,
-        closeQueues: async (wait) => queues?.close(wait),
-        closeOthers: () =>
-          Promise.all(Object.values(this.#services).map((one) => one[Symbol.asyncDispose]())),
+        drain: (wait) => Promise.all(services.map(([{ drain }, service]) => drain?.(service, wait))),
+        dispose: () => Promise.all(services.map(([, service]) => service[Symbol.asyncDispose]())),
       });
     } finally {
       release();

@@ -3,7 +3,7 @@ import { type Middleware, useMiddleware } from "@coterie/host/internal";
 import { type Logger, plainValue, splitList, TimeoutError, type Wait } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
-import type { ServicesOptions } from "../node/services.ts";
+import type { ServicesOptions } from "../services/options.ts";
 import { clientHost, createLink, warn } from "./client-host.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import { type LocalNode, NodeView } from "./node-view.ts";

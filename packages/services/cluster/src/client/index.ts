@@ -9,7 +9,7 @@ import type { Store } from "@coterie/store";
 import type { Tasks, TasksHandle } from "@coterie/tasks";
 import type { ClusterObjectsOptions, HandleServices } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
-import type { ServicesOptions } from "../node/services.ts";
+import type { ServicesOptions } from "../services/options.ts";
 import type { Tokens } from "../tokens.ts";
 import { type ClientOptions, connectTo, urlsOf } from "./connect.ts";
 

@@ -8,13 +8,8 @@ import {
   type Methods,
   oneOf,
 } from "@coterie/client-protocol/internal/gateway";
-import { coordinationMethods } from "@coterie/coordination/remote";
 import { BusyError, type Cancel, errorText, StoppedError, type Wait, within } from "@coterie/host";
-import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
-import { queuesMethods } from "@coterie/queue/remote";
 import { diskRoomOf } from "@coterie/storage";
-import { storeMethods } from "@coterie/store/remote";
-import { type Scheduler, tasksMethods } from "@coterie/tasks/remote";
 import type { WebSocketServer } from "ws";
 import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
@@ -24,11 +19,11 @@ import { type HttpHandler, httpHandler } from "../http/handler.ts";
 import type { ClientView, Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import { problemsOf } from "../node/problems.ts";
+import type { ServiceList } from "../services/list.ts";
 import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { HttpApi } from "./http-api.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
 import { operatorMethods } from "./operator-methods.ts";
-import { guardReservedQueues } from "./reserved-queues.ts";
 import { localAccess, type TokenKeeper } from "./token-keeper.ts";
 import { tokenCall, tokenMethods } from "./token-methods.ts";
 
@@ -43,8 +38,9 @@ export interface GatewayParts {
   readonly tokens: TokenKeeper;
   readonly inspector: () => Inspector;
   readonly usesStore: () => boolean;
-  /** The queues must be open. */
-  readonly scheduler: () => Scheduler;
+  readonly serviceList: ServiceList;
+  /** Resolves with a service once this node has caught up with it. */
+  readonly service: (name: string, wait: Wait) => Promise<AsyncDisposable>;
   readonly meter: NodeMeter;
   readonly limits: GatewayLimits;
 }
@@ -96,14 +92,8 @@ export class NodeGateway implements Disposable {
         http: async () => (await this.http()).methods,
         tokens: async () => tokenMethods(parts.tokens),
         inspector: async () => inspectorMethods(parts.inspector(), parts.usesStore),
-        queues: async (gateway, wait) =>
-          queuesMethods(gateway, await cluster.queues(wait), { guard: guardReservedQueues }),
         cluster: async (gateway) => ({ ...clusterMethods(parts), ...operatorMethods(gateway, parts) }),
-        tasks: async (gateway, wait) => tasksMethods(gateway, await cluster.queues(wait), parts.scheduler()),
-        store: async (gateway, wait) =>
-          storeMethods(gateway, await cluster.store(wait), { prefixes: objectKeysOf }),
-        objects: async (gateway, wait) => objectsMethods(gateway, await cluster.store(wait)),
-        coordination: async (gateway, wait) => coordinationMethods(gateway, await cluster.coordination(wait)),
+        ...serviceMethods(parts),
       },
     });
     if (this.#isStopped) this.#gateway[Symbol.dispose]();
@@ -274,12 +264,25 @@ export class NodeGateway implements Disposable {
   }
 }
 
-function clusterMethods({ cluster, barrier }: GatewayParts): Methods {
-  const serviceName = oneOf("coordination", "store", "queues");
+type OpenMethods = (gateway: Gateway, wait: Wait) => Promise<Methods>;
+
+/** The first call of one of a service's methods opens the service. */
+function serviceMethods({ serviceList, service }: GatewayParts): Record<string, OpenMethods> {
+  const all: Record<string, OpenMethods> = {};
+  for (const { name, methods = {} } of serviceList.values())
+    for (const [prefix, methodsOf] of Object.entries(methods))
+      all[prefix] = async (gateway, wait) => methodsOf(gateway, await service(name, wait));
+  return all;
+}
+
+function clusterMethods({ serviceList, service, barrier }: GatewayParts): Methods {
+  const serviceName = oneOf(
+    ...[...serviceList.values()].flatMap(({ name, connect }) => (connect ? name : [])),
+  );
   return {
     open: {
       run: async (name, { timeoutMs }) =>
-        void (await cluster[serviceName("service", name as never)]({ timeoutMs })),
+        void (await service(serviceName("service", name as never), { timeoutMs })),
     },
     barrier: { run: (_, { timeoutMs }) => barrier({ timeoutMs }) },
   };

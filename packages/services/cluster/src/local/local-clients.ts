@@ -3,7 +3,6 @@ import { frameBytesMax } from "@coterie/client-protocol/internal";
 import { errorText, type Host, withoutContext } from "@coterie/host";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterNode } from "../node/cluster-node.ts";
-import { releaseFormerProcess } from "./former-process.ts";
 import { serveForwarded } from "./forwarding.ts";
 import { type Endpoint, listenLocally, type Purpose } from "./local-socket.ts";
 import { type Notice, readNotice, removeNotice, writeNotice } from "./notice.ts";
@@ -62,7 +61,7 @@ export class LocalClients implements AsyncDisposable {
   serve(node: ClusterNode): void {
     const former = this.#former;
     this.#node = node;
-    if (former) withoutContext(() => releaseFormerProcess(node, former.client));
+    if (former) withoutContext(() => node.releaseFormerProcess(former.client));
     if (this.#endpoint === undefined) return;
     node.gateway.share(() => void this[Symbol.asyncDispose]());
     this.#host.failed.addEventListener("abort", () => this.#giveWayIfFailed());

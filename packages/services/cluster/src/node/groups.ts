@@ -10,3 +10,9 @@ export function awaitsVote(group: Group): boolean {
   // While a voter with a new disk catches up as a learner, the number of voters is even.
   return voters.length % 2 === 0;
 }
+
+export function addGroup(groups: Map<string, Group>, name: string, member: Group): void {
+  groups.set(name, member);
+  // The leader restores the vote of a member with an empty disk, so the member's own advice to the operator is not needed.
+  member.on("lost-disk", () => {});
+}

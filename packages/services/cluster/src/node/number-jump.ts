@@ -1,8 +1,8 @@
 import { errorText, type Host, StoppedError, sleep, withoutContext } from "@coterie/host";
 import type { Group } from "@coterie/server-shell/internal";
-import type { ServiceName } from "../cluster.ts";
 import type { RecordLog } from "../core/record.ts";
 import { groupsOf } from "../core/shard-nodes.ts";
+import type { ServiceDescription } from "../services/description.ts";
 
 export interface JumpParts {
   readonly host: Host;
@@ -12,14 +12,6 @@ export interface JumpParts {
 
 const retryMs = 50;
 const patienceMs = 10_000;
-/** After a jump, or with shards, each write uses up to 64 revisions. This factor allows an average of 25,000 writes a second. */
-const storeFactor = 16;
-
-/** The state machines have these commands, but their services do not offer them. Each may be repeated. */
-function commandOf(service: ServiceName, to: number): object {
-  if (service === "queues") return { type: "jump", version: 8, to };
-  return { type: "advance", revision: service === "store" ? storeFactor * to : to };
-}
 
 /**
  * After a restore or a recovery, moves the job ids, revisions and fencing tokens beyond all lost ones. The cluster's record lists
@@ -28,20 +20,22 @@ function commandOf(service: ServiceName, to: number): object {
 export class NumberJump implements Disposable {
   readonly #parts: JumpParts;
   readonly #closed: AbortController = new AbortController();
-  readonly #jumps: Map<ServiceName, Promise<void>> = new Map();
+  readonly #jumps: Map<ServiceDescription, Promise<void>> = new Map();
 
   constructor(parts: JumpParts) {
     this.#parts = parts;
   }
 
   /** Resolves once an open service may hand out numbers. Throws `StoppedError`. */
-  complete(service: ServiceName): Promise<void> {
+  complete(service: ServiceDescription): Promise<void> {
     const jump = this.#jumps.get(service) ?? withoutContext(() => this.#jump(service));
     this.#jumps.set(service, jump);
     return jump;
   }
 
-  async #jump(service: ServiceName): Promise<void> {
+  async #jump({ name: service, replication }: ServiceDescription): Promise<void> {
+    const commandOf = replication?.jump;
+    if (commandOf === undefined) return;
     const { host, record, groups } = this.#parts;
     const { signal } = this.#closed;
     let warnAt = host.clock.now() + patienceMs;
@@ -51,7 +45,7 @@ export class NumberJump implements Disposable {
       if (jump === undefined || left.length === 0) return;
       const held = left.filter((name) => groups.has(name));
       const jumpIn = async (group: string): Promise<void> => {
-        await (groups.get(group) as RecordLog).propose(commandOf(service, jump.to) as never, { signal });
+        await (groups.get(group) as RecordLog).propose(commandOf(jump.to) as never, { signal });
         await record.propose({ type: "jumped", group }, { signal });
       };
       try {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, openLog } from "@coterie/host";
+import { PartStack } from "@coterie/host/internal";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import { autoSettings, isAuto } from "../backup/auto-restore.ts";
@@ -20,13 +21,14 @@ import { withTokenVariable } from "../gateway/token-options.ts";
 import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
+import { withFolder } from "../services/options.ts";
 import { settingsAtStart, shardVariables } from "../settings.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { addressesOfSeeds } from "./founding/seed-search.ts";
 import { inStep } from "./in-step.ts";
 import { measureMachine } from "./quota/capacity.ts";
-import { withFolder } from "./services.ts";
-import { type NodeStartOptions, startCluster } from "./start-cluster.ts";
+import { startNode } from "./start-cluster.ts";
+import type { NodeStartOptions } from "./start-options.ts";
 
 const secretAdvice =
   "set the option secret or COTERIE_SECRET to the same random text on all nodes, or listen on 127.0.0.1";
@@ -59,15 +61,12 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
   );
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
   const directory = scratch ?? settings.directory;
-  const closing: (() => PromiseLike<void>)[] = [];
-  const close = async (): Promise<void> => {
-    for (const part of closing.splice(0).reverse()) await part();
-  };
+  const stack = new PartStack();
   let failed: AbortSignal | undefined;
   try {
-    if (scratch) closing.push(() => rm(scratch, { recursive: true, force: true }));
+    if (scratch) stack.defer(() => rm(scratch, { recursive: true, force: true }));
     const log = openLog(options.logger, { node: id });
-    closing.push(async () => log.close());
+    stack.defer(() => log.close());
     const early: string[] = [];
     let report = (text: string): void => void early.push(text);
     const real: Host = await createHost({
@@ -95,11 +94,11 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
         ...(options.curve !== undefined && { curve: options.curve }),
       },
     });
-    closing.push(() => real[Symbol.asyncDispose]());
+    stack.use(real);
     failed = real.failed;
     lines.forEach(informing(options, log));
     const locals = new LocalClients(real);
-    closing.push(() => locals[Symbol.asyncDispose]());
+    stack.use(locals);
     const isShared = !scratch && !options.exclusive;
     const endpoint = isShared || mode.isInThread ? await locals.listen() : undefined;
     mode.onListening?.(endpoint);
@@ -115,7 +114,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       seedsAtOnce: 4,
       settings: { probeIntervalMs: 2_000 },
     });
-    closing.push(() => membership[Symbol.asyncDispose]());
+    stack.use(membership);
     // `auto` stays set. So it must not let a node that is cut off from its seeds begin a second cluster.
     const onlyJoins = seeds.length > 0 && (backup === undefined || isAuto(backup));
     const founders = settings.founders ?? (onlyJoins ? [] : [id]);
@@ -136,25 +135,20 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
     const more = { ...backups, cluster, founders, seedAddresses, hasFixedAddress, watchProblems };
     const logs = { log: logOf(options), decisionLog: options.logger && log };
-    const node = (await startCluster(
-      host,
-      membership,
-      {
-        ...options,
-        ...more,
-        ...machine,
-        store: { ...shardVariables(), ...options.store },
-        gateway,
-        ...logs,
-        zone: settings.zone,
-        preferredZone: settings.preferredZone,
-      },
-      close,
-    )) as ClusterNode;
+    const node = await startNode(stack, host, membership, {
+      ...options,
+      ...more,
+      ...machine,
+      store: { ...shardVariables(), ...options.store },
+      gateway,
+      ...logs,
+      zone: settings.zone,
+      preferredZone: settings.preferredZone,
+    });
     locals.serve(node);
     return node;
   } catch (error) {
-    await close();
+    await stack[Symbol.asyncDispose]();
     // The folder is now marked, so the next start catches up.
     if (failed?.reason instanceof OutdatedFolderError) return openNode(options, mode);
     // The transport recommends options that `openCluster` does not have.

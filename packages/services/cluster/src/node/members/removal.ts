@@ -5,6 +5,7 @@ import type { ClusterRecord, RecordLog } from "../../core/record.ts";
 import { ClusterMemberError } from "../../errors.ts";
 import type { DecisionLog } from "../decision-log.ts";
 import { hasDisk, processOf } from "../metadata.ts";
+import type { NodeLife } from "../node-life.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const proposeMs = 3_000;
@@ -17,14 +18,13 @@ export interface RemovalParts {
   readonly log: DecisionLog;
   readonly leaving: () => ClusterRecord["leaving"];
   readonly synchronizeDocuments: (deadline: Deadline, leaves: boolean) => Promise<unknown>;
-  readonly demandOpen: () => void;
+  readonly life: NodeLife;
   /** Called when this node has left all groups. */
   readonly removed: () => void;
 }
 
-/** Removes a node from the cluster, and knows whether this node was removed. */
+/** Removes a node from the cluster, and notices when this node was removed. */
 export class Removal {
-  isRemoved = false;
   readonly #parts: RemovalParts;
   readonly #id: NodeId;
   /** The groups of which this node is no longer a member. */
@@ -37,7 +37,7 @@ export class Removal {
 
   /** Resolves once other nodes have the node's votes and data. Throws like `Cluster.remove`. */
   async remove(id: NodeId, deadline: Deadline): Promise<void> {
-    const { cluster, shards, synchronizeDocuments, demandOpen } = this.#parts;
+    const { cluster, shards, synchronizeDocuments, life } = this.#parts;
     const { membership } = cluster;
     const isAlive = (node: NodeId): boolean => membership.alive().some((one) => one.id === node);
     const isSelf = id === this.#id;
@@ -48,7 +48,7 @@ export class Removal {
       throw new ClusterMemberError(
         `${String(id)} is not a member. The members are ${members.map((one) => one.id).join(", ")}.`,
       );
-    if (member && !member.isLeaving && !(isSelf && this.isRemoved)) {
+    if (member && !member.isLeaving && !(isSelf && this.#parts.life.isRemoved)) {
       const inMemory = (node: NodeId): boolean => hasDisk(membership.member(node)) === false;
       const needsDisk = members.some((one) => hasDisk(membership.member(one.id))) && member.votes;
       const others = members.filter(
@@ -70,10 +70,10 @@ export class Removal {
     for (;;) {
       // Repeated if the node has restarted, or if gossip knew only its earlier process.
       await this.#proposeLeave(id, processOf(membership.member(id)), deadline);
-      if (isSelf ? this.isRemoved : await this.#isOut(id, deadline)) break;
+      if (isSelf ? this.#parts.life.isRemoved : await this.#isOut(id, deadline)) break;
       const text = `Node ${id} could not pass on its votes and data within ${deadline.timeoutMs} ms. Are the other nodes up? It is still leaving: call again.`;
       await deadline.pause(text, true);
-      demandOpen();
+      life.demandOpen();
     }
     if (!isSelf) return;
     await synchronizeDocuments(deadline, true);
@@ -109,8 +109,9 @@ export class Removal {
   /** Must be called when this node is no longer a member of a group. */
   onLeft(group: string): void {
     this.#left.add(group);
-    if (this.isRemoved || ![...this.#parts.groups.keys()].every((name) => this.#left.has(name))) return;
-    this.isRemoved = true;
+    if (this.#parts.life.isRemoved || ![...this.#parts.groups.keys()].every((name) => this.#left.has(name)))
+      return;
+    this.#parts.life.isRemoved = true;
     this.#parts.log.write(
       `${this.#id} is no longer a member, and can be stopped. If it is started again, it joins again.`,
     );

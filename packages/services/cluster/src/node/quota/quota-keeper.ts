@@ -78,15 +78,19 @@ export class QuotaKeeper implements Disposable {
     this.#check();
   }
 
-  /** Begins to keep the limit of a service that has opened. Other services than the store and the queues have none. */
-  add(name: string, service: object, shards: ShardKeeper): void {
+  /** Begins to keep the limit of the queues. */
+  addQueues(queues: Queues): void {
+    this.#behind.set("queues", undefined);
+    this.#services.set("queues", groupsOfQueues(queues, this.#parts.groups));
+  }
+
+  /** Begins to keep the limits of the store and of its history. */
+  addStore(store: Store, shards: ShardKeeper): void {
     const { host, groups, measure } = this.#parts;
-    if (name === "queues" || name === "store") this.#behind.set(name, undefined);
-    if (name === "queues") this.#services.set(name, groupsOfQueues(service as Queues, groups));
-    if (name !== "store") return;
-    this.#store = service as Store;
-    const all = groupsOfStore(this.#store, groups, shards);
-    this.#services.set(name, all);
+    const all = groupsOfStore(store, groups, shards);
+    this.#store = store;
+    this.#behind.set("store", undefined);
+    this.#services.set("store", all);
     this.#histories = all.map(
       () => new HistoryBound(host.clock, this.#closed.signal, (limit) => this.#warnOfHistory(limit)),
     );

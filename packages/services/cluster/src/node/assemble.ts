@@ -1,0 +1,262 @@
+import type { DocumentServer } from "@coterie/crdt-sync";
+import type { Membership } from "@coterie/gossip";
+import { type Chosen, Deadline, Events, type Host, type NodeId } from "@coterie/host";
+import type { PartStack } from "@coterie/host/internal";
+import { createObjects } from "@coterie/objects";
+import { reachClients } from "@coterie/objects/remote";
+import type { RaftGroupsHandle } from "@coterie/raft";
+import { type Group, serveGroups } from "@coterie/server-shell/internal";
+import type { TasksHandle } from "@coterie/tasks";
+import type { Rpc } from "@coterie/transport";
+import { NodeBackups } from "../backup/node-backups.ts";
+import type { BackupSettings } from "../backup/settings.ts";
+import type { ClusterEvents, ClusterHandle } from "../cluster.ts";
+import { ClusterObjects } from "../cluster-objects.ts";
+import type { RecordLog } from "../core/record.ts";
+import type { ShardCounts } from "../core/shard-nodes.ts";
+import { NodeGateway } from "../gateway/node-gateway.ts";
+import { TokenKeeper } from "../gateway/token-keeper.ts";
+import type { GatewaySettings } from "../gateway/token-options.ts";
+import { closeServices, timeToClose } from "../handle.ts";
+import type { NodeMeter } from "../metrics/node-meter.ts";
+import type { VotingOptions } from "../options.ts";
+import type { ServiceList } from "../services/list.ts";
+import type { NodeServicesOptions } from "../services/options.ts";
+import type { DamagedLogs } from "./damaged-logs.ts";
+import type { DecisionLog } from "./decision-log.ts";
+import type { Origin } from "./founding/origin.ts";
+import { addGroup, recordGroup } from "./groups.ts";
+import { MemberKeeper } from "./members/member-keeper.ts";
+import { Readiness } from "./members/readiness.ts";
+import { Removal } from "./members/removal.ts";
+import { ShardKeeper } from "./members/shard-keeper.ts";
+import { NodeInspector } from "./node-inspector.ts";
+import { type Closing, NodeLife } from "./node-life.ts";
+import { OpenServices } from "./open-services.ts";
+import { ProblemWatch } from "./problems.ts";
+import type { QuotaKeeper } from "./quota/quota-keeper.ts";
+import { UsedServices } from "./used-services.ts";
+
+/** What `startNode` has opened: the cluster's record, and everything below it. */
+export interface BaseParts {
+  readonly stack: PartStack;
+  readonly serviceList: ServiceList;
+  readonly host: Host;
+  readonly membership: Membership;
+  readonly raft: RaftGroupsHandle;
+  readonly rpc: Rpc;
+  readonly origin: Origin;
+  readonly damagedLogs: DamagedLogs;
+  readonly log: DecisionLog;
+  readonly record: RecordLog;
+  /** Empty at first. The node adds the groups that it opens. */
+  readonly groups: Map<string, Group>;
+  readonly meter: NodeMeter;
+  readonly quotas: QuotaKeeper;
+  /** The shards that this node's options ask for. */
+  readonly counts?: ShardCounts | undefined;
+  readonly gatewaySettings: GatewaySettings;
+  readonly options: NodeServicesOptions & Partial<Record<"cluster" | "preferredZone", string | undefined>>;
+  readonly voting: Chosen<VotingOptions>;
+  readonly version: string;
+  readonly backup?: BackupSettings | undefined;
+}
+
+/** What the parts need from the node's handle. */
+interface Owner {
+  readonly cluster: ClusterHandle;
+  /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
+  readonly ready: ClusterHandle["ready"];
+  readonly tasks: () => TasksHandle | undefined;
+}
+
+interface WithServices extends BaseParts {
+  readonly life: NodeLife;
+  readonly peers: () => NodeId[];
+  readonly tokenKeeper: TokenKeeper;
+  readonly shards: ShardKeeper;
+  readonly services: OpenServices;
+  readonly used: UsedServices;
+  readonly objects: ClusterObjects;
+}
+
+interface Front {
+  readonly gateway: NodeGateway;
+  readonly inspector: NodeInspector;
+}
+
+interface Keepers {
+  readonly events: Events<ClusterEvents>;
+  readonly removal: Removal;
+  readonly keeper: MemberKeeper;
+  readonly readiness: Readiness;
+  readonly problems: ProblemWatch;
+}
+
+export interface NodeParts extends WithServices, Front, Keepers {
+  readonly backups: NodeBackups;
+}
+
+/** Starts the parts above the record, and adds them to the stack. Read it from the end for the order of the shutdown. */
+export function assemble(base: BaseParts, owner: Owner): NodeParts {
+  const parts = withServices(base);
+  const { stack, host, life, shards, services, objects } = parts;
+  const closing = (): Closing => life.closing ?? { deadline: timeToClose(host.clock, {}, objects) };
+
+  const backups = stack.use(startBackups(parts));
+  const flushBackup = (): Promise<void> | undefined => {
+    const { deadline, signal } = closing();
+    return backups.continuous?.flush({ ...deadline.rest(deadline.timeoutMs / 3), signal });
+  };
+
+  const { gateway, inspector } = startGateway(parts, owner);
+  const stopServing = (): void => {
+    life.isStopping = true;
+    gateway[Symbol.dispose]();
+  };
+  stack.defer(stopServing);
+
+  // Running work and the services share one deadline. After it, the stack continues without them.
+  stack.defer(() =>
+    closeServices(host, closing().deadline, closing().signal, {
+      tasks: owner.tasks(),
+      objects,
+      async drain(wait) {
+        const rest = new Deadline(host.clock, wait);
+        // Draining closes the log of the queues, which the backup reads.
+        await flushBackup();
+        await services.drain(rest.left);
+        backups[Symbol.dispose]();
+      },
+      dispose() {
+        stopServing();
+        shards[Symbol.dispose]();
+        return services[Symbol.asyncDispose]();
+      },
+    }),
+  );
+
+  const keepers = startKeepers(parts, owner, backups);
+
+  stack.defer(() => (gateway.isShared ? undefined : stopServing()));
+  // The backup's first full copy needs a node that still serves.
+  stack.defer(() => (backups.continuous?.lacksBase ? flushBackup() : undefined));
+  stack.defer(() => gateway.refuseRemote());
+  return { ...parts, ...keepers, backups, gateway, inspector };
+}
+
+/** Opens no service yet. The record says which ones the cluster uses. */
+function withServices(base: BaseParts): WithServices {
+  const { stack, host, membership, raft, rpc, record, groups, damagedLogs } = base;
+  const life = new NodeLife(host);
+  const peers = (): NodeId[] => membership.alive().flatMap(({ id }) => (id === host.id ? [] : id));
+  const members = (): readonly NodeId[] => record.inspect().members.all;
+  const tokenKeeper = new TokenKeeper(host, record, base.gatewaySettings.declared);
+  const shards = stack.use(
+    new ShardKeeper({ ...base, wanted: base.counts, sharding: () => used.record.sharding }),
+  );
+  const services = new OpenServices({
+    ...{ ...base, shards, peers },
+    discard: (group, error) =>
+      damagedLogs.discard(raft, group, error, members(), { isShard: shards.names.includes(group) }),
+    checkDocuments: () => damagedLogs.checkDocuments(members()),
+  });
+  const used: UsedServices = new UsedServices({
+    ...base,
+    life,
+    services,
+    onRecord: (known) => tokenKeeper.update(known),
+  });
+  const objects = new ClusterObjects((...args) => createObjects(host, ...args));
+  addGroup(groups, recordGroup, record);
+  serveGroups(rpc, groups, () => shards.elsewhere());
+  reachClients(host, peers);
+  return { ...base, life, peers, tokenKeeper, shards, services, used, objects };
+}
+
+function startBackups(parts: WithServices): NodeBackups {
+  const { host, membership, rpc, raft, groups, record, life, services, used, log } = parts;
+  return new NodeBackups({
+    ...{ host, membership, rpc, raft, groups, record, settings: parts.backup },
+    cluster: parts.options.cluster ?? "coterie",
+    knownRecord: () => used.record,
+    documents: () => services.get<DocumentServer>("documents"),
+    begin: (wait) => life.begin(wait),
+    catchUp: (deadline) => used.catchUpWithAll(deadline),
+    allDocuments: (deadline) => used.synchronizeDocuments(deadline),
+    tell: (text, isProblem) => log.write(text, isProblem),
+  });
+}
+
+function startGateway(parts: WithServices, { cluster, ready }: Owner): Front {
+  const { host, rpc, peers, life, used, meter, serviceList, tokenKeeper: tokens } = parts;
+  const gateway: NodeGateway = new NodeGateway({
+    ...{ cluster, ready, tokens, meter, serviceList, limits: parts.gatewaySettings.limits },
+    service: (name, wait) => used.use(name, wait),
+    barrier: async (wait) => {
+      life.demandMember();
+      await tokens.catchUp(wait);
+    },
+    catchUp: async (wait) => used.catchUpWithAll(life.begin(wait)),
+    inspector: () => inspector,
+    usesStore: () => used.has("store"),
+  });
+  const inspector = new NodeInspector({
+    ...{ host, rpc, peers, clients: () => gateway.clients() },
+    store: (wait) => (used.has("store") ? cluster.store(wait) : undefined),
+  });
+  return { gateway, inspector };
+}
+
+/** The parts that change the cluster in the background. They stop before running work ends, so a closing node decides nothing. */
+function startKeepers(parts: WithServices, { cluster }: Owner, backups: NodeBackups): Keepers {
+  const {
+    stack,
+    host,
+    membership,
+    rpc,
+    groups,
+    record,
+    origin,
+    shards,
+    life,
+    used,
+    log,
+    voting,
+    damagedLogs,
+  } = parts;
+  const { voters: votersMax, steadyMs, replaceAfterMs } = voting;
+  const { preferredZone } = parts.options;
+  const demandOpen = (): void => life.demandOpen();
+  const events = new Events<ClusterEvents>();
+  for (const earlier of [damagedLogs, parts.quotas, parts.tokenKeeper]) stack.use(earlier);
+  const removal = new Removal({
+    ...{ cluster, groups, shards, record, log, life },
+    leaving: () => used.record.leaving,
+    synchronizeDocuments: (deadline, leaves) => used.synchronizeDocuments(deadline, leaves),
+    removed: () => {
+      backups.continuous?.[Symbol.dispose]();
+      events.emit("removed", undefined);
+    },
+  });
+  const keeper = new MemberKeeper({
+    ...{ host, membership, groups, shards, log, version: parts.version },
+    settings: { votersMax, steadyMs, replaceAfterMs, preferredZone, forgetAfterMs: 10 * replaceAfterMs },
+    leaving: () => used.record.leaving,
+    forget: (node) => record.propose({ type: "leave", node, epoch: -1 }),
+    isPaused: () => origin.afterReplay !== undefined,
+    decided: (decision) => events.emit("decision", decision),
+    left: (group) => removal.onLeft(group),
+  });
+  stack.use(keeper);
+  const isLeaving = (id: NodeId): boolean => keeper.isLeaving(id);
+  const readiness = new Readiness({ host, membership, rpc, groups, shards, voting, isLeaving, demandOpen });
+  const problems = new ProblemWatch({
+    ...{ host, membership, groups, damagedLogs },
+    isLeaving: () => life.isRemoved || isLeaving(host.id),
+    // Until the node has joined, it does not know which groups it may begin.
+    catchUp: async () => origin.earlierServices && used.catchUpWithAll(life.begin({})),
+  });
+  stack.use(problems);
+  return { events, removal, keeper, readiness, problems };
+}

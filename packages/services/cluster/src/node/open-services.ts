@@ -1,0 +1,190 @@
+import { realStateDisk } from "@coterie/disk-state/internal";
+import { endsWithin, errorText, NewerDataError, type NodeId, type Wait, withHost } from "@coterie/host";
+import { PartStack } from "@coterie/host/internal";
+import { hastenFirstElection, presumeVersion } from "@coterie/log-engine";
+import type { RaftGroups } from "@coterie/raft";
+import { committedLogOf } from "@coterie/raft/leader";
+import type { Group } from "@coterie/server-shell/internal";
+import type { NodeContext, OpeningContext, ServiceDescription } from "../services/description.ts";
+import type { ServiceList } from "../services/list.ts";
+import { addGroup } from "./groups.ts";
+import { provenVersion, raiseVersion } from "./latest-version.ts";
+import { type JumpParts, NumberJump } from "./number-jump.ts";
+
+export interface OpenServicesParts extends NodeContext, JumpParts {
+  readonly serviceList: ServiceList;
+  readonly raft: RaftGroups;
+  /** The services add their groups here. */
+  readonly groups: Map<string, Group>;
+  readonly backup?: { readonly backlogBytesMax: number } | undefined;
+  /** Discards a group whose files are damaged, so that it can be opened again. Otherwise throws `error`. */
+  readonly discard: (group: string, error: unknown) => Promise<void>;
+}
+
+/** The services that are open on this node. Knows them only by their descriptions. */
+export class OpenServices implements AsyncDisposable {
+  readonly #parts: OpenServicesParts;
+  readonly #opening: Map<string, Promise<AsyncDisposable>> = new Map();
+  readonly #open: Map<string, AsyncDisposable> = new Map();
+  /** Services whose failure to open was reported. */
+  readonly #failed: Set<string> = new Set();
+  /** Stops hastening the first election, for each group. */
+  readonly #stops: Map<string, () => void> = new Map();
+  readonly #jump: NumberJump;
+  /** The parts that the descriptions have added. */
+  readonly #added: PartStack = new PartStack();
+
+  constructor(parts: OpenServicesParts) {
+    this.#parts = parts;
+    this.#jump = new NumberJump(parts);
+  }
+
+  get names(): readonly string[] {
+    return [...this.#open.keys()];
+  }
+
+  /** A service that is open. It may not have caught up yet. */
+  get<Service extends AsyncDisposable>(name: string): Service | undefined {
+    return this.#open.get(name) as Service | undefined;
+  }
+
+  metrics(): Record<string, number> {
+    const all = [...this.#open].map(([name, service]) =>
+      this.#describe(name).metrics?.(service, this.#parts),
+    );
+    return Object.assign({}, ...all);
+  }
+
+  /** Waits until this node has the current state of an open service. */
+  catchUp(name: string, wait: Wait): Promise<unknown> | undefined {
+    return this.#describe(name).catchUp?.(this.#parts, wait) ?? this.#parts.groups.get(name)?.barrier(wait);
+  }
+
+  /** Opens a service, unless it is open. After an error, the next call tries again. */
+  open(name: string, voters: readonly NodeId[]): Promise<AsyncDisposable> {
+    let opening = this.#opening.get(name);
+    if (opening === undefined) {
+      opening = this.#createOrDiscard(name, voters, []);
+      this.#opening.set(name, opening);
+      opening.then(
+        (service) => this.#open.set(name, service),
+        (error: unknown) => {
+          this.#opening.delete(name);
+          if (error instanceof NewerDataError) return this.#parts.host.fail(error);
+          if (!this.#failed.has(name))
+            this.#parts.host.warn?.(`The service ${name} did not open: ${errorText(error)}`);
+          this.#failed.add(name);
+        },
+      );
+    }
+    const usable = opening.then((service) => this.#jump.complete(this.#describe(name)).then(() => service));
+    // Not every caller waits for the service.
+    usable.catch(() => {});
+    return usable;
+  }
+
+  /**
+   * Waits while the services read their files. A conversion may take longer than the timeout of a call, and would
+   * begin again if the program then gave up. Does not wait for the repair of a file. Throws the signal's reason.
+   */
+  async whenRead(signal: AbortSignal): Promise<void> {
+    const { host } = this.#parts;
+    const { id, clock, health } = host;
+    const readers = [...this.#parts.serviceList.values()].filter(({ readsFiles }) => readsFiles);
+    const opened = Promise.allSettled(readers.map(({ name }) => this.#opening.get(name)));
+    for (let seconds = 1; !(await endsWithin(clock, opened, { signal, timeoutMs: 1_000 })); seconds++) {
+      signal.throwIfAborted();
+      if (health?.problems.length) return;
+      if (seconds === 10)
+        host.warn?.(
+          `Node ${id} is still reading its data. After an upgrade or a restore, this can take minutes.`,
+        );
+    }
+  }
+
+  #describe(name: string): ServiceDescription {
+    const description = this.#parts.serviceList.get(name);
+    if (description === undefined) throw new Error(`${name} is unknown here: update this node`);
+    return description;
+  }
+
+  /** Discards each damaged group of the service once, and then tries again. */
+  async #createOrDiscard(
+    name: string,
+    voters: readonly NodeId[],
+    discarded: readonly string[],
+  ): Promise<AsyncDisposable> {
+    const failed = new Map<unknown, string>();
+    try {
+      return await this.#create(name, voters, failed);
+    } catch (error) {
+      const group = failed.get(error) ?? name;
+      if (!this.#describe(name).replication || discarded.includes(group)) throw error;
+      await this.#parts.discard(group, error);
+      // The store remembers itself which shards it must not begin again.
+      const isShard = this.#parts.shards.names.includes(group);
+      return this.#createOrDiscard(name, isShard ? voters : [], [...discarded, group]);
+    }
+  }
+
+  /** `failed` gets the group that each error is about. */
+  async #create(
+    name: string,
+    voters: readonly NodeId[],
+    failed: Map<unknown, string>,
+  ): Promise<AsyncDisposable> {
+    const { host, raft, groups, shards, options, record, backup, quotas } = this.#parts;
+    const description = this.#describe(name);
+    const bounds = quotas.disk.logBounds(shards.sharding?.shards ?? options.store?.shards);
+    const boundedHost =
+      bounds && !host.stateDisk
+        ? withHost(host, { stateDisk: { ...realStateDisk, ...bounds.stateFile } })
+        : host;
+    const log: OpeningContext["log"] = async (_, { group, ...rest }) => {
+      const isShard = shards.names.includes(group);
+      presumeVersion(rest.stateMachine, () => provenVersion(record, description, isShard));
+      const member = await raft
+        .open(group, { ...bounds?.log, ...rest, ...options.snapshots })
+        .catch((error: unknown) => {
+          failed.set(error, group);
+          throw error;
+        });
+      // The group may take a snapshot before the backup has learned which entries it needs.
+      if (backup) committedLogOf(member).keepAfter(0, backup.backlogBytesMax);
+      // A node opens shards that it does not hold. The `ShardKeeper` adds the others to `groups`.
+      addGroup(isShard ? new Map() : groups, group, member);
+      this.#stops.get(group)?.();
+      this.#stops.set(group, hastenFirstElection(host, member));
+      const upgrade = description.replication?.upgrade?.(rest.stateMachine.version ?? 0, isShard);
+      if (upgrade) raiseVersion(member, upgrade);
+      return member;
+    };
+    try {
+      return await description.open({
+        ...{ ...this.#parts, boundedHost, log, voters },
+        jumped: () => this.#jump.complete(description),
+        use: (part) => this.#added.use(part),
+      });
+    } catch (error) {
+      this.#stops.get(name)?.();
+      groups.delete(name);
+      await raft.close(name);
+      throw error;
+    }
+  }
+
+  /** Lets running handlers end. */
+  async drain(wait: Wait): Promise<void> {
+    await Promise.all([...this.#open].map(([name, service]) => this.#describe(name).drain?.(service, wait)));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#jump[Symbol.dispose]();
+    const services = await Promise.allSettled(this.#opening.values());
+    await this.#added[Symbol.asyncDispose]();
+    for (const stop of this.#stops.values()) stop();
+    await Promise.all(
+      services.map((service) => service.status === "fulfilled" && service.value[Symbol.asyncDispose]()),
+    );
+  }
+}

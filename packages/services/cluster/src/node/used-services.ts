@@ -1,0 +1,174 @@
+import type { DocumentServer } from "@coterie/crdt-sync";
+import type { Membership } from "@coterie/gossip";
+import {
+  type Deadline,
+  type Host,
+  NewerDataError,
+  type NodeId,
+  TimeoutError,
+  type Wait,
+} from "@coterie/host";
+import type { Queues } from "@coterie/queue";
+import { finishReplay } from "../backup/replay.ts";
+import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts";
+import type { ShardCounts } from "../core/shard-nodes.ts";
+import type { ServiceList } from "../services/list.ts";
+import { patienceMs, warnOfNoLeader } from "./founding/first-start.ts";
+import type { Origin } from "./founding/origin.ts";
+import type { NodeLife } from "./node-life.ts";
+import type { OpenServices } from "./open-services.ts";
+import { problemsOf } from "./problems.ts";
+import type { QuotaKeeper } from "./quota/quota-keeper.ts";
+
+export interface UsedServicesParts {
+  readonly host: Host;
+  readonly membership: Membership;
+  readonly origin: Origin;
+  readonly record: RecordLog;
+  readonly quotas: QuotaKeeper;
+  readonly counts?: ShardCounts | undefined;
+  readonly life: NodeLife;
+  readonly serviceList: ServiceList;
+  readonly services: OpenServices;
+  readonly onRecord: (record: ClusterRecord) => void;
+}
+
+/** Follows the cluster's record. A service's first use adds it to the record, and every node then opens it and catches up. */
+export class UsedServices {
+  /** The record, as this node has read it last. */
+  record: ClusterRecord = { services: {}, leaving: {} };
+  hasAllDocuments = false;
+  readonly #parts: UsedServicesParts;
+  /** The services with which this node has caught up once. */
+  readonly #caughtUp: Map<string, AsyncDisposable> = new Map();
+
+  constructor(parts: UsedServicesParts) {
+    this.#parts = parts;
+  }
+
+  /** The services that any node has used. */
+  get names(): string[] {
+    return Object.keys(this.record.services);
+  }
+
+  has(name: string): boolean {
+    return Object.hasOwn(this.record.services, name);
+  }
+
+  /** Waits until this node is a member of the cluster and has its record. */
+  async join(signal: AbortSignal): Promise<void> {
+    const { host, membership, record, origin, services, life } = this.#parts;
+    for (let tries = 0; ; tries++) {
+      try {
+        await record.barrier({ signal, timeoutMs: patienceMs });
+        break;
+      } catch (error) {
+        if (!(error instanceof TimeoutError)) throw error;
+        if (tries % 6 === 0) warnOfNoLeader(host, membership, record.status().voters);
+      }
+    }
+    await this.update();
+    this.#demandKnown();
+    if (origin.earlierServices === undefined) {
+      await origin.update({ earlierServices: this.names });
+      await this.update();
+    }
+    await services.whenRead(signal);
+    if (origin.afterReplay) {
+      await this.catchUpWithAll(life.begin({ signal, timeoutMs: 2 ** 30 }));
+      await finishReplay(origin.afterReplay, { record, queues: services.get<Queues>("queues") }, signal);
+      await origin.update({ afterReplay: undefined });
+    }
+  }
+
+  /** Reads the record, and opens the services that are new. */
+  async update(): Promise<void> {
+    const { record, onRecord, life, origin } = this.#parts;
+    this.record = await record.read(null, { consistency: "stale" });
+    onRecord(this.record);
+    if (life.isStopping || origin.earlierServices === undefined) return;
+    for (const name of this.names) void this.#open(name);
+  }
+
+  /** Resolves with a service once this node has caught up with it. */
+  async use<Service extends AsyncDisposable>(name: string, wait: Wait): Promise<Service> {
+    const { host, record, life, counts } = this.#parts;
+    const deadline = life.begin(wait);
+    life.demandMember();
+    if (this.#caughtUp.has(name)) return this.#caughtUp.get(name) as Service;
+    // A node that gets its vote back may not know the voters yet.
+    while (!this.has(name) && record.status().voters.length === 0)
+      await deadline.pause(`Node ${host.id} has not learned the cluster's voters in time.`);
+    if (!this.has(name)) {
+      await record.propose(founding(name, record.status().voters, counts), deadline.rest());
+      await this.update();
+    }
+    return this.#catchUp(name, deadline) as Promise<Service>;
+  }
+
+  /** Catches up with the record, and with all services in it. */
+  async catchUpWithAll(deadline: Deadline): Promise<string[]> {
+    // Open services need not wait for the record. That saves a follower two round trips.
+    const open = [...this.#caughtUp.keys()];
+    const catchUp = (name: string): Promise<unknown> => this.#catchUp(name, deadline);
+    await Promise.all([this.#parts.record.barrier(deadline.rest()), ...open.map(catchUp)]);
+    await this.update();
+    this.#demandKnown();
+    const { names } = this;
+    await Promise.all(names.filter((name) => !open.includes(name)).map(catchUp));
+    return names;
+  }
+
+  /**
+   * Exchanges all documents with the other nodes, if the cluster has documents. Does not wait for nodes with a problem, unless
+   * this node leaves and no other node could take its documents.
+   */
+  async synchronizeDocuments(deadline: Deadline, leaves = false): Promise<DocumentServer | undefined> {
+    if (!this.has("documents")) return undefined;
+    const { host, membership } = this.#parts;
+    const documents = (await this.#catchUp("documents", deadline)) as DocumentServer;
+    const isHealthy = (id: NodeId): boolean =>
+      id !== host.id && problemsOf(membership.member(id)?.metadata ?? {}).length === 0;
+    const except = (id: NodeId): boolean =>
+      !isHealthy(id) && (!leaves || membership.alive().some((other) => isHealthy(other.id)));
+    await documents.synchronize({ ...deadline.rest(), except });
+    this.hasAllDocuments = true;
+    return documents;
+  }
+
+  /** Releases the locks and messages of a process that is known to be dead. If this fails, their leases still end. */
+  endSessions(ids: readonly string[]): void {
+    const { host, life, serviceList } = this.#parts;
+    const former = { host, ids, isOpen: () => !life.closing };
+    for (const { name, endSessions } of serviceList.values())
+      if (endSessions && former.isOpen() && this.has(name))
+        this.use(name, {})
+          .then((service) => endSessions(service, former))
+          .catch(() => {});
+  }
+
+  #open(name: string): Promise<AsyncDisposable> {
+    const { services, origin } = this.#parts;
+    return services.open(name, origin.firstVotersOf(name, this.record.services[name]!));
+  }
+
+  async #catchUp(name: string, deadline: Deadline): Promise<AsyncDisposable> {
+    const { life, services, quotas } = this.#parts;
+    life.demandOpen();
+    const service = await deadline.race(this.#open(name), `The service ${name} is still reading its data.`);
+    await services.catchUp(name, deadline.rest());
+    if (!this.#caughtUp.has(name)) await quotas.prepare(name, deadline.rest());
+    this.#caughtUp.set(name, service);
+    return service;
+  }
+
+  /** Throws `NewerDataError` if the cluster uses a service that only a later release has. */
+  #demandKnown(): void {
+    const name = this.names.find((one) => !this.#parts.serviceList.has(one));
+    if (name !== undefined)
+      throw new NewerDataError(
+        `The cluster uses the service ${name}, which this release does not have`,
+        this.record.releases?.[name],
+      );
+  }
+}

@@ -1,0 +1,25 @@
+import type { Host } from "@coterie/host";
+import type { ShardCounts } from "../core/shard-nodes.ts";
+import { coordinationService } from "./coordination.ts";
+import type { ServiceDescription } from "./description.ts";
+import { documentsService } from "./documents.ts";
+import { queuesService } from "./queues.ts";
+import { storeService } from "./store.ts";
+
+/** Descriptions by name. */
+export type ServiceList = ReadonlyMap<string, ServiceDescription>;
+
+/** The services of this release. */
+export const nodeServices: ServiceList = new Map(
+  [coordinationService, storeService, queuesService, documentsService].map((one) => [one.name, one]),
+);
+
+/** The version of a service's state machine in this release, or 0 if it has none. */
+export function versionOfService(
+  host: Host,
+  { replication }: ServiceDescription,
+  counts?: ShardCounts,
+): number {
+  const [machine] = replication?.machines(host, {}, counts).values() ?? [];
+  return machine?.version ?? 0;
+}

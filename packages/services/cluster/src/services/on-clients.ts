@@ -1,0 +1,34 @@
+// The clients' halves of the descriptions. They are in a separate file so that a client loads neither Raft nor SQLite.
+import type { Coordination } from "@coterie/coordination";
+import { remoteCoordination } from "@coterie/coordination/remote";
+import type { DocumentServer } from "@coterie/crdt-sync";
+import type { Queues } from "@coterie/queue";
+import { remoteQueues } from "@coterie/queue/remote";
+import type { Store } from "@coterie/store";
+import { remoteStore } from "@coterie/store/remote";
+import type { ClientDescription } from "./description.ts";
+
+export const coordinationOnClients: ClientDescription<Coordination> = {
+  name: "coordination",
+  connect: (host, link, options) => remoteCoordination(host, link, options.coordination),
+};
+
+export const storeOnClients: ClientDescription<Store> = {
+  name: "store",
+  connect: (host, link, options) => remoteStore(host, link, options.store),
+};
+
+export const queuesOnClients: ClientDescription<Queues> = {
+  name: "queues",
+  connect: (host, link, options) => remoteQueues(host, link, options.queues),
+  drain: (queues, wait) => queues.close(wait),
+};
+
+export const documentsOnClients: ClientDescription<DocumentServer> = { name: "documents" };
+
+export const clientServices: readonly ClientDescription[] = [
+  coordinationOnClients,
+  storeOnClients,
+  queuesOnClients,
+  documentsOnClients,
+];

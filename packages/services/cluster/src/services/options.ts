@@ -1,0 +1,61 @@
+import type { CoordinationOptions } from "@coterie/coordination";
+import type { ServeOptions } from "@coterie/crdt-sync";
+import type { QueuesOptions } from "@coterie/queue";
+import type { StoreOptions } from "@coterie/store";
+import type { TasksOptions } from "@coterie/tasks";
+import type { ServiceName } from "../cluster.ts";
+import { ClusterOptionError } from "../errors.ts";
+
+/** Where a service keeps its state. */
+interface StateOptions {
+  /** Keeps the state in the heap, with snapshots on disk. Default: false, which keeps the state in SQLite in the node's folder. */
+  readonly inMemory?: boolean | undefined;
+}
+
+/** Divides the store, so that each node holds only a part. These options count only when the store is created or restored. */
+interface ShardOptions {
+  /** The number of shards, up to 64. `COTERIE_SHARDS`. Default: 1, and every node then holds the whole store. */
+  readonly shards?: number | undefined;
+  /** The number of nodes that hold each shard: 1, 3, 5 or 7. `COTERIE_REPLICAS`. Default: 3. */
+  readonly replicas?: number | undefined;
+}
+
+/** Options that are passed on to the services, for all nodes alike. */
+export interface ServicesOptions {
+  readonly coordination?: Omit<CoordinationOptions, "log" | "voters" | "votes" | "group" | "rights">;
+  readonly store?: Omit<
+    StoreOptions,
+    "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas" | "servesCopies"
+  > &
+    StateOptions &
+    ShardOptions;
+  readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group" | "folder"> & StateOptions;
+  readonly tasks?: TasksOptions;
+  readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter" | "hasRoom">;
+}
+
+export interface SnapshotOptions {
+  readonly snapshotEntries: number;
+  readonly trailingEntries: number;
+}
+
+export interface NodeServicesOptions extends ServicesOptions {
+  /** Without it, the services keep their state in memory by default. */
+  readonly stateFolder?: string | undefined;
+  readonly snapshots?: SnapshotOptions | undefined;
+}
+
+/** Replaces a service's option `inMemory` with the folder for its state. Throws `ClusterOptionError`. */
+export function withFolder<Options extends StateOptions>(
+  service: ServiceName,
+  options: (Options & { readonly folder?: string }) | undefined,
+  stateFolder: string | undefined,
+): Omit<Options, "inMemory"> & { readonly folder?: string } {
+  const { inMemory = false, ...rest } = options ?? ({} as Options);
+  if (typeof inMemory !== "boolean")
+    throw new ClusterOptionError(`${service}.inMemory must be true or false, not ${String(inMemory)}.`);
+  const hasFolder = options?.folder !== undefined;
+  if (inMemory && hasFolder)
+    throw new ClusterOptionError(`${service} has both inMemory and folder. Remove one of them.`);
+  return inMemory || hasFolder || stateFolder === undefined ? rest : { ...rest, folder: stateFolder };
+}
