@@ -9,17 +9,15 @@ import test from "ava";
 import { blocksOf } from "../src/blocks.ts";
 import { createProject } from "../src/run.ts";
 
+const server = join(import.meta.dirname, "../../../packages/servers/server/src/main.ts");
 const codeOf = (page) => blocksOf(`docs/operations/${page}`).find((block) => block.test).code;
 
 // Windows has no signals.
 test.skipIf(process.platform === "win32")(
-  "server.js is live without a majority, and ready after recover.js has run",
+  "server.js is live without a majority, and ready after a recovery",
   async (t) => {
     t.timeout(120_000);
-    await using project = await createProject([
-      ["server.js", codeOf("production.md")],
-      ["recover.js", codeOf("backup.md")],
-    ]);
+    await using project = await createProject([["server.js", codeOf("production.md")]]);
     const cwd = project.folder;
     const seed = `tcp://127.0.0.1:${await freePort()}`;
     const shared = { founders: ["a", "b", "c"], seeds: [seed], log: () => {} };
@@ -45,11 +43,17 @@ test.skipIf(process.platform === "win32")(
       t.is((await exit)[0], process.platform === "win32" ? null : 0);
     }
     const recover = async (...args) =>
-      (await promisify(execFile)(process.execPath, ["recover.js", ...args], { cwd })).stdout;
+      (
+        await promisify(execFile)(
+          process.execPath,
+          ["--conditions=@coterie/source", server, "recover", ...args],
+          { cwd },
+        )
+      ).stdout;
 
-    t.regex(await recover(), /^queues .*index.*term.* unchanged$/m);
+    t.regex(await recover(), /queues .* unchanged/);
     await serve("/livez", async () => t.is((await get("/readyz")).status, 503));
-    t.regex(await recover("--accept-loss"), /^queues .* recovered$/m);
+    t.regex(await recover("--accept-loss"), /queues .* recovered/);
     await serve("/readyz", async () => {
       t.regex(await (await get("/metrics")).text(), /^coterie_cluster_ready /m);
     });

@@ -128,7 +128,7 @@ export class DamagedLogs implements Disposable {
       needsAll: group === undefined,
       others: () => membership.alive().flatMap(({ id }) => (id === host.id ? [] : [id])),
       isAlone: () => mayBeAlone && membership.members().length < 2,
-      recovery: "call recoverCluster",
+      recovery: "run the command recover (of coterie-server or coterie)",
       signal: AbortSignal.any([host.failed, this.#closed.signal, ...(signal ? [signal] : [])]),
     });
   }

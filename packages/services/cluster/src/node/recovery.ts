@@ -48,6 +48,6 @@ async function knownShards(disk: Disk, { lost, whole, refused }: GroupsRecoveryR
 export async function demandCompleteRecovery(disk: Disk): Promise<void> {
   if (await recovering.isSet(disk))
     throw new ClusterOptionError(
-      "The recovery of this node's folder was interrupted. Call recoverCluster with acceptLoss again, and then start the node.",
+      "The recovery of this node's folder was interrupted. Run the command recover (of coterie-server or coterie) with --accept-loss again, and then start the node.",
     );
 }

@@ -178,7 +178,7 @@ export function warnOfNoLeader(host: Host, membership: Membership, voters: reado
   const up = membership.alive().filter(({ id }) => voters.includes(id));
   const reason =
     up.length * 2 > voters.length
-      ? "Most voters are up, but they have no leader. Read their warnings. If most of their folders were moved or copied, stop all nodes, call adoptFolder for each node's folder, and start them. If most of their folders are lost for good, see recoverCluster."
-      : `Most of ${voters.join(", ") || "the voters"} must be up. If they are lost for good, see recoverCluster.`;
+      ? "Most voters are up, but they have no leader. Read their warnings. If most of their folders were moved or copied, stop all nodes, run the command adopt (of coterie-server or coterie) for each node's folder, and start them. If most of their folders are lost for good, see recover --help."
+      : `Most of ${voters.join(", ") || "the voters"} must be up. If they are lost for good, see the command recover (of coterie-server or coterie).`;
   warnOfWait(host, membership, reason);
 }
