@@ -1,10 +1,13 @@
 import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { join } from "node:path";
 import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RequestMemory } from "@coterie/client-protocol/internal";
 import { Gateway } from "@coterie/client-protocol/internal/gateway";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { numberOf } from "../src/gateway/http-values.ts";
 import { TestClock } from "../../../foundation/service-blocks/test/clock.ts";
@@ -411,4 +414,23 @@ test("HTTP: reading jobs reserves memory for their inputs, unless the request wa
 test("the longest wait and a slow write end before a proxy gives up after 60 s", (t) => {
   const request = { query: { waitMs: "60000" } };
   t.true(numberOf(request, "waitMs") + numberOf(request, "timeoutMs") < 60_000);
+});
+
+test.serial("a client on a WebSocket reads COTERIE_TOKEN_FILE again, and keeps its lock", async (t) => {
+  const { url, cluster } = await start(t);
+  const path = join(await temporaryFolder(t), "token");
+  const provide = async (name) =>
+    writeFile(path, `${(await cluster.tokens.create({ name, scopes: ["locks:write"] })).token}\n`);
+  process.env.COTERIE_TOKEN_FILE = path;
+  t.teardown(() => delete process.env.COTERIE_TOKEN_FILE);
+  await t.throwsAsync(openCluster({ url }), { code: "CLUSTER_OPTION", message: /ENOENT/ });
+  await provide("old");
+  await using client = await openCluster({ url });
+  const coordination = await client.coordination();
+  await coordination.withLock("outer", async ({ signal }) => {
+    await provide("new");
+    await cluster.tokens.revoke("old");
+    t.false(await coordination.withLock("inner", () => signal.aborted));
+  });
+  t.like(cluster.gateway.clients(), [{ id: client.host.id, token: "new" }]);
 });

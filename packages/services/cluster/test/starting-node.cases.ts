@@ -13,7 +13,7 @@ test.serial("a node takes no clients until it has caught up once", async (t) => 
   const barrier = log.barrier;
   const behind = async () => Promise.reject(Object.assign(new Error("behind"), { name: "TimeoutError" }));
   log.barrier = behind;
-  const dial = webSocketDialer([new URL(url)], undefined);
+  const dial = webSocketDialer([new URL(url)]);
   // After an `AccessDeniedError`, the client would not try another node.
   await t.throwsAsync(dial(new AbortController().signal), {
     name: "Error",

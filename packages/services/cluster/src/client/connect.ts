@@ -5,8 +5,10 @@ import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../services/options.ts";
 import { clientHost, createLink, warn } from "./client-host.ts";
+import { ClientToken } from "./client-token.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import { type LocalNode, NodeView } from "./node-view.ts";
+import { tokenSourceOf } from "./token-source.ts";
 import { webSocketDialer } from "./web-socket.ts";
 
 /** How long a client tries to connect before it says so. */
@@ -19,8 +21,14 @@ export interface ClientOptions {
    * `http://coterie:7200`, or several of them. `COTERIE_URL`, separated by commas.
    */
   readonly url?: string | readonly string[] | undefined;
-  /** The client's token. Without one, only a gateway on this machine that has no tokens serves it. `COTERIE_TOKEN`. */
-  readonly token?: string | undefined;
+  /**
+   * The client's token, or a function that the client calls whenever it needs a new one. Without a token, only a gateway on this
+   * machine that has no tokens serves it. `COTERIE_TOKEN`, or the file that `COTERIE_TOKEN_FILE` names.
+   */
+  readonly token?:
+    | string
+    | ((call: { readonly signal: AbortSignal }) => string | Promise<string>)
+    | undefined;
   /**
    * Gets all messages, with levels and fields. A logger of pino fits. Default: none, so problems are process warnings, and other
    * messages go to standard error.
@@ -51,21 +59,12 @@ export function urlsOf({ url = process.env.COTERIE_URL ?? "" }: ClientOptions): 
   });
 }
 
-/** `coterie lock` may have put a fencing token into the variable. No access token is a number with fewer than 16 digits. */
-function accessTokenVariable(): string | undefined {
-  const text = plainValue(process.env.COTERIE_TOKEN ?? "");
-  return /^\d{0,15}$/.test(text) || text === process.env.COTERIE_FENCING_TOKEN ? undefined : text;
-}
-
 /** Connects to one of these gateways. Throws `ClusterOptionError`, `AccessDeniedError`, `TimeoutError`, or the signal's reason. */
 export async function connectTo(
   urls: readonly URL[],
   options: ClientOptions & ServicesOptions & Wait,
 ): Promise<ClusterClient> {
-  const token = options.token ?? accessTokenVariable();
-  if (token !== undefined && (typeof token !== "string" || !/^[!-~]+$/.test(token)))
-    throw new ClusterOptionError("token (COTERIE_TOKEN) must be the text of a token, without spaces.");
-  const link = createLink(webSocketDialer(urls, token));
+  const { link } = new ClientToken(tokenSourceOf(options.token), webSocketDialer(urls), createLink);
   const advice = (): string =>
     `No node answers at url (COTERIE_URL): ${link.problem || "the connection is still pending"}. Is the address right, and does coterie serve run there?`;
   const cancel = link.clock.wake(

@@ -58,8 +58,7 @@ export function webSocketCarrier(socket: WebSocket, streamOf: () => Duplex | und
 /** Returns a function that connects to one of these gateways, and to the next one on each call. */
 export function webSocketDialer(
   urls: readonly URL[],
-  token: string | undefined,
-): (signal: AbortSignal) => Promise<Carrier> {
+): (signal: AbortSignal, token?: string) => Promise<Carrier> {
   if (/^1\.[0-3]\./.test(process.versions.bun ?? ""))
     emitWarning(
       `On Bun ${process.versions.bun}, a client runs until you close it, and reports a wrong token as a timeout. Install Bun 1.5 or later.`,
@@ -68,7 +67,7 @@ export function webSocketDialer(
   let next = randomInt(urls.length);
   const lookup = sharedLookup(randomInt(2 ** 16));
   const patience = new Patience(addressMs, 8 * addressMs);
-  return async (signal) => {
+  return async (signal, token) => {
     const url = new URL(urls[next++ % urls.length]!);
     url.pathname = url.pathname.replace(/\/*$/, connectPath);
     const { WebSocket } = await import("ws");

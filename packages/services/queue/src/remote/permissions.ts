@@ -56,9 +56,9 @@ export class Permissions {
 
   demand(caller: Caller, queue: string, use: QueueUse): void {
     if (this.allows(caller, queue, use)) return;
-    if (!scopesAllow(caller, queue, use)) throw denied(service, rightFor(use), queue);
+    if (this.#guard?.({ caller, queue, use }) === undefined) throw denied(service, rightFor(use), queue);
     throw new AccessDeniedError(
-      `The name ${queue} is reserved, and the client's token does not allow using that queue. Choose another name.`,
+      `The name ${queue} is reserved, and the client's token does not allow using that queue. Choose another name. If Coterie uses the queue for you, give the token the scope queues:write.`,
     );
   }
 
