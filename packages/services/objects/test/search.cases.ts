@@ -2,6 +2,8 @@ import { readFileSync } from "node:fs";
 import test, { type ExecutionContext } from "ava";
 import { defineObject } from "../src/index.ts";
 import { defineWorkflow, listRuns, resultOf, searchRuns } from "../src/workflows/index.ts";
+import { cursorOf, listReader, walkIndex } from "../src/workflows/index-walk.ts";
+import { idAt, listOf, placeOf } from "../src/workflows/run-index.ts";
 import { testObjects } from "./support/test-objects.ts";
 
 const start = 1_800_000_000_000;
@@ -148,4 +150,33 @@ test("stored runs of the commit before the index are found, retried and continue
     t.is(await resultOf(objects, "order", id), `paid ${id}`);
   }
   t.deepEqual(await ids("completed"), ["waiting", "failed"]);
+});
+
+test("the walk of the index finds each run once, whenever the runs end, and continues at each cursor", async (t) => {
+  // JavaScript would sort the last two the other way round.
+  const ids = [..."abcdefghij\uffee\u{1f600}"];
+  const isBefore = (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0;
+  const walk = (readsUntilEnd, after) => {
+    const lists = { prefix: "", type: "order", tag: "", statuses: ["completed", "running"] };
+    const read = listReader(lists, async ({ from, to }, limit) => {
+      const haveEnded = readsUntilEnd-- <= 0;
+      const keys = ids
+        .map(
+          (id, i) =>
+            listOf("", "order", haveEnded || i % 4 === 0 ? "completed" : "running", "") + placeOf(start, id),
+        )
+        .filter((key) => !isBefore(key, from) && isBefore(key, to));
+      return { entries: keys.slice(0, limit).map((key) => ({ key })), hasMore: keys.length > limit };
+    });
+    return Array.fromAsync(
+      walkIndex([{ label: "order", read }], { since: 0, until: Infinity, after, firstBatch: 1 }),
+    );
+  };
+  const idsOf = (hits) => hits.map(({ place }) => idAt(place));
+  for (let reads = 0; reads < 8; reads++) {
+    const hits = await walk(reads, "");
+    t.deepEqual(idsOf(hits), ids);
+    for (const [i, hit] of hits.entries())
+      t.deepEqual(idsOf(await walk(reads, cursorOf(hit))), ids.slice(i + 1));
+  }
 });

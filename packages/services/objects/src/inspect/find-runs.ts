@@ -2,7 +2,8 @@
 import { OptionError } from "@coterie/host";
 import { timeMax } from "../core/limits.ts";
 import { ObjectVersionError } from "../errors.ts";
-import { idAt, listOf, placeOf, statuses } from "../workflows/run-index.ts";
+import { cursorOf, type Hit, isCursor, listReader, type Source, walkIndex } from "../workflows/index-walk.ts";
+import { idAt, placeOf, statuses } from "../workflows/run-index.ts";
 import type { RunState } from "../workflows/state.ts";
 import { hasObjects } from "./list-types.ts";
 import { keysAt, type Reading, runRow } from "./reading.ts";
@@ -21,67 +22,21 @@ import type {
 const scannedMax = 5_000;
 const scannedMin = 200;
 const scanMs = 100;
-const batchMax = 256;
 
-/** An entry of the index. Positions order the entries of all workflows, the newest run first. */
-interface Hit extends ObjectAddress {
-  readonly position: Buffer;
-}
-
-/** The entries of one workflow with one status. */
-interface Source extends TypeAddress {
-  readonly list: string;
-  hits: Hit[];
-  /** Where the next batch begins; undefined after the last one. */
-  from: string | undefined;
-  batch: number;
-}
-
-const clamp = (time: number): number => Math.min(timeMax, Math.max(0, Math.ceil(time)));
-
-async function* hitsOf(
+function hitsOf(
   reading: Reading,
   types: readonly TypeAddress[],
   query: RunsQuery,
-): AsyncGenerator<Hit> {
+): AsyncIterable<Hit<Source & TypeAddress>> {
   const { since = 0, until = timeMax, tag = "", after = "" } = query;
-  const last = Buffer.from(after, "base64url");
-  const [lastPlace = ""] = last.toString().split("\0");
-  if (after !== "" && !/^\d{16}/.test(lastPlace))
+  if (after !== "" && !isCursor(after))
     throw new OptionError("This page does not exist. Open the first page of the list.");
-  const [first, end] = [placeOf(clamp(until) - 1, ""), placeOf(clamp(since) - 1, "")];
-  const from = [first, lastPlace].sort()[1]!;
-  const sources = types.flatMap(({ prefix, type }) =>
-    (query.statuses ?? statuses).map((status): Source => {
-      return { prefix, type, list: listOf(prefix, type, status, tag), hits: [], from, batch: 8 };
-    }),
-  );
-  const fill = async (source: Source): Promise<void> => {
-    const { prefix, type, list } = source;
-    const { entries, hasMore } = await reading.range(
-      { from: list + source.from, to: list + end },
-      source.batch,
-    );
-    const places = entries.map(({ key }) => key.slice(list.length));
-    source.hits = places.reverse().map((place) => {
-      return { prefix, type, name: idAt(place), position: Buffer.from(`${place}\0${type}\0${prefix}`) };
-    });
-    source.from = hasMore ? `${places[0]}\0` : undefined;
-    source.batch = Math.min(batchMax, source.batch * 4);
-  };
-  // A run whose status changes during the scan may be in two lists.
-  for (let previous: Buffer = last, open = from < end ? sources : []; ; ) {
-    for (const source of open) if (source.hits.length === 0 && source.from !== undefined) await fill(source);
-    open = open.filter(({ hits }) => hits.length > 0);
-    if (open.length === 0) return;
-    const next = open.reduce((a, b) =>
-      b.hits.at(-1)!.position.compare(a.hits.at(-1)!.position) < 0 ? b : a,
-    );
-    const hit = next.hits.pop()!;
-    if (hit.position.compare(previous) <= 0) continue;
-    previous = hit.position;
-    yield hit;
-  }
+  const sources = types.map(({ prefix, type }) => {
+    const lists = { prefix, type, tag, statuses: query.statuses ?? statuses };
+    const read = listReader(lists, (range, limit) => reading.range(range, limit));
+    return { prefix, type, label: `${type}\0${prefix}`, read };
+  });
+  return walkIndex(sources, { since, until, after, firstBatch: 8 });
 }
 
 /** The index only proposes runs. */
@@ -96,14 +51,23 @@ function passes(address: ObjectAddress, run: RunState, query: RunsQuery): boolea
   );
 }
 
-async function contains(reading: Reading, hit: Hit, run: RunState, search: string): Promise<boolean> {
+async function contains(
+  reading: Reading,
+  address: ObjectAddress,
+  run: RunState,
+  search: string,
+): Promise<boolean> {
   const wanted = search.toLowerCase();
   const errors = [run.error, ...run.open.map(({ error }) => error)].flatMap((one) =>
     one ? chainOf(one) : [],
   );
-  const texts = [hit.name, ...(run.tags ?? []), ...errors.map(({ name, message }) => `${name}: ${message}`)];
+  const texts = [
+    address.name,
+    ...(run.tags ?? []),
+    ...errors.map(({ name, message }) => `${name}: ${message}`),
+  ];
   if (texts.some((text) => text.toLowerCase().includes(wanted))) return true;
-  const stored = (await reading.get(keysAt(hit).entry("i", run.inputItem)))?.value ?? "";
+  const stored = (await reading.get(keysAt(address).entry("i", run.inputItem)))?.value ?? "";
   const input = stored.replace(/^\{"value":/, "").toLowerCase();
   // JSON escapes the quotes and backslashes in a string.
   return input.includes(wanted) || input.includes(JSON.stringify(wanted).slice(1, -1));
@@ -123,20 +87,22 @@ async function scan(
   let [scanned, unreadable] = [0, 0];
   let [last, reachedAt]: [Hit?, number?] = [];
   const result = (isAtEnd: boolean): RunsScan => {
-    const next = isAtEnd ? undefined : last!.position.toString("base64url");
+    const next = isAtEnd ? undefined : cursorOf(last!);
     return { next, scanned, reachedAt, unreadable, unindexed };
   };
   for await (const hit of hitsOf(reading, types, query)) {
     if (scanned >= scannedMax || (scanned >= scannedMin && reading.clock.now() > endAt)) return result(false);
-    const found = await reading.run(hit).catch((error: unknown) => {
+    const address = { prefix: hit.source.prefix, type: hit.source.type, name: idAt(hit.place) };
+    const found = await reading.run(address).catch((error: unknown) => {
       if (!(error instanceof ObjectVersionError)) throw error;
       unreadable++;
     });
     const run = found?.run;
-    if (run && hit.position.toString().startsWith(`${placeOf(run.startedAt, hit.name)}\0`)) {
+    if (run && hit.place === placeOf(run.startedAt, address.name)) {
       const isWanted =
-        passes(hit, run, query) && (!query.search || (await contains(reading, hit, run, query.search)));
-      if (isWanted && !take(hit, run) && last) return result(false);
+        passes(address, run, query) &&
+        (!query.search || (await contains(reading, address, run, query.search)));
+      if (isWanted && !take(address, run) && last) return result(false);
       reachedAt = run.startedAt;
     }
     last = hit;

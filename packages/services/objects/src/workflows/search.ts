@@ -3,9 +3,18 @@ import { pageMax, timeMax } from "../core/limits.ts";
 import { hooksOf } from "../core/runtime.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";
+import {
+  comparePlaces,
+  cursorOf,
+  type Hit,
+  isCursor,
+  listReader,
+  type Source,
+  walkIndex,
+} from "./index-walk.ts";
 import { tagsRule } from "./limits.ts";
 import { summaryOf } from "./methods.ts";
-import { idAt, listOf, placeOf, readMark, readRun, scanRuns, statuses } from "./run-index.ts";
+import { idAt, placeOf, readMark, readRun, scanRuns, statuses } from "./run-index.ts";
 import type { RunState } from "./state.ts";
 import type { RunStatus, RunSummary } from "./types.ts";
 
@@ -64,21 +73,6 @@ export function statusesOf(given: SearchRunsOptions["status"]): readonly RunStat
   );
 }
 
-/** An entry of the index. Positions order the entries of all types. */
-interface Hit {
-  readonly type: string;
-  readonly place: string;
-}
-
-const positionOf = ({ place, type }: Hit): Buffer => Buffer.from(`${place}\0${type}`);
-const compare = (a: Hit, b: Hit): number => Buffer.compare(positionOf(a), positionOf(b));
-
-function hitOf(cursor: string): Hit {
-  const [place = "", type] = Buffer.from(cursor, "base64url").toString().split("\0");
-  if (type !== undefined && /^\d{16}/.test(place)) return { place, type };
-  throw new OptionError("after must be the next of an earlier page of searchRuns.");
-}
-
 /** Finds runs by an index, the newest first. It needs no worker, and wakes no run. Throws `OptionError` and the store's errors. */
 export async function searchRuns<
   Types extends Definitions,
@@ -100,10 +94,11 @@ export async function searchRuns<
   for (const type of types) objects.get(type, "");
   if (Object.hasOwn(definitions, type) && !hooksOf(definitions[type]!))
     throw new OptionError(`The type ${type} is not a workflow.`);
-  const clamp = (time: number | Date): number => Math.min(timeMax, Math.max(0, Math.ceil(Number(time))));
-  const filter = { statuses: statusesOf(status), tags, since: clamp(since), until: clamp(until) };
+  if (after !== "" && !isCursor(after))
+    throw new OptionError("after must be the next of an earlier page of searchRuns.");
+  const filter = { statuses: statusesOf(status), tags, since: Number(since), until: Number(until) };
   const search = new Search(objects as Objects, filter, { signal, timeoutMs });
-  return search.page(types, after === "" ? undefined : hitOf(after), limit) as Promise<RunPage<Type>>;
+  return search.page(types, after, limit) as Promise<RunPage<Type>>;
 }
 
 interface Filter {
@@ -111,12 +106,6 @@ interface Filter {
   readonly tags: readonly string[];
   readonly since: number;
   readonly until: number;
-}
-
-/** The first hits of one source. With `hasMore`, there is at least one. */
-interface Part {
-  readonly hits: readonly Hit[];
-  readonly hasMore: boolean;
 }
 
 class Search {
@@ -131,31 +120,28 @@ class Search {
   }
 
   /** The index only proposes runs. Their records decide, because an earlier release may have changed them. */
-  async page(types: readonly string[], start: Hit | undefined, limit: number): Promise<RunPage> {
+  async page(types: readonly string[], after: string, limit: number): Promise<RunPage> {
     const marks = await Promise.all(types.map((type) => readMark(this.#objects, type, this.#wait)));
+    const sources = types.map((type, i) => ({
+      label: type,
+      read: marks[i]!.isValid ? this.#fromIndex(type) : this.#fromScan(type),
+    }));
+    const { since, until } = this.#filter;
+    // One more run shows whether there is another page.
+    const firstBatch = limit + 1;
     const runs: FoundRun[] = [];
     let last: Hit | undefined;
-    for (let after = start, count = limit + 1; ; count = Math.max(count, batchSize)) {
-      const parts = types.map((type, i) =>
-        marks[i]!.isValid ? this.#fromIndex(type, after, count) : this.#fromScan(type, after, count),
-      );
-      const { hits, hasMore } = merged((await Promise.all(parts)).flat());
-      for (let at = 0; at < hits.length; ) {
-        const batch = hits.slice(at, at + Math.min(batchSize, count));
-        at += batch.length;
-        for (const [i, run] of (await Promise.all(batch.map((hit) => this.#read(hit)))).entries()) {
-          if (run === undefined) continue;
-          if (runs.length === limit) return { runs, next: positionOf(last!).toString("base64url") };
-          runs.push(run);
-          last = batch[i];
-        }
+    for await (const batch of inBatches(walkIndex(sources, { since, until, after, firstBatch }), firstBatch))
+      for (const [i, run] of (await Promise.all(batch.map((hit) => this.#read(hit)))).entries()) {
+        if (run === undefined) continue;
+        if (runs.length === limit) return { runs, next: cursorOf(last!) };
+        runs.push(run);
+        last = batch[i];
       }
-      if (!hasMore) return { runs, next: undefined };
-      after = hits.at(-1);
-    }
+    return { runs, next: undefined };
   }
 
-  async #read({ type, place }: Hit): Promise<FoundRun | undefined> {
+  async #read({ source: { label: type }, place }: Hit): Promise<FoundRun | undefined> {
     const id = idAt(place);
     const run = (await readRun(this.#objects, type, id, this.#wait))?.run;
     if (run && placeOf(run.startedAt, id) === place && this.#matches(run))
@@ -168,45 +154,39 @@ class Search {
     return isInTime && filter.statuses.includes(status) && filter.tags.every((tag) => tags.includes(tag));
   }
 
-  /** The lists are read in the order of a run's life, so a run that ends in the meantime is not missed. */
-  async #fromIndex(type: string, after: Hit | undefined, limit: number): Promise<Part[]> {
+  #fromIndex(type: string): Source["read"] {
     const { store, prefix } = this.#objects;
-    const { statuses, tags, since, until } = this.#filter;
-    const [first, end] = [placeOf(until - 1, ""), placeOf(since - 1, "")];
-    const next = after === undefined ? first : after.place + (type > after.type ? "" : "\0");
-    const from = [first, next].sort()[1]!;
-    const parts: Part[] = [];
-    for (const status of from < end ? statuses : []) {
-      const list = listOf(prefix, type, status, tags[0] ?? "");
-      const options = { ...this.#wait, limit: Math.min(limit, pageMax) };
-      const { entries, rest } = await store.range({ from: list + from, to: list + end }, options);
-      const hits = entries.map(({ key }) => ({ type, place: key.slice(list.length) }));
-      parts.push({ hits, hasMore: rest !== null && hits.length > 0 });
-    }
-    return parts;
+    const { statuses, tags } = this.#filter;
+    return listReader({ prefix, type, statuses, tag: tags[0] ?? "" }, async (range, limit) => {
+      const { entries, rest } = await store.range(range, { ...this.#wait, limit: Math.min(limit, pageMax) });
+      return { entries, hasMore: rest !== null && entries.length > 0 };
+    });
   }
 
   /** Reads every run of a type whose index is incomplete. */
-  async #fromScan(type: string, after: Hit | undefined, limit: number): Promise<Part[]> {
-    let [hits, hasMore]: [Hit[], boolean] = [[], false];
-    for await (const page of scanRuns(this.#objects, type, this.#wait)) {
-      for (const { id, run } of page) {
-        const hit = { type, place: placeOf(run.startedAt, id) };
-        if (this.#matches(run) && (after === undefined || compare(hit, after) > 0)) hits.push(hit);
+  #fromScan(type: string): Source["read"] {
+    return async ({ from }, limit) => {
+      let [places, hasMore]: [string[], boolean] = [[], false];
+      for await (const page of scanRuns(this.#objects, type, this.#wait)) {
+        for (const { id, run } of page) {
+          const place = placeOf(run.startedAt, id);
+          if (this.#matches(run) && comparePlaces(place, from) >= 0) places.push(place);
+        }
+        hasMore ||= places.length > limit;
+        places = places.sort(comparePlaces).slice(0, limit);
       }
-      hasMore ||= hits.length > limit;
-      hits = hits.sort(compare).slice(0, limit);
-    }
-    return [{ hits, hasMore }];
+      return { places, hasMore };
+    };
   }
 }
 
-/** Joins the parts, as far as all of them were read. */
-function merged(parts: readonly Part[]): Part {
-  const [end] = parts.flatMap(({ hits, hasMore }) => (hasMore ? hits.at(-1)! : [])).sort(compare);
-  const all = parts.flatMap(({ hits }) => hits.filter((hit) => !end || compare(hit, end) <= 0)).sort(compare);
-  return {
-    hits: all.filter((hit, i) => i === 0 || compare(hit, all[i - 1]!) !== 0),
-    hasMore: end !== undefined,
-  };
+/** A batch also ends after `enough` hits in all, because most searches need no more. */
+async function* inBatches(hits: AsyncIterable<Hit>, enough: number): AsyncIterable<Hit[]> {
+  const batch: Hit[] = [];
+  let count = 0;
+  for await (const hit of hits) {
+    batch.push(hit);
+    if (++count === enough || batch.length === batchSize) yield batch.splice(0);
+  }
+  yield batch;
 }
