@@ -1,12 +1,10 @@
 import { type Driver, drive, type Events, isError, type NodeId, type Wait } from "@coterie/host";
 import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-machine";
-import { isDamage } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";
 import type { Entry } from "../gen/log.ts";
 import { syncMetrics } from "../journal/durable.ts";
-import { tooOld } from "../journal/required-version.ts";
 import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "../replicated-log.ts";
 import { Snapshots } from "../snapshots/exchange.ts";
@@ -23,6 +21,7 @@ import { Repair } from "./repair.ts";
 import { Rewriter } from "./rewriter.ts";
 import type { Session } from "./session.ts";
 import { StateChecks } from "./state-checks.ts";
+import { StateFeed } from "./state-feed.ts";
 
 /** The parts that a protocol adds to the log. */
 export interface Ordering<Message, Own extends { readonly type: string }> {
@@ -37,8 +36,6 @@ export interface Ordering<Message, Own extends { readonly type: string }> {
   /** Called when the member has stopped, so that the protocol can reject its own pending calls. */
   readonly stopped?: (error: (mayCommit: boolean) => Error) => void;
 }
-
-const none: readonly Entry[] = [];
 
 /** One member of a group: the core with its driver, the parts that carry out its effects, and the callers that wait. */
 export class LogNode<Message, Own extends { readonly type: string }, Command, Result, Query, Answer>
@@ -60,10 +57,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #rewriter: Rewriter;
   readonly #driver: Driver;
   readonly #stateChecks: StateChecks;
-  /** The last index that the core has passed on, and the last slice until it is applied. */
-  #passedIndex: number;
-  #slice: readonly Entry[] = none;
-  readonly #counters = { reads: 0, restored: 0 };
+  readonly #feed: StateFeed<Message, Command, Result, Query, Answer>;
+  #reads = 0;
   #isClosed = false;
   /** The error that stopped this member, if it only concerns the group. */
   #failure: Error | null = null;
@@ -88,8 +83,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         clock,
         replica,
         isAwaited: () => this.#proposer.metrics.waiting > 0,
-        applied: this.#onApplied,
-        done: this.#onDone,
+        applied: (entry, outcome) => this.#feed.onApplied(entry, outcome),
+        done: (index) => this.#feed.onDone(index),
         failed: (error, entry) => {
           if (!entry || isDiskFull(error)) failed(error);
           else failed(new errors.StateMachineError(options.group, "applied", entry, error));
@@ -97,7 +92,6 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
       durable.recovered.applied,
     );
-    this.#passedIndex = durable.recovered.applied.index;
     this.#pausing = new ApplyPause(this.#applier, () => ({
       version: replica.level,
       chunks: this.#stateChecks.watch(replica.snapshot()),
@@ -116,7 +110,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       idle: () => this.#policy.idle(),
       passed: (entry) => ordering.applied?.(entry),
       touch,
-      ended: this.#onRepaired,
+      ended: (held, proposals) => this.#feed.onRepaired(held, proposals),
       failed: (error) => this.fail(error),
     });
     this.#proposer = new Proposer(opened, core, {
@@ -142,7 +136,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         host.health &&
         ((overflow) => {
           this.#pressure.overflowed(overflow);
-          return this.#repair.makeRoomFor(overflow, () => this.#beginRepair(overflow.error));
+          return this.#repair.makeRoomFor(overflow, () => this.#feed.beginRepair(overflow.error));
         }),
     });
     this.#agreement = new Agreement({
@@ -176,6 +170,18 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     const parts = { core, applier: this.#applier, policy: this.#policy, repair: this.#repair, touch };
     this.#rewriter = new Rewriter(opened, parts);
     this.#pressure = new BackPressure(opened, parts);
+    this.#feed = new StateFeed(opened, {
+      ...parts,
+      events,
+      pausing: this.#pausing,
+      proposer: this.#proposer,
+      snapshots: this.#snapshots,
+      agreement: this.#agreement,
+      pressure: this.#pressure,
+      applied: (entry) => ordering.applied?.(entry),
+      isClosed: () => this.#isClosed,
+      fail: (error) => this.fail(error),
+    });
     replica.raise(this.#policy.latest?.version ?? 0);
     this.#driver = drive<Message, Parameters<typeof journal.persist>[0][number], LogEffect | Own>(host, {
       name: protocol.name,
@@ -184,17 +190,17 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       persist: (records) => journal.persist(records),
       perform: (effect) => this.#perform(effect as LogEffect),
     });
-    replica.onDamage = (error) => this.#beginRepair(error);
+    replica.onDamage = (error) => this.#feed.beginRepair(error);
     this.#stateChecks = new StateChecks(opened, {
       applier: this.#applier,
       replica,
-      restores: () => this.#counters.restored,
+      restores: () => this.#feed.restores,
       admitsDivergence: () => this.#repair.admitsDivergence(),
       outlasts: (error) => this.#repair.outlasts(error),
-      repair: (error, majority) => this.#beginRepair(error, majority),
+      repair: (error, majority) => this.#feed.beginRepair(error, majority),
       failed: (error) => this.fail(error),
     });
-    if (durable.unusable) this.#beginRepair(durable.unusable);
+    if (durable.unusable) this.#feed.beginRepair(durable.unusable);
     host.failed.addEventListener("abort", this.#stop, { once: true });
     if (host.failed.aborted) this.#stop();
   }
@@ -220,54 +226,19 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       case "fetch":
         return this.#fetch(effect);
       case "apply":
-        return this.#apply(effect.entries);
+        return this.#feed.apply(effect.entries);
       case "read-ready":
         return this.#applier.whenApplied(effect.index, () => this.#readers.answer(effect.ticket));
       case "transfer":
         return this.#snapshots.send(effect.to, !effect.stateless);
       case "restore":
-        return this.#restore();
+        return this.#feed.restore();
       case "outcome-unknown":
         return this.#proposer.unknown(effect.ids, effect.endsLater);
       default:
         return perform(effect as never);
     }
   }
-
-  #apply(entries: readonly Entry[]): void {
-    this.#passedIndex = entries.at(-1)?.index ?? this.#passedIndex;
-    if (this.#repair.isActive) return this.#repair.take(entries);
-    this.#slice = entries;
-    this.#pausing.apply(entries);
-  }
-
-  #beginRepair(error: Error, majority?: readonly NodeId[]): void {
-    if (this.#isClosed) return;
-    if (isDiskFull(error) && !this.#repair.outlasts(error)) return this.fail(error);
-    const slice = this.#slice;
-    this.#slice = none;
-    if (!this.#repair.isActive) {
-      this.#opened.replica.suspend();
-      this.#pausing.stop();
-      this.#pausing.restoring();
-      this.#agreement.forgetOwn();
-      this.#snapshots.withdraw();
-    }
-    // A `StateMachineError` would tell the operator that the member has stopped.
-    const reason = error instanceof GroupError && isError(error.cause) ? error.cause : error;
-    this.#repair.begin(reason, this.#passedIndex, slice, majority);
-    this.#pressure.check();
-  }
-
-  readonly #onRepaired = (held: readonly Entry[], proposals: readonly number[]): void => {
-    const { index } = this.#applier.position;
-    this.#counters.restored++;
-    this.#proposer.unknown(proposals);
-    if (held.length > 0) this.#apply(held);
-    this.#pausing.done();
-    this.#policy.release();
-    this.#ordering.events.emit("restored", { index });
-  };
 
   /** Reads entries from the journal that are no longer in memory. */
   #fetch(effect: FetchEffect): void {
@@ -284,70 +255,6 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
     );
   }
-
-  #restore(): void {
-    const { durable, options, protocol, replica, isWitness } = this.#opened;
-    const snapshot = durable.snapshots.latest!;
-    const refusal = isWitness
-      ? undefined
-      : tooOld(options.group, replica.readsVersion, snapshot.meta.version);
-    if (refusal) return this.fail(refusal);
-    this.#passedIndex = snapshot.meta.index;
-    this.#slice = none;
-    if (this.#repair.isActive) return this.#repair.replaced(snapshot);
-    this.#counters.restored++;
-    this.#proposer.restored();
-    let unread: { readonly error: unknown } | undefined;
-    const read = async function* (): AsyncIterable<Uint8Array> {
-      try {
-        yield* snapshot.read(0);
-      } catch (error) {
-        unread = { error };
-        throw error;
-      }
-    };
-    const thrown = (error: Error): Error =>
-      new protocol.errors.StateMachineError(options.group, "restored a snapshot up to", snapshot.meta, error);
-    this.#pausing.restoring();
-    this.#applier.restore(snapshot.meta, read).then(
-      (done) => {
-        if (!done) return;
-        this.#opened.replica.raise(snapshot.meta.version ?? 0);
-        this.#policy.release();
-        this.#ordering.events.emit("restored", { index: snapshot.meta.index });
-      },
-      (error: Error) => {
-        if ((isDamage(error) && protocol.trustsMembers) || this.#repair.outlasts(error))
-          this.#beginRepair(error);
-        else this.fail(unread || isDiskFull(error) ? error : thrown(error));
-      },
-    );
-  }
-
-  readonly #onApplied = (entry: Entry, outcome?: Outcome<unknown>): void => {
-    // A repair applies entries that the protocol has already seen.
-    const isRepeated = this.#repair.isActive;
-    if (outcome === undefined) {
-      if (isRepeated) return;
-      this.#ordering.applied?.(entry);
-      this.#agreement.askEarly();
-    } else if (entry.origin === this.#opened.host.id)
-      this.#proposer.answer(entry.id, outcome as Outcome<Result>);
-    else this.#proposer.passed(entry.data.length);
-    if (!isRepeated && entry.index % this.#opened.limits.digestEntries === 0)
-      this.#agreement.applied(entry.index);
-  };
-
-  readonly #onDone = (index: number): void => {
-    this.#opened.durable.required.raise(this.#opened.replica.level);
-    if (this.#repair.isActive) return this.#repair.applied();
-    if (index >= this.#passedIndex) this.#slice = none;
-    this.#ordering.core.applied(index);
-    this.#proposer.advance();
-    this.touch();
-    this.#policy.applied();
-    this.#pausing.done();
-  };
 
   /** Stops the member. Also stops the host, unless the error only concerns the group and there is a listener for it. */
   fail(error: Error): void {
@@ -421,7 +328,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       if (!this.#repair.isActive) await this.#readers.ready(left);
       if (this.#repair.isActive) continue;
       try {
-        this.#counters.reads++;
+        this.#reads++;
         return this.#readers.measure(() => this.#opened.replica.query(query));
       } catch (error) {
         if (!this.#stateChecks.repairs(error)) throw error;
@@ -481,8 +388,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       pending_reads: this.#readers.size,
       proposals_total: total,
       proposals_refused_total: refused,
-      reads_total: this.#counters.reads,
-      restored_total: this.#counters.restored,
+      reads_total: this.#reads,
+      restored_total: this.#feed.restores,
       ...syncMetrics(this.#opened.durable),
     };
   }
