@@ -1,13 +1,5 @@
 import type { Socket } from "node:net";
-import {
-  type Cancel,
-  type Chosen,
-  type Clock,
-  endsWithin,
-  type Host,
-  type NodeId,
-  type Wait,
-} from "@coterie/host";
+import { type Cancel, type Chosen, type Clock, type Host, type NodeId, type Wait } from "@coterie/host";
 import type { ConsensusStatus } from "@coterie/log-engine";
 import {
   addServerMetrics,
@@ -42,14 +34,13 @@ import { type Call, InternalClient, type Reply, type RequestOptions } from "./in
 import { listen } from "./listen.ts";
 import { Logins } from "./logins.ts";
 import { Membership } from "./membership.ts";
+import { OpenConnections } from "./open-connections.ts";
 import { entriesMax, Proposer } from "./proposer.ts";
 import type { TemporaryOverflow } from "./temporary-overflow.ts";
 
 /** Space for everything in an entry except the largest message. */
 const overheadBytes = 1_114_112;
 const tickMs = 250;
-/** How long a stopping node waits for its clients to confirm that their connections are closed. */
-const farewellMs = 1_000;
 /** How long the first requests to a new cluster wait for the latest rules, which need an answer from every member. */
 const rulesMs = 2_000;
 /** How often the server retries writing to a full disk, and gives unused space back. */
@@ -66,12 +57,10 @@ export class Server implements BrokerHandle, ClientOutput {
   readonly machine: MemoryMachine | DiskMachine;
   readonly logins: Logins;
   readonly admin: Admin;
-  readonly #connections: Map<number, ClientConnection> = new Map();
+  readonly #connections: OpenConnections = new OpenConnections();
   readonly #converter: Converter;
   /** Sends requests from this process. */
   readonly #internalClient: InternalClient;
-  readonly #paused: Set<ClientConnection> = new Set();
-  readonly #blocked: Set<ClientConnection> = new Set();
   #log: BrokerLog | undefined;
   /** Undefined if the log has no elected leader. */
   membership: Membership | undefined;
@@ -84,8 +73,6 @@ export class Server implements BrokerHandle, ClientOutput {
   #keptAliveAt = 0;
   #removeMetrics: () => void = () => {};
   #closing: Promise<void> | undefined;
-  /** Called when the last connection has closed. */
-  #onAllClosed: () => void = () => {};
   #isOverLimit = false;
   #tidiedAt = 0;
   #isRaising = false;
@@ -219,7 +206,7 @@ export class Server implements BrokerHandle, ClientOutput {
 
   /** Adds a connection, or replaces the existing connection with the same number. */
   add(connection: ClientConnection): void {
-    this.#connections.set(connection.number, connection);
+    this.#connections.add(connection);
   }
 
   /** Whether the queue exists in this node's copy of the state. */
@@ -228,10 +215,7 @@ export class Server implements BrokerHandle, ClientOutput {
   }
 
   closed(connection: ClientConnection): void {
-    this.#connections.delete(connection.number);
-    this.#paused.delete(connection);
-    this.#blocked.delete(connection);
-    if (this.#connections.size === 0) this.#onAllClosed();
+    this.#connections.delete(connection);
   }
 
   submit(operations: readonly Operation[]): void {
@@ -263,22 +247,16 @@ export class Server implements BrokerHandle, ClientOutput {
   }
 
   pause(connection: ClientConnection): void {
-    this.#paused.add(connection);
-    connection.pause();
+    this.#connections.pause(connection);
   }
 
   #resumePaused(): void {
-    if (this.#paused.size === 0 || this.isBusy) return;
-    for (const connection of this.#paused) if (!this.#blocked.has(connection)) connection.resume();
-    this.#paused.clear();
+    if (!this.isBusy) this.#connections.resumePaused();
   }
 
   /** Stops reading from a publisher until there is room for messages. */
   block(connection: ClientConnection): void {
-    if (this.#blocked.has(connection)) return;
-    this.#blocked.add(connection);
-    connection.notifyBlocked(true);
-    connection.pause();
+    this.#connections.block(connection);
   }
 
   /** Whether the memory or disk limit is reached. Publishers are then blocked, but consumers are still served. */
@@ -299,12 +277,7 @@ export class Server implements BrokerHandle, ClientOutput {
       for (const queue of queues.values()) bytes += queue.bytes;
     this.#isOverLimit = bytes > this.settings.bytesMax;
     this.#tidyDisk();
-    if (this.isFull) return;
-    for (const connection of this.#blocked) {
-      connection.notifyBlocked(false);
-      if (!this.#paused.has(connection)) connection.resume();
-    }
-    this.#blocked.clear();
+    if (!this.isFull) this.#connections.unblockAll();
   }
 
   /** Checks the memory and disk limits, activates new rules, and renews the node's lease. */
@@ -315,7 +288,7 @@ export class Server implements BrokerHandle, ClientOutput {
     if (this.machine.state.rules < latestRules && !this.#isRaising) void this.#raiseRules();
     this.#releaseRequests();
     const { refusal } = this.membership ?? {};
-    if (refusal !== undefined) return this.#disconnectAll(refusal);
+    if (refusal !== undefined) return this.#connections.disconnectAll(refusal);
     // The lease of a removed node ends only with a later entry.
     const hasOthers = [...this.machine.state.nodes.values()].some(
       ({ id, isOver }) => id !== this.id && !isOver,
@@ -397,13 +370,11 @@ export class Server implements BrokerHandle, ClientOutput {
 
   /** Starts a new incarnation and disconnects all clients, because the other nodes may have dropped the clients' state. */
   #startIncarnation(): void {
-    this.#disconnectAll("this node has lost its connection to the others for too long: connect again");
+    this.#connections.disconnectAll(
+      "this node has lost its connection to the others for too long: connect again",
+    );
     this.#internalClient.lost();
     this.#proposer!.startIncarnation();
-  }
-
-  #disconnectAll(reason: string): void {
-    for (const connection of this.#connections.values()) connection.refuse(new AmqpError(320, reason));
   }
 
   // --- Operating the broker ------------------------------------------------------------------------------------------------
@@ -472,26 +443,13 @@ export class Server implements BrokerHandle, ClientOutput {
     return this.#closing;
   }
 
-  /** Closes all connections with a reason, so that clients reconnect to another node instead of reporting a network failure. */
-  async #closeConnections(): Promise<void> {
-    if (this.#connections.size === 0) return;
-    const allLeft = new Promise<void>((resolve) => (this.#onAllClosed = resolve));
-    for (const connection of [...this.#connections.values()]) {
-      connection.refuse(new AmqpError(320, "broker forced connection closure with reason 'shutdown'"));
-      // Resumes reading from paused clients, so that their confirmations can arrive.
-      connection.resume();
-    }
-    await endsWithin(this.clock, allLeft, { timeoutMs: farewellMs });
-    for (const connection of this.#connections.values()) connection.destroy();
-  }
-
   async #close(): Promise<void> {
     this.#cancelTick();
     this.#removeMetrics();
     this.certificates[Symbol.dispose]();
     this.membership?.[Symbol.dispose]();
     const stopping = [...this.#listeners.values()].map((listener) => listener[Symbol.asyncDispose]());
-    await Promise.all([this.#closeConnections(), ...stopping]);
+    await Promise.all([this.#connections.close(this.clock), ...stopping]);
     this.#internalClient.close();
     this.#logClock?.close();
     this.#proposer?.close();
