@@ -9,6 +9,8 @@ export interface Project {
   readonly name: string;
   /** The names of all its dependencies. */
   readonly uses: readonly string[];
+  /** Those of them that its users do not get through it, such as the dependencies of its tests. */
+  readonly usesAlone?: readonly string[];
 }
 
 /** The tests of these projects read all pages. */
@@ -29,8 +31,12 @@ export function affectedBy(files: readonly string[], projects: readonly Project[
   const isUsedByOthers = (file: string): boolean => !/\.(test|cases|trial|types|bench)\.ts$/.test(file);
   const reached = new Set(projects.filter(({ folder }) => within(folder).some(isUsedByOthers)));
   for (const { name } of reached)
-    for (const other of projects) if (other.uses.includes(name)) reached.add(other);
-  const affected = projects.filter((one) => reached.has(one) || within(one.folder).length > 0);
+    for (const other of projects)
+      if (other.uses.includes(name) && !other.usesAlone?.includes(name)) reached.add(other);
+  const names = new Set([...reached].map(({ name }) => name));
+  const affected = projects.filter(
+    ({ folder, uses }) => within(folder).length > 0 || uses.some((name) => names.has(name)),
+  );
   return new Set([
     ...affected.map(({ folder }) => folder),
     ...(code.length < files.length ? pageReaders : []),
@@ -39,11 +45,14 @@ export function affectedBy(files: readonly string[], projects: readonly Project[
 
 export function readProjects(): Project[] {
   return projectFolders().map((folder) => {
-    const { name, dependencies, devDependencies, peerDependencies, nx } = JSON.parse(
+    const { name, dependencies, devDependencies, peerDependencies, scripts, nx } = JSON.parse(
       readFileSync(join(root, folder, "package.json"), "utf8"),
     );
     const listed = Object.keys({ ...dependencies, ...devDependencies, ...peerDependencies });
-    return { folder, name, uses: [...listed, ...(nx?.implicitDependencies ?? [])] };
+    // A user lists a peer itself. But an app, a tool or a package that tsc does not build may contain any of its dependencies.
+    const mayContainAll = !folder.startsWith("packages/") || !scripts.build.startsWith("tsc ");
+    const usesAlone = mayContainAll ? [] : listed.filter((one) => !dependencies?.[one]);
+    return { folder, name, usesAlone, uses: [...listed, ...(nx?.implicitDependencies ?? [])] };
   });
 }
 

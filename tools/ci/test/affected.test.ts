@@ -26,6 +26,31 @@ test("a changed page selects only the projects that test the pages", (t) => {
   for (const folder of selected) t.true(readProjects().some((project) => project.folder === folder));
 });
 
+test("a change to the B+ tree selects only the store, the queues, their users and the facade", (t) => {
+  const all = readProjects();
+  const selected = affectedBy(["packages/foundation/disk-state/src/key-index.ts"], all);
+  const users = affectedBy(["packages/services/store/src/a.ts", "packages/services/queue/src/a.ts"], all);
+  t.deepEqual(
+    [...selected].filter((folder) => !users.has(folder)),
+    ["packages/foundation/disk-state", "packages/foundation/service-kit"],
+  );
+  const unrelated = /documents\/|editor|notes|browser|typing|coordination|broker|zookeeper/;
+  t.deepEqual(
+    [...selected].filter((folder) => unrelated.test(folder)),
+    [],
+  );
+});
+
+test("a development dependency selects a package's users only if the package bundles it", (t) => {
+  const all = readProjects();
+  const selects = (changed, folder) => affectedBy([`${changed}/src/a.ts`], all).has(folder);
+  t.true(selects("packages/services/queue", "packages/services/console"));
+  t.false(selects("packages/services/queue", "packages/servers/zookeeper"));
+  t.true(selects("packages/services/console", "packages/servers/zookeeper"));
+  for (const name of ["coterie", "@coterie/client"])
+    t.deepEqual(all.find((one) => one.name === name).usesAlone, [], name);
+});
+
 test("a shared file or an update of dependencies selects all projects", (t) => {
   for (const file of ["ava.config.js", "tools/test-support/src/properties.ts", "pnpm-lock.yaml"])
     t.is(affected(file).length, projects.length, file);
