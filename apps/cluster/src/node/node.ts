@@ -1,3 +1,4 @@
+// Frozen: the demo's node and its backup get fixes, but no new features. Add those to @coterie/cluster.
 import { RunningNode } from "@coterie/server-shell/internal";
 import type { Logger } from "pino";
 import { listen } from "../http/bare.ts";

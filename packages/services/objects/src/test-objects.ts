@@ -1,3 +1,4 @@
+// Frozen: `testObjects` gets fixes, but no new features. Add those to `testCluster` of @coterie/cluster.
 import { type Clock, type Host, seededRandom, sleepUntil, systemClock } from "@coterie/host";
 import { createFixedLeaderLog } from "@coterie/log-engine/testing";
 import { memoryDisk } from "@coterie/storage";
