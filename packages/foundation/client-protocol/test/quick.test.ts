@@ -4,5 +4,6 @@ import "./features.cases.ts";
 import "./gateway.cases.ts";
 import "./link.cases.ts";
 import "./memory.cases.ts";
+import "./polling.cases.ts";
 import "./remote-log.cases.ts";
 import "./slow-links.cases.ts";

@@ -1,5 +1,10 @@
-import { AccessDeniedError, type ErrorClasses, type Link } from "@coterie/client-protocol/internal";
-import { type Cancel, Events, sleep, type Wait, withoutContext } from "@coterie/host";
+import {
+  AccessDeniedError,
+  type ErrorClasses,
+  keepPolling,
+  type Link,
+} from "@coterie/client-protocol/internal";
+import { type Cancel, Events, type Wait } from "@coterie/host";
 import type { ClusterEvents, ClusterHandle, ClusterStatus } from "../cluster.ts";
 import { ClusterBackupError, ClusterMemberError, ClusterOptionError } from "../errors.ts";
 import type { Operated, SentDecision, View } from "../gateway/operator-methods.ts";
@@ -93,30 +98,21 @@ export class NodeView {
   }
 
   #watch(): void {
-    if (!this.#isWatching) void withoutContext(() => this.#poll());
+    if (this.#isWatching) return;
     this.#isWatching = true;
-  }
-
-  async #poll(): Promise<void> {
-    const link = this.#link;
-    while (!link.stopped.aborted) {
-      try {
-        const options = { isPoll: true, isBackground: true };
-        const { value, view } = await link.call<Operated<readonly SentDecision[]>>(
-          "cluster.watch",
-          null,
-          options,
-        );
+    void keepPolling(this.#link, {
+      signal: this.#link.stopped,
+      retryMs,
+      poll: (options) => this.#link.call<Operated<readonly SentDecision[]>>("cluster.watch", null, options),
+      take: ({ value, view }) => {
         this.update(view);
         for (const { error, ...decision } of value)
           this.#events.emit("decision", {
             ...decision,
             ...(error !== undefined && { error: new Error(error) }),
           });
-      } catch {
-        await sleep(link.clock, retryMs, link.stopped).catch(() => {});
-      }
-    }
+      },
+    });
   }
 }
 

@@ -1,5 +1,5 @@
-import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
-import { Deadline, StoppedError, sleep, TimeoutError, type Wait } from "@coterie/host";
+import { keepPolling, type Link, RemoteLog } from "@coterie/client-protocol/internal";
+import { Deadline, StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import type { News } from "../core/news.ts";
@@ -108,16 +108,15 @@ export class ClientLog implements CoordinationLog, LongPoll {
   async #followNews(session: number, signal: AbortSignal): Promise<void> {
     const listener = this.#listener!;
     const reader = new NewsReader(listener);
-    while (!signal.aborted && !this.#link.stopped.aborted)
-      try {
+    await keepPolling(this.#link, {
+      signal,
+      retryMs,
+      poll: (options) => {
         const poll: Poll = { query: reader.next(session), seen: this.#log.seen };
-        const options = { signal, isPoll: true, isBackground: true };
-        const news = await this.#log.call<News | null>("poll", poll, options);
-        if (news === null || news.isRevoked) break;
-        reader.take(news);
-      } catch {
-        if (!this.#link.stopped.aborted) await sleep(this.#link.clock, retryMs, signal).catch(() => {});
-      }
+        return this.#log.call<News | null>("poll", poll, options);
+      },
+      take: (news, stop) => (news === null || news.isRevoked ? stop() : reader.take(news)),
+    });
     // The renewal that follows fails, and so ends the work under the session's locks.
     if (!signal.aborted) listener.revoked?.(session);
   }

@@ -1,6 +1,7 @@
 import {
   AccessDeniedError,
   type CallOptions,
+  keepPolling,
   type Link,
   UnsupportedError,
 } from "@coterie/client-protocol/internal";
@@ -156,31 +157,22 @@ class ClientPort implements Port {
   #startPolling(): void {
     this.#polling = new AbortController();
     const { signal } = this.#polling;
-    void withoutContext(() => this.#poll(signal));
+    void keepPolling(this.#link, {
+      signal,
+      retryMs,
+      poll: (options) => this.#ask<Letter[]>("receive", {}, options),
+      take: (letters) => {
+        for (const [from, message] of letters) this.#endpoint.receive(from, message);
+      },
+    });
     if (!this.#endpoint.runs) void withoutContext(() => this.#stopWhenIdle(signal));
-  }
-
-  async #poll(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && !this.#link.stopped.aborted) {
-      const letters = await this.#ask<Letter[]>("receive", {}, { signal, isPoll: true }).catch(() =>
-        this.#pause(retryMs, signal),
-      );
-      if (!signal.aborted) for (const [from, message] of letters ?? []) this.#endpoint.receive(from, message);
-    }
   }
 
   /** A call that waits sends probes. */
   async #stopWhenIdle(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && this.#link.clock.now() < this.#sentAt + restMs)
-      await this.#pause(restMs, signal);
+      await sleep(this.#link.clock, restMs, signal).catch(() => {});
     if (!signal.aborted) this[Symbol.dispose]();
-  }
-
-  #pause(ms: number, signal: AbortSignal): Promise<undefined> {
-    return sleep(this.#link.clock, ms, signal).then(
-      () => undefined,
-      () => undefined,
-    );
   }
 
   [Symbol.dispose](): void {

@@ -1,4 +1,5 @@
-import { type Cancel, sleep, withoutContext } from "@coterie/host";
+import { keepPolling } from "@coterie/client-protocol/internal";
+import type { Cancel } from "@coterie/host";
 import type { Ending } from "../core/commands.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { Inbox } from "../node/inbox.ts";
@@ -65,24 +66,21 @@ export class RemoteDeliveries implements InboxView {
     this.#following?.abort();
     if (session === undefined) return;
     this.#following = new AbortController();
-    const { signal } = this.#following;
-    withoutContext(() => void this.#follow(session, signal));
-  }
-
-  async #follow(session: number, signal: AbortSignal): Promise<void> {
-    const { clock, stopped } = this.#log.link;
-    const options = { isPoll: true, isBackground: true, signal };
-    for (let after = 0; !signal.aborted && !stopped.aborted; ) {
-      const cursor: Cursor = { session, after };
-      const news = await this.#log.call<News | null>("deliveries", cursor, options).catch(() => undefined);
-      if (signal.aborted) return;
-      if (news === null) return this.inbox.onEnded(session);
-      if (news === undefined) await sleep(clock, retryMs, signal).catch(() => {});
-      else {
+    let after = 0;
+    void keepPolling(this.#log.link, {
+      signal: this.#following.signal,
+      retryMs,
+      poll: (options) =>
+        this.#log.call<News | null>("deliveries", { session, after } satisfies Cursor, options),
+      take: (news, stop) => {
+        if (news === null) {
+          stop();
+          return this.inbox.onEnded(session);
+        }
         after = news.after;
         this.#take(news);
-      }
-    }
+      },
+    });
   }
 
   #take({ delivered, settings, overdue, held, cancelled = [] }: News): void {

@@ -1,4 +1,5 @@
-import { type Cancel, Events, sleep, withoutContext } from "@coterie/host";
+import { keepPolling } from "@coterie/client-protocol/internal";
+import { type Cancel, Events } from "@coterie/host";
 import type { GatewayLog } from "./protocol.ts";
 
 /** The changes within this time share one call of the listeners. */
@@ -26,7 +27,7 @@ export class RemoteNews {
   onChange(listener: () => void): Cancel {
     if (this.#listeners.change === 0 && !this.#isClosed) {
       this.#changes = new AbortController();
-      withoutContext(() => void this.#follow(this.#changes!.signal));
+      this.#follow(this.#changes.signal);
     }
     return this.#count("change", this.#events.on("change", listener));
   }
@@ -46,15 +47,18 @@ export class RemoteNews {
     };
   }
 
-  async #follow(signal: AbortSignal): Promise<void> {
-    const log = this.#log;
-    const options = { isPoll: true, isBackground: true, signal };
-    for (let after = log.seen; !signal.aborted; ) {
-      const index = await log.call<number>("changes", after, options).catch(() => after);
-      if (index > after && !signal.aborted) this.#events.emit("change", undefined);
-      after = index;
-      await sleep(log.link.clock, changesMs, signal).catch(() => {});
-    }
+  #follow(signal: AbortSignal): void {
+    let after = this.#log.seen;
+    void keepPolling(this.#log.link, {
+      signal,
+      retryMs: changesMs,
+      pauseMs: changesMs,
+      poll: (options) => this.#log.call<number>("changes", after, options),
+      take: (index) => {
+        if (index > after) this.#events.emit("change", undefined);
+        after = index;
+      },
+    });
   }
 
   /** An idle client must cause no calls, so it asks for unserved queues only for a while after it has put a message. */

@@ -1,5 +1,5 @@
-import type { Link } from "@coterie/client-protocol/internal";
-import { type Deadline, endsWithin, sleepUntil, withoutContext } from "@coterie/host";
+import { keepPolling, type Link } from "@coterie/client-protocol/internal";
+import { type Deadline, endsWithin } from "@coterie/host";
 import type { Content, Reply, ReplyRoute, ReplyTo } from "../replies.ts";
 import { clientRepliesQueue } from "../reply-queues.ts";
 import type { RepliesPage } from "./reply-index.ts";
@@ -36,23 +36,21 @@ export class RemoteReplies implements ReplyRoute {
     this.#polling?.abort();
     const polling = isWaiting ? new AbortController() : undefined;
     this.#polling = polling;
-    if (polling) void withoutContext(() => this.#poll(polling.signal));
+    if (polling) this.#poll(polling.signal);
     else this.#acknowledge();
   }
 
-  async #poll(signal: AbortSignal): Promise<void> {
-    const link = this.#link;
-    const release = link.hold();
-    while (!signal.aborted && !link.stopped.aborted)
-      try {
-        const page = await link.call<RepliesPage>("tasks.replies", this.#last, { signal, isPoll: true });
-        if (signal.aborted) break;
-        this.#last = page.last;
-        for (const reply of page.replies) this.#onReply(reply);
-      } catch {
-        await sleepUntil(link.clock, link.clock.now() + retryMs, signal).catch(() => {});
-      }
-    release();
+  #poll(signal: AbortSignal): void {
+    const release = this.#link.hold();
+    void keepPolling(this.#link, {
+      signal,
+      retryMs,
+      poll: (options) => this.#link.call<RepliesPage>("tasks.replies", this.#last, options),
+      take: ({ last, replies }) => {
+        this.#last = last;
+        for (const reply of replies) this.#onReply(reply);
+      },
+    }).finally(release);
   }
 
   #acknowledge(): void {

@@ -1,5 +1,5 @@
-import type { Link } from "@coterie/client-protocol/internal";
-import { chooseOptions, type Host, OptionError, sleepUntil, withoutContext } from "@coterie/host";
+import { keepPolling, type Link } from "@coterie/client-protocol/internal";
+import { chooseOptions, type Host, OptionError } from "@coterie/host";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
@@ -34,20 +34,16 @@ export function remoteTasks(
 }
 
 function remoteSchedules(link: Link): ScheduleStore {
-  const { clock, stopped } = link;
-  /** The gateway never answers. The link sends the call again to each gateway that it connects to. */
-  const declare = async (identities: readonly string[], signal: AbortSignal): Promise<void> => {
-    while (!signal.aborted && !stopped.aborted) {
-      await link
-        .call("tasks.declare", identities, { signal, isPoll: true, isBackground: true })
-        .catch(() => {});
-      await sleepUntil(clock, clock.now() + retryMs, signal).catch(() => {});
-    }
-  };
   return {
     declare(identities) {
       const end = new AbortController();
-      void withoutContext(() => declare(identities, end.signal));
+      // The gateway never answers. The link sends the call again to each gateway that it connects to.
+      void keepPolling(link, {
+        signal: end.signal,
+        retryMs,
+        pauseMs: retryMs,
+        poll: (options) => link.call("tasks.declare", identities, options),
+      });
       return () => end.abort();
     },
     change: (action, declarations, wait) =>
