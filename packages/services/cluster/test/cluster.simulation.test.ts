@@ -4,6 +4,7 @@ import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 import "./backup.cases.ts";
 import "./backup-uploads.cases.ts";
 import "./closing.cases.ts";
+import "./described-service.cases.ts";
 import "./shutdown-order.cases.ts";
 import "./cluster-node.cases.ts";
 import "./commits.cases.ts";

@@ -4,7 +4,7 @@ import test from "ava";
 import { type BackupHeader, type BackupPart, writeBackup } from "../src/backup/backup-file.ts";
 import { clusterRecord, type RecordCommand } from "../src/core/record.ts";
 import { checkBackup } from "../src/index.ts";
-import { demandKnownServices } from "../src/services/options.ts";
+import { demandKnownServices } from "../src/services/list.ts";
 import { Nodes } from "./nodes.ts";
 
 async function* each<Item>(...items: Item[]): AsyncIterable<Item> {

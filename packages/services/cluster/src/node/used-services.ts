@@ -1,18 +1,11 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import {
-  type Deadline,
-  type Host,
-  NewerDataError,
-  type NodeId,
-  TimeoutError,
-  type Wait,
-} from "@coterie/host";
+import { type Deadline, type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { finishReplay } from "../backup/replay.ts";
 import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
-import type { ServiceList } from "../services/list.ts";
+import { demandKnownServices, type ServiceList } from "../services/list.ts";
 import { patienceMs, warnOfNoLeader } from "./founding/first-start.ts";
 import type { Origin } from "./founding/origin.ts";
 import type { NodeLife } from "./node-life.ts";
@@ -68,7 +61,7 @@ export class UsedServices {
       }
     }
     await this.update();
-    this.#demandKnown();
+    demandKnownServices(this.record, this.#parts.serviceList);
     if (origin.earlierServices === undefined) {
       await origin.update({ earlierServices: this.names });
       await this.update();
@@ -113,7 +106,7 @@ export class UsedServices {
     const catchUp = (name: string): Promise<unknown> => this.#catchUp(name, deadline);
     await Promise.all([this.#parts.record.barrier(deadline.rest()), ...open.map(catchUp)]);
     await this.update();
-    this.#demandKnown();
+    demandKnownServices(this.record, this.#parts.serviceList);
     const { names } = this;
     await Promise.all(names.filter((name) => !open.includes(name)).map(catchUp));
     return names;
@@ -160,15 +153,5 @@ export class UsedServices {
     if (!this.#caughtUp.has(name)) await quotas.prepare(name, deadline.rest());
     this.#caughtUp.set(name, service);
     return service;
-  }
-
-  /** Throws `NewerDataError` if the cluster uses a service that only a later release has. */
-  #demandKnown(): void {
-    const name = this.names.find((one) => !this.#parts.serviceList.has(one));
-    if (name !== undefined)
-      throw new NewerDataError(
-        `The cluster uses the service ${name}, which this release does not have`,
-        this.record.releases?.[name],
-      );
   }
 }
