@@ -126,6 +126,8 @@ const variables = [
   "BACKUP_RETENTION_MS",
   "URL",
   "TOKEN",
+  "TOKEN_FILE",
+  "METRICS_TOKEN",
   "TOKENS",
 ] as const;
 type Variable = (typeof variables)[number];
