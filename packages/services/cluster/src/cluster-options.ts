@@ -1,7 +1,7 @@
 import { type Log, withoutContext } from "@coterie/host";
 import type { ClientOptions } from "./client/connect.ts";
-import type { ServicesOptions } from "./services/options.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
+import type { ServicesOptions } from "./services/options.ts";
 import type { NodeOptions } from "./settings.ts";
 
 /** Options of `openCluster`. */

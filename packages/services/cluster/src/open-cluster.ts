@@ -1,5 +1,5 @@
-import { checkMiddleware } from "@coterie/host/internal";
 import { checkNode, openLog, warnOfSetting, warnOfUnknown } from "@coterie/host";
+import { checkMiddleware } from "@coterie/host/internal";
 import { connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
 import { type ClusterOptions, informing, optionNames } from "./cluster-options.ts";

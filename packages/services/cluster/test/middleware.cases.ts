@@ -1,20 +1,16 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { reserveShare } from "@coterie/host";
 import { defineObject } from "@coterie/objects";
 import { connectTasks, defineWorkflow, resultOf } from "@coterie/objects/workflows";
 import { leastLoaded } from "@coterie/tasks";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { connect } from "../src/client/index.ts";
 import { openCluster } from "../src/index.ts";
 import { simulateCluster, testCluster } from "../src/testing/index.ts";
-
-const folder = () => join(mkdtempSync(join(tmpdir(), "middleware-")), "data");
 
 async function kept(t, opening) {
   const cluster = await opening;
@@ -31,7 +27,7 @@ const roles = {
   "a node in a thread": (t, options) => open(t, { inMemory: true, thread: true, ...options }),
   "a test cluster": (t, options) => kept(t, testCluster({ onWarning() {}, ...options })),
   async "a folder's second handle"(t, options) {
-    const directory = folder();
+    const directory = temporaryFolder(t);
     await open(t, { directory, ...options });
     return open(t, { directory, ...options });
   },
@@ -183,7 +179,7 @@ test.serial("middleware runs around a job in a thread", async (t) => {
 });
 
 test.serial("after a reload, only the new middleware runs, and not for replayed steps", async (t) => {
-  const [directory, seen, waits] = [folder(), [], Promise.withResolvers()];
+  const [directory, seen, waits] = [temporaryFolder(t), [], Promise.withResolvers()];
   let replays = 0;
   const load = async (edition) => {
     const middleware = [({ step }, next) => next().finally(() => seen.push(`${edition} ${step}`))];
@@ -249,7 +245,7 @@ test.serial("neither reloading nor the test kit overwrites a method of a handle 
     };
     t.teardown(() => Object.assign(owner, { [name]: method }));
   }
-  await use(await open(t, { directory: folder() }));
+  await use(await open(t, { directory: temporaryFolder(t) }));
   await use(await kept(t, testCluster()));
   await simulateCluster((simulation) => simulation.start(use), { nodes: 1, runs: 0 });
   t.true(live.size >= 3 * spied.length);

@@ -1,6 +1,5 @@
-import { startProcess } from "./task-spans.ts";
-import { beginWork, callHandler, type HandlerCall } from "@coterie/host/internal";
 import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
+import { beginWork, callHandler, type HandlerCall } from "@coterie/host/internal";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
 import {
   InvalidInputError,
@@ -14,6 +13,7 @@ import { TaskPostponedError } from "./errors.ts";
 import { type ChildResult, childResultOf } from "./flows.ts";
 import type { Replies } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
+import { startProcess } from "./task-spans.ts";
 
 /** A task, as passed to its handler. */
 export interface Task<Input = unknown> {

@@ -1,5 +1,5 @@
-import { hookOf, ownHandler } from "@coterie/host/internal";
 import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
+import { hookOf, ownHandler } from "@coterie/host/internal";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
 import { type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
 import type { Assigner } from "./assigner.ts";

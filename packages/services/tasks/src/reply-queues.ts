@@ -1,6 +1,13 @@
-import { withoutContext } from "@coterie/host";
+import {
+  BusyError,
+  type Clock,
+  type Deadline,
+  endsWithin,
+  type Host,
+  type Wait,
+  withoutContext,
+} from "@coterie/host";
 import { ownHandler } from "@coterie/host/internal";
-import { BusyError, type Clock, type Deadline, endsWithin, type Host, type Wait } from "@coterie/host";
 import { type Consumer, QueueFullError, type Queues } from "@coterie/queue";
 import { insist } from "@coterie/service-blocks/internal";
 import type { DirectOutputs } from "./direct-outputs.ts";

@@ -1,5 +1,5 @@
-import { runHandler } from "@coterie/node-kit/internal";
 import { errorText, type Host, withoutContext } from "@coterie/node-kit";
+import { runHandler } from "@coterie/node-kit/internal";
 import type { Content } from "../content.ts";
 import { DocumentDeletedError } from "../errors.ts";
 import type { DocumentChange } from "../options.ts";

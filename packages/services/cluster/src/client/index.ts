@@ -1,8 +1,8 @@
 // All that `@coterie/client` exports. Its build fails if this file reaches the code of a node.
 
-import { checkMiddleware } from "@coterie/host/internal";
 import type { Coordination } from "@coterie/coordination";
 import { checkNode, type Host, openLog, type Wait, warnOfUnknown } from "@coterie/host";
+import { checkMiddleware } from "@coterie/host/internal";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";

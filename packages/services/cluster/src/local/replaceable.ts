@@ -1,7 +1,7 @@
 // Handlers that a later handle can suspend. To their program, they seem to wait for work meanwhile, because it may exit when they end.
 import { errorText, type Host, isError, StoppedError, type Wait } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Consumer } from "@coterie/queue";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Handlers } from "./handles.ts";
 
 /** Wraps a consumer that has started. `start` begins another one like it. */

@@ -1,4 +1,3 @@
-import { useMiddleware } from "@coterie/host/internal";
 import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { resolve } from "node:path";
@@ -64,7 +63,6 @@ async function startNode(options: ClusterOptions, directory: string, mode: NodeM
 async function tryStart(options: ClusterOptions, directory: string, mode: NodeMode): Promise<OwnNode> {
   if (options.thread) return startThread(options, directory, mode);
   const handle = await openNode(options, mode);
-  useMiddleware(handle.host, options.middleware);
   if (!options.inMemory && !options.exclusive) handle.gateway.share(noteNode(directory, handle));
   return ownNode(handle);
 }

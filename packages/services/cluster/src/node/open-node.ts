@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, openLog } from "@coterie/host";
-import { PartStack } from "@coterie/host/internal";
+import { PartStack, useMiddleware } from "@coterie/host/internal";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import { autoSettings, isAuto } from "../backup/auto-restore.ts";
@@ -106,6 +106,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     if (!scratch)
       await locals.announce(directory, { ...notice, settings: sharedSettings(options, id, cluster) });
     const host = inStep(real);
+    useMiddleware(host, options.middleware);
     const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
     // Raft notices a failed leader by itself, so gossip may take its time.
     const membership = createMembership(seeded, {

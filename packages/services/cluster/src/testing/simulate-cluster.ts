@@ -1,5 +1,5 @@
-import { checkMiddleware } from "@coterie/host/internal";
 import { warnOfUnknown } from "@coterie/host";
+import { checkMiddleware } from "@coterie/host/internal";
 import type { World } from "@coterie/simulation";
 import { ClusterOptionError } from "../errors.ts";
 import { criticalPlaces } from "./fault-plan.ts";

@@ -1,7 +1,7 @@
-import { useMiddleware } from "@coterie/host/internal";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createMembership } from "@coterie/gossip";
 import { type Cancel, type Host, type Random, seededRandom, withHost } from "@coterie/host";
+import { useMiddleware } from "@coterie/host/internal";
 import type { World } from "@coterie/simulation";
 import type { ClusterHandle, WorkProblem } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";

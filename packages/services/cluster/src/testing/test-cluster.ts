@@ -1,13 +1,13 @@
-import { checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
 import { createMembership } from "@coterie/gossip";
 import { StoppedError, systemClock, type Wait, warnOfUnknown } from "@coterie/host";
+import { checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
 import { lengthenLeases } from "@coterie/store/internal";
 import type { ClientOptions } from "../client/connect.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
-import type { ServicesOptions } from "../services/options.ts";
 import { startCluster } from "../node/start-cluster.ts";
 import type { NodeStartOptions } from "../node/start-options.ts";
+import type { ServicesOptions } from "../services/options.ts";
 import { Advancer } from "./advancer.ts";
 import { loneHost } from "./lone-host.ts";
 import { demandRealTimers } from "./real.ts";

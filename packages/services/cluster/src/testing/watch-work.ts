@@ -1,8 +1,8 @@
-import { type CallWatcher, watchCalls, withServices } from "./with-services.ts";
 import type { Host } from "@coterie/host";
 import { attachToHook, type WatchedCall } from "@coterie/host/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import { brief } from "./story.ts";
+import { type CallWatcher, watchCalls, withServices } from "./with-services.ts";
 
 /** One call of the application's code by the cluster. */
 export interface Work {

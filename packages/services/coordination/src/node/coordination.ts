@@ -1,4 +1,3 @@
-import { callHandler, hookOf } from "@coterie/host/internal";
 import {
   BusyError,
   type Clock,
@@ -11,6 +10,7 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
+import { callHandler, hookOf } from "@coterie/host/internal";
 import {
   ChangeWaiter,
   type SessionDemand,

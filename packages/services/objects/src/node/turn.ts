@@ -1,5 +1,5 @@
-import { type HandlerCall, runHandler } from "@coterie/host/internal";
 import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
+import { type HandlerCall, runHandler } from "@coterie/host/internal";
 import { type Span, validTraceContext } from "@coterie/service-blocks/internal";
 import { audienceLine } from "../core/audience.ts";
 import {

@@ -1,6 +1,6 @@
-import { Postponement } from "./step-context.ts";
-import { type CallParts, type HandlerCall, runHandler } from "@coterie/host/internal";
 import type { Host } from "@coterie/host";
+import { type CallParts, type HandlerCall, runHandler } from "@coterie/host/internal";
+import { Postponement } from "./step-context.ts";
 
 export interface WatchedStep {
   readonly type: string;

@@ -1,5 +1,5 @@
-import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import { endsWithin, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
+import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import type { ReadOptions } from "@coterie/log-engine";
 import { values } from "@coterie/state-machine";
 import type { Command, Peeked } from "../core/commands.ts";

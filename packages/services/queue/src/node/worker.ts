@@ -1,4 +1,3 @@
-import { type HandlerCall, isOwnHandler, runHandler } from "@coterie/host/internal";
 import {
   asRunningWork,
   type Cancel,
@@ -9,6 +8,7 @@ import {
   StoppedError,
   type Wait,
 } from "@coterie/host";
+import { type HandlerCall, isOwnHandler, runHandler } from "@coterie/host/internal";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
