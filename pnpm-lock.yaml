@@ -1246,6 +1246,10 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../transport
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
 
   packages/foundation/disk-state:
     dependencies:
@@ -2720,6 +2724,9 @@ importers:
       '@coterie/etcd':
         specifier: workspace:*
         version: link:../../packages/servers/etcd
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       '@coterie/zookeeper':
         specifier: workspace:*
         version: link:../../packages/servers/zookeeper

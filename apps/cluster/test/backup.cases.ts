@@ -1,5 +1,6 @@
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test, { type ExecutionContext } from "ava";
 import { StoreClient } from "@coterie/server/internal";
@@ -12,7 +13,7 @@ import { startNode } from "../src/node/node.ts";
 import { revisionsSkipped } from "../src/store/migration.ts";
 import { consensus } from "./consensus.ts";
 import { LocalStore } from "./local-store.ts";
-import { quiet, temporaryFolder } from "./nodes.ts";
+import { quiet } from "./nodes.ts";
 
 async function cluster(t: ExecutionContext, name: string) {
   const store = new LocalStore();
@@ -32,7 +33,7 @@ async function filled(t: ExecutionContext) {
   await source.client.put("größe", "1");
   await source.client.put("gone", "1");
   await source.client.remove("gone");
-  const file = join(await temporaryFolder(t), "shop.backup");
+  const file = join(temporaryFolder(t), "shop.backup");
   const said: string[] = [];
   await backup(source.client, file, (line) => said.push(line), demoNodes);
   return { ...source, file, said };
@@ -137,7 +138,7 @@ test("an interrupted backup leaves the earlier file unchanged", async (t) => {
 test("a restored backup survives a restart, on nodes with other names and another number of nodes", async (t) => {
   t.timeout(300_000);
   const { file } = await filled(t);
-  const layout = { nodes: 1, cluster: "other", directory: await temporaryFolder(t), port: 0, consensus };
+  const layout = { nodes: 1, cluster: "other", directory: temporaryFolder(t), port: 0, consensus };
   const [settings] = await layOut(layout);
   const { http } = settings!;
   const client = new StoreClient([`http://${http.host}:${http.port}`], { timeoutMs: 60_000 });
@@ -154,7 +155,7 @@ test("a restored backup survives a restart, on nodes with other names and anothe
 test.serial.runIf(syncsFolders)(
   "a backup file is synced before it gets its name, and then the name",
   async (t) => {
-    const [{ client }, folder] = [await cluster(t, "shop"), await temporaryFolder(t)];
+    const [{ client }, folder] = [await cluster(t, "shop"), temporaryFolder(t)];
     const syncs = await realSyncs(folder, () => backup(client, join(folder, "file"), silent, demoNodes));
     const { size } = await stat(join(folder, "file"));
     t.deepEqual(syncs, [`file.${process.pid}.part: ${size} bytes`, ".: file"]);

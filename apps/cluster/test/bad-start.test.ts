@@ -1,13 +1,14 @@
 import { open, readdir } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";
 import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
-import { quiet, temporaryFolder, urlOf } from "./nodes.ts";
+import { quiet, urlOf } from "./nodes.ts";
 
 async function supervise(
   t: ExecutionContext,
@@ -28,7 +29,7 @@ async function refusal(t: ExecutionContext, start: Promise<unknown>): Promise<st
 }
 
 test.serial("with an HTTP port in use the node does not start, and names the port", async (t) => {
-  const supervisor = await supervise(t, await temporaryFolder(t));
+  const supervisor = await supervise(t, temporaryFolder(t));
   const member = supervisor.members[0]!;
   const { host, port } = member.settings.http;
   const squatter = createServer().listen(port, host);
@@ -40,7 +41,7 @@ test.serial("with an HTTP port in use the node does not start, and names the por
 });
 
 test.serial("with a peer port in use the node does not start, and names the port", async (t) => {
-  const supervisor = await supervise(t, await temporaryFolder(t));
+  const supervisor = await supervise(t, temporaryFolder(t));
   const member = supervisor.members[0]!;
   const address = member.settings.peers.get(member.id)!;
   const { hostname, port } = new URL(address);
@@ -53,7 +54,7 @@ test.serial("with a peer port in use the node does not start, and names the port
 test.serial(
   "a node does not start on the folder of another cluster, and changes nothing in it",
   async (t) => {
-    const directory = await temporaryFolder(t);
+    const directory = temporaryFolder(t);
     const [ours] = await layOut({ nodes: 1, cluster: "ours", directory, port: 0, consensus });
     const client = new StoreClient([urlOf(ours!)], { timeoutMs: 60_000 });
     {
@@ -93,7 +94,7 @@ async function flipBitIn(path: string, text: string): Promise<void> {
 test.serial(
   "with a flipped bit in its journal a node does not start, and the others lose nothing",
   async (t) => {
-    const directory = await temporaryFolder(t);
+    const directory = temporaryFolder(t);
     const supervisor = await supervise(t, directory);
     const nodes = supervisor.members.map(({ settings }) => settings);
     {

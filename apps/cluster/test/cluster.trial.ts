@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { makeKeys } from "../src/keys/keyring.ts";
@@ -10,7 +11,7 @@ import { layOut } from "../src/lab/supervisor/layout.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";
 import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
-import { quiet, temporaryFolder, urlOf } from "./nodes.ts";
+import { quiet, urlOf } from "./nodes.ts";
 
 /** Sends random bytes, once without and once with a greeting of ZeroMQ's protocol. */
 async function noise(address: string): Promise<void> {
@@ -88,7 +89,7 @@ test.serial("all nodes are killed during writes: no acknowledged write is lost",
 });
 
 test("nodes with keys work together, and exclude a node with an untrusted key", async (t) => {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const nodes = await layOut({ nodes: 3, cluster: "secure", directory, port: 0, secure: true, consensus });
   await using running = new AsyncDisposableStack();
   const [outcast] = nodes;

@@ -4,13 +4,13 @@ import { readdir, writeFile } from "node:fs/promises";
 import { createServer as createSocketServer } from "node:net";
 import { devNull } from "node:os";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { createServer } from "../src/http/server.ts";
 import { freePorts } from "../src/lab/supervisor/ports.ts";
 import { main } from "../src/main.ts";
 import { LocalStore } from "./local-store.ts";
-import { temporaryFolder } from "./nodes.ts";
 
 const file = join(import.meta.dirname, "../src/main.ts");
 
@@ -103,7 +103,7 @@ function nodesIn(out: string): { readonly pids: number[]; readonly urls: string[
 test.serial.skipIf(process.platform === "win32")(
   "start prints addresses, restarts a killed node, and stops all processes on Ctrl-C",
   async (t) => {
-    const run = coterie(t, "start", "--nodes", "2", "--port", "0", "--directory", await temporaryFolder(t));
+    const run = coterie(t, "start", "--nodes", "2", "--port", "0", "--directory", temporaryFolder(t));
     const { pids, urls } = nodesIn(await run.saw("Ctrl-C stops the cluster."));
     t.is(pids.length, 2);
     t.is(await new StoreClient(urls).put("key", "value"), 1);
@@ -122,23 +122,14 @@ test.serial("the error for a port in use names an option of start", async (t) =>
   const [port] = await freePorts(1, "127.0.0.1");
   const squatter = createSocketServer().listen(port, "127.0.0.1");
   t.teardown(() => squatter.close());
-  const run = coterie(
-    t,
-    "start",
-    "--nodes",
-    "1",
-    "--port",
-    String(port),
-    "--directory",
-    await temporaryFolder(t),
-  );
+  const run = coterie(t, "start", "--nodes", "1", "--port", String(port), "--directory", temporaryFolder(t));
   const { code, err } = await run.ended;
   t.is(code, 1);
   t.regex(err, /^coterie: n1 did not start: 127\.0\.0\.1:\d+ is in use by another process: .* --port$/m);
 });
 
 test.serial("a node stops when its supervisor is killed", async (t) => {
-  const run = coterie(t, "start", "--nodes", "1", "--port", "0", "--directory", await temporaryFolder(t));
+  const run = coterie(t, "start", "--nodes", "1", "--port", "0", "--directory", temporaryFolder(t));
   const { pids } = nodesIn(await run.saw("Ctrl-C stops the cluster."));
   run.child.kill("SIGKILL");
   await run.ended;
@@ -147,7 +138,7 @@ test.serial("a node stops when its supervisor is killed", async (t) => {
 });
 
 test.serial("--once loads a file, kills the leader half-way and loses nothing", async (t) => {
-  const lines = join(await temporaryFolder(t), "lines.txt");
+  const lines = join(temporaryFolder(t), "lines.txt");
   await writeFile(lines, Array.from({ length: 200 }, (_, i) => `line ${i % 50}`).join("\n"));
   const run = coterie(t, "start", "--once", "--input", lines, "--nodes", "3");
   const { code, out, err } = await run.ended;
@@ -161,7 +152,7 @@ test.serial("--once loads a file, kills the leader half-way and loses nothing", 
 test.serial.skipIf(process.platform === "win32")(
   "Ctrl-C interrupts --once, and its folder is removed",
   async (t) => {
-    const scratch = await temporaryFolder(t);
+    const scratch = temporaryFolder(t);
     const lines = join(scratch, "lines.txt");
     await writeFile(lines, "line\n".repeat(50_000));
     const args = ["start", "--once", "--input", lines, "--nodes", "3"];
@@ -289,7 +280,7 @@ test.serial("put, get, delete, status and load against a node", async (t) => {
       ["reads", 0],
     ],
   );
-  const lines = join(await temporaryFolder(t), "lines.txt");
+  const lines = join(temporaryFolder(t), "lines.txt");
   await writeFile(lines, "a\nb\nc\n");
   t.regex(await run("load", lines), /acknowledged/);
   t.is(await run("get", "lines.txt:2"), "b");

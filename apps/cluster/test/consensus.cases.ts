@@ -1,3 +1,4 @@
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { pino } from "pino";
 import { StoreClient } from "@coterie/server/internal";
@@ -5,10 +6,10 @@ import { add } from "../../../packages/servers/server/src/commands/members.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
 import type { NodeSettings } from "../src/node/settings.ts";
-import { quiet, temporaryFolder, urlOf } from "./nodes.ts";
+import { quiet, urlOf } from "./nodes.ts";
 
 async function nodesOf(t: ExecutionContext, nodes: number): Promise<NodeSettings[]> {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   return layOut({ nodes, cluster: "test", directory, port: 0 });
 }
 

@@ -7,9 +7,9 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { checkBackup, openCluster } from "@coterie/cluster";
 import { createConsole } from "@coterie/console";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { program } from "../src/main.ts";
-import { temporaryFolder } from "./nodes.ts";
 
 async function listen(t: ExecutionContext, listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, "127.0.0.1");
@@ -75,7 +75,7 @@ test.serial("the commands work through a console that gets only its exact path",
   t.is(process.exitCode, 5);
   process.exitCode = 0;
 
-  const file = join(await temporaryFolder(t), "shop.backup");
+  const file = join(temporaryFolder(t), "shop.backup");
   process.env.COTERIE_API_TOKEN = "r";
   try {
     t.regex(await coterie("backup", file, ...nodes), /a backup of cluster shop, .*store/);
@@ -89,7 +89,7 @@ test.serial("the commands work through a console that gets only its exact path",
 });
 
 test.serial("no command takes the response of another program for a result", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const commands = ["status", "members", "get a", "put a b", "delete a", "list", "txn", "lock a"];
   for (const [status, body] of [
     [200, '{"status":"ok"}'],
@@ -111,7 +111,7 @@ test.serial("no command takes the response of another program for a result", asy
 });
 
 test.serial("a truncated backup of a cluster is not saved", async (t) => {
-  const folder = await temporaryFolder(t);
+  const folder = temporaryFolder(t);
   const origin = await listen(t, (_, response) =>
     response.writeHead(200, { "content-type": "application/octet-stream" }).end("coterie cluster backup 1\n"),
   );

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import type { Option } from "commander";
 import { parse, parseAllDocuments } from "yaml";
@@ -10,7 +11,7 @@ import { program } from "../src/main.ts";
 import { startNode } from "../src/node/node.ts";
 import { type NodeFlags, type NodeSettings, parseSettings } from "../src/node/settings.ts";
 import { LocalStore } from "./local-store.ts";
-import { quiet, temporaryFolder } from "./nodes.ts";
+import { quiet } from "./nodes.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: the structure of the manifests is what is tested here.
 type Part = any;
@@ -122,7 +123,7 @@ test("the image is built by existing commands, and runs the command line", async
 
 for (const consensus of consensusNames)
   test(`/metrics has the metrics of every kind of node, with ${consensus}`, async (t) => {
-    const directory = await temporaryFolder(t);
+    const directory = temporaryFolder(t);
     const [settings] = await layOut({ nodes: 1, cluster: "test", directory, port: 0, consensus });
     await using _running = await startNode(settings!, quiet);
     const url = `http://127.0.0.1:${settings!.http.port}`;

@@ -1,3 +1,4 @@
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { labExtension } from "../src/lab/node/extension.ts";
@@ -5,14 +6,14 @@ import { layOut } from "../src/lab/supervisor/layout.ts";
 import type { GroupView, OwnView } from "../src/lab/view/view.ts";
 import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
-import { quiet, temporaryFolder } from "./nodes.ts";
+import { quiet } from "./nodes.ts";
 
 const keyCount = 24;
 const keyOf = (i: number): string => `key/${String(i).padStart(2, "0")}`;
 
 test.serial("keys are distributed to new groups without a visible change for clients", async (t) => {
   t.timeout(300_000);
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const [settings] = await layOut({ nodes: 1, cluster: "test", directory, port: 0, consensus });
   const url = `http://${settings!.http.host}:${settings!.http.port}`;
   const client = new StoreClient([url], { timeoutMs: 60_000 });

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { createHost, type Host } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import type { ExecutionContext } from "ava";
-import { temporaryFolder } from "./nodes.ts";
 
 /** Connected hosts on loopback, each with its own folder. */
 export async function hosts(t: ExecutionContext, ids: readonly string[]): Promise<Host[]> {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const open = (id: string): Promise<Host> =>
     createHost({ id, listen: "tcp://127.0.0.1:*", directory: join(directory, id) });
   const all = await Promise.all(ids.map(open));

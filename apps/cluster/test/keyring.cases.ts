@@ -1,12 +1,12 @@
 import { chmod, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { keygen } from "../src/commands/keygen.ts";
 import { makeKeys, readKeys } from "../src/keys/keyring.ts";
-import { temporaryFolder } from "./nodes.ts";
 
 test("every node reads its own key pair and all public keys", async (t) => {
-  const keys = await temporaryFolder(t);
+  const keys = temporaryFolder(t);
   await makeKeys(keys, ["n1", "n2"]);
   const [one, two] = [await readKeys(keys, "n1"), await readKeys(keys, "n2")];
   t.deepEqual([...one.peers], [...two.peers]);
@@ -17,7 +17,7 @@ test("every node reads its own key pair and all public keys", async (t) => {
 });
 
 test("a key is added for a new node, and no secret is overwritten", async (t) => {
-  const keys = await temporaryFolder(t);
+  const keys = temporaryFolder(t);
   const said: string[] = [];
   await keygen(["n1"], keys, (line) => said.push(line));
   const before = await readFile(join(keys, "n1.secret.json"), "utf8");
@@ -28,7 +28,7 @@ test("a key is added for a new node, and no secret is overwritten", async (t) =>
 });
 
 test("errors about key files name the file and say what to do", async (t) => {
-  const keys = await temporaryFolder(t);
+  const keys = temporaryFolder(t);
   const refused = (message: RegExp) => t.throwsAsync(readKeys(keys, "n1"), { code: "KEY_FILE", message });
   await refused(/n1\.secret\.json does not exist: make keys with: coterie keygen n1 --keys /);
   await makeKeys(keys, ["n1"]);

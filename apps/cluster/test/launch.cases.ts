@@ -1,13 +1,13 @@
 import { spawn } from "node:child_process";
 import { cp, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { projectFolders, root as workspace } from "../../../tools/launch/projects.mjs";
-import { temporaryFolder } from "./nodes.ts";
 
 /** A clone without installed packages, and a fake npm that records its arguments. */
 async function clone(t: ExecutionContext) {
-  const root = await temporaryFolder(t);
+  const root = temporaryFolder(t);
   await mkdir(join(root, "apps/cluster/src"), { recursive: true });
   await cp(join(import.meta.dirname, "../launch.mjs"), join(root, "apps/cluster/launch.mjs"));
   await cp(join(import.meta.dirname, "../../../tools/launch"), join(root, "tools/launch"), {

@@ -1,3 +1,4 @@
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { pino } from "pino";
 import { add, remove } from "../../../packages/servers/server/src/commands/members.ts";
@@ -5,7 +6,6 @@ import { layOut } from "../src/lab/supervisor/layout.ts";
 import { program } from "../src/main.ts";
 import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
-import { temporaryFolder } from "./nodes.ts";
 
 interface Answer {
   readonly holding: string;
@@ -14,7 +14,7 @@ interface Answer {
 }
 
 test.serial("a lock has one holder in the whole cluster, and is released when its node stops", async (t) => {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const layout = await layOut({ nodes: 4, cluster: "test", directory, port: 0, consensus });
   const [first, second, third, fourth] = layout.map((settings, i) => ({
     ...settings,

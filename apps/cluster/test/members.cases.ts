@@ -1,14 +1,15 @@
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { add, members, remove } from "../../../packages/servers/server/src/commands/members.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
-import { quiet, temporaryFolder, urlOf } from "./nodes.ts";
+import { quiet, urlOf } from "./nodes.ts";
 
 /** Settings of five nodes, of which the first three are the initial members. */
 async function layOutFive(t: ExecutionContext) {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const running = new Map();
   t.teardown(() => Promise.all([...running.values()].map((node) => node[Symbol.asyncDispose]())));
   const all = await layOut({ nodes: 5, cluster: "test", directory, port: 0, consensus });

@@ -1,14 +1,15 @@
 import { FolderInUseError } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { recover } from "../src/commands/recover.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
-import { quiet, temporaryFolder } from "./nodes.ts";
+import { quiet } from "./nodes.ts";
 
 test.serial("when two of three nodes are permanently lost, recover lets the third serve alone", async (t) => {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const nodes = await layOut({ nodes: 3, cluster: "test", directory, port: 0, consensus, groups: 2 });
   const survivor = nodes[2]!;
   const client = new StoreClient([`http://${survivor.http.host}:${survivor.http.port}`], {

@@ -1,16 +1,16 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { pino } from "pino";
 import { StoreClient } from "@coterie/server/internal";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
-import { temporaryFolder } from "./nodes.ts";
 
 test.serial(
   "nodes find each other by a DNS name, and by a file that is written after their start",
   async (t) => {
-    const directory = await temporaryFolder(t);
+    const directory = temporaryFolder(t);
     const [first, second, third] = await layOut({ nodes: 3, cluster: "test", directory, port: 0 });
     const file = join(directory, "seeds");
     const said: string[] = [];

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { labExtension } from "../src/lab/node/extension.ts";
@@ -6,7 +7,7 @@ import { joinNext } from "../src/lab/supervisor/joined.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
-import { quiet, temporaryFolder, urlOf } from "./nodes.ts";
+import { quiet, urlOf } from "./nodes.ts";
 
 const start = (settings) =>
   startNode(settings, quiet, labExtension({ documents: false, page: true, bank: false }));
@@ -15,7 +16,7 @@ const clientOf = (node) => new StoreClient([urlOf(node)], { timeoutMs: 60_000 })
 const layOutIn = async (t, options) =>
   layOut({
     cluster: "test",
-    directory: await temporaryFolder(t),
+    directory: temporaryFolder(t),
     port: 0,
     consensus,
     locks: false,

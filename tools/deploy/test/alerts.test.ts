@@ -1,9 +1,9 @@
 // Plays the series of three nodes to promtool. Each case changes a few series of a healthy cluster, and names the alerts that fire.
 import { execFile, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { parse } from "yaml";
 import { root } from "../src/files.ts";
@@ -154,8 +154,7 @@ test("each alert rule has a case, a severity and advice", (t) => {
 });
 
 test.runIf(hasPromtool)("in each case, exactly the expected alerts fire", async (t) => {
-  const cwd = mkdtempSync(join(tmpdir(), "alerts-"));
-  t.teardown(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder(t);
   for (const [title, one] of Object.entries(cases))
     writeFileSync(join(cwd, title), JSON.stringify(unitTestOf(one)));
   const { stdout } = await promisify(execFile)("promtool", ["test", "rules", ...Object.keys(cases)], { cwd });

@@ -1,6 +1,6 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { parse } from "yaml";
 import { hasCompose, readProject } from "../src/compose.ts";
@@ -8,8 +8,7 @@ import { instructionsOf, isIgnored } from "../src/dockerfile.ts";
 import { composeFiles, dockerfiles, manifestFiles, root } from "../src/files.ts";
 
 function read(t, file) {
-  const folder = mkdtempSync(join(tmpdir(), "compose-"));
-  t.teardown(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder(t);
   return readProject(file, folder);
 }
 

@@ -1,12 +1,12 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { bank } from "../../src/lab/commands/bank.ts";
 import { consensus } from "../consensus.ts";
-import { temporaryFolder } from "../nodes.ts";
 
 test("transfers from a file are booked once each while nodes are killed, and no money is lost", async (t) => {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const [input, timeline] = [join(directory, "transfers.csv"), join(directory, "timeline.svg")];
   const names = ["Ann", "Bob", "Cid", '"Dora, of the ""Anchor"""'];
   const lines = Array.from(

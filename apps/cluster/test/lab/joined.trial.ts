@@ -1,13 +1,13 @@
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { StoreClient } from "@coterie/server/internal";
 import { Lab } from "../../src/lab/lab.ts";
 import { joinedBefore } from "../../src/lab/supervisor/joined.ts";
 import { Supervisor } from "../../src/lab/supervisor/supervisor.ts";
-import { temporaryFolder } from "../nodes.ts";
 
 test("an added node starts again in the next run, until it is removed", async (t) => {
   t.timeout(120_000);
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const layout = { nodes: 1, cluster: "test", directory, port: 0, locks: false };
   await using supervisor = await Supervisor.create(layout);
   await supervisor.start();

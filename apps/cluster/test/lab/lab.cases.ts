@@ -1,3 +1,4 @@
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { createServer } from "../../src/http/server.ts";
 import { Lab } from "../../src/lab/lab.ts";
@@ -7,11 +8,10 @@ import { freePorts } from "../../src/lab/supervisor/ports.ts";
 import { Supervisor } from "../../src/lab/supervisor/supervisor.ts";
 import { program } from "../../src/main.ts";
 import { LocalStore } from "../local-store.ts";
-import { temporaryFolder } from "../nodes.ts";
 
 /** A lab whose nodes are not started. */
 async function lab(t: ExecutionContext, token?: string) {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const supervisor = await Supervisor.create({ nodes: 3, cluster: "test", directory, port: 0 });
   const server = createLabServer(new Lab("test", supervisor, directory), token);
   const ask = async (method: "GET" | "POST", url: string, headers: Record<string, string> = {}) => {

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { encodeCommand } from "@coterie/state-machine";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import fastify from "fastify";
 import { Command } from "../../src/gen/store.ts";
@@ -108,8 +108,7 @@ test("the packages' documentation is served, but no other files", async (t) => {
 });
 
 test("/docs/ lists the packages with working links, until the documentation site has been built", async (t) => {
-  const site = await mkdtemp(join(tmpdir(), "coterie-site-"));
-  t.teardown(() => rm(site, { recursive: true }));
+  const site = temporaryFolder(t);
   const server = fastify();
   docsRoute(server, site);
   for (const url of ["/docs/", "/docs/store/README.md"]) {

@@ -1,9 +1,9 @@
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { chromium as browsers, type Page } from "playwright-core";
 import { start } from "../../src/lab/commands/start.ts";
 import { consensus } from "../consensus.ts";
-import { temporaryFolder } from "../nodes.ts";
 
 const inBrowser = chromium === undefined ? test.skip : test;
 if (chromium === undefined)
@@ -13,7 +13,7 @@ if (chromium === undefined)
 
 /** A cluster as `coterie start` runs it. Resolves with the address of its first node. */
 async function cluster(t: ExecutionContext): Promise<string> {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const stop = new AbortController();
   const url = await new Promise<string>((resolve, reject) => {
     const say = (text: string): void => {

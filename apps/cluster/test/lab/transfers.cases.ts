@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { readTransfers } from "../../src/lab/bank/transfers.ts";
-import { temporaryFolder } from "../nodes.ts";
 
 const bad: [name: string, text: string, message: RegExp][] = [
   ["empty", "", /it has no transfers/],
@@ -21,13 +21,13 @@ const bad: [name: string, text: string, message: RegExp][] = [
 ];
 for (const [name, text, message] of bad)
   test(`an invalid file of transfers is rejected: ${name}`, async (t) => {
-    const file = join(await temporaryFolder(t), "transfers.csv");
+    const file = join(temporaryFolder(t), "transfers.csv");
     await writeFile(file, text);
     await t.throwsAsync(readTransfers(file), { code: "TRANSFERS", message });
   });
 
 test("amounts are exact", async (t) => {
-  const file = join(await temporaryFolder(t), "transfers.csv");
+  const file = join(temporaryFolder(t), "transfers.csv");
   await writeFile(file, "\ufefffrom, to ,AMOUNT\nAnn,Bob,0.1\nAnn,Bob,999999999999.99\nAnn,Bob,7\n");
   t.deepEqual(
     (await readTransfers(file)).map(({ cents }) => cents),
@@ -37,7 +37,7 @@ test("amounts are exact", async (t) => {
 });
 
 test("a file is read as spreadsheets and editors save it", async (t) => {
-  const file = join(await temporaryFolder(t), "transfers.csv");
+  const file = join(temporaryFolder(t), "transfers.csv");
   for (const content of [
     "sep=;\nfrom;to;amount\n;;\nZoë;Bob;12,50\n",
     "Transfers, May\n\nfrom,to,amount\r\nZoë,Bob,12.50\n,,\r",

@@ -1,7 +1,7 @@
 // What one client can and cannot do to a gateway.
 import { sleep } from "@coterie/host";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { TestClock } from "../../service-blocks/test/clock.ts";
 import { decode, encode, FrameWriter, kinds, messagesIn, protocolVersion } from "../src/frames.ts";
 import { Access } from "../src/internal-gateway.ts";
 import { echo, gatewaysOf, never } from "./gateways.ts";
@@ -149,9 +149,9 @@ test("large results are made only as fast as the client reads them", async (t) =
 
 /** A gateway whose method `work` blocks it for some milliseconds. */
 function busyGateway() {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   let busyMs = 0;
-  const { now, wake } = TestClock.prototype;
+  const { now, wake } = clock;
   Object.assign(clock, {
     now: () => now.call(clock) + busyMs,
     wake: (at, act) => wake.call(clock, at - busyMs, act),

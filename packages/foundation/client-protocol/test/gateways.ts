@@ -1,10 +1,10 @@
 import { seededRandom } from "@coterie/host";
-import { TestClock } from "../../service-blocks/test/clock.ts";
+import { ManualClock } from "@coterie/test-support";
 import { carrierPair, Link } from "../src/internal.ts";
 import { Access, Gateway } from "../src/internal-gateway.ts";
 
 /** Gateways with the service `test`, and clients that connect to them in turn. A frame takes 1 ms. */
-export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = new TestClock() } = {}) {
+export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = new ManualClock() } = {}) {
   const gateways = Array.from({ length: count }, (_, i) => {
     const host = { id: `g${i}`, clock, founderMarks: () => ["a/secret"] };
     const open = async (gateway) => (typeof methods === "function" ? methods(gateway, i) : methods);

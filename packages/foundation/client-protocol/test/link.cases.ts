@@ -167,7 +167,7 @@ test("a token that ends stops its clients, and nothing is left behind", async (t
   t.is(gateways[0].size, 0);
   gateways[0][Symbol.dispose]();
   await clock.pass(5);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("a caller keeps its context, and neither the connection nor a method sees it", async (t) => {

@@ -1,5 +1,5 @@
 import { seededRandom, sleep } from "@coterie/host";
-import { TestClock } from "../../service-blocks/test/clock.ts";
+import { ManualClock } from "@coterie/test-support";
 import { decode, encode, FrameWriter, kinds, messagesIn } from "../src/frames.ts";
 import { Link } from "../src/internal.ts";
 import { Access, Gateway } from "../src/internal-gateway.ts";
@@ -69,7 +69,7 @@ function speakFirstProtocol(end, kindsSeen) {
 
 /** Gateways behind a load balancer that takes them in turn. Tests may change `path` at any time. */
 export function networkOf({ count = 1, limits, isOld = false, ...given } = {}) {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const path = { mbits: 1_000, tripMs: 2, handshakeMs: 0, ...given };
   const written = [];
   const methods = {

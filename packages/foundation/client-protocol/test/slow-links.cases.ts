@@ -1,6 +1,6 @@
 // Large values and overload on a client's connection.
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { TestClock } from "../../service-blocks/test/clock.ts";
 import { kinds } from "../src/frames.ts";
 import { Wire } from "../src/wire.ts";
 import { networkOf } from "./networks.ts";
@@ -184,7 +184,7 @@ test("malformed pieces and receipts are refused", (t) => {
     [piece(1, 30), piece(2, 30), piece(3, 30)],
     [piece(0, 0, kinds.receipt)],
   ]) {
-    const wire = Object.assign(new Wire(new TestClock(), {}, { bytesMax: 100 }), { isPaced: true });
+    const wire = Object.assign(new Wire(new ManualClock(), {}, { bytesMax: 100 }), { isPaced: true });
     for (const message of messages.slice(0, -1)) wire.receive(message);
     t.throws(() => wire.receive(messages.at(-1)), { instanceOf: RangeError });
   }

@@ -1,9 +1,9 @@
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { Admission } from "../src/internal.ts";
-import { TestClock } from "./clock.ts";
 
 function begin() {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const timedOut = () => new Error("timeout");
   const admission = new Admission(clock, {
     countMax: 2,
@@ -32,7 +32,7 @@ test("calls start in order when their count and size fit, and a large call runs 
   for (const name of ["b", "c", "too many"]) run(name, 10);
   await clock.pass(1_000);
   t.deepEqual(seen, ["a at 0", "too many: COTERIE_BUSY at 0", "large at 90", "b at 180", "c at 180"]);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("a waiting call ends with its own timeout, its signal, or once no call has succeeded for too long", async (t) => {

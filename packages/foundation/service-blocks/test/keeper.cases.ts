@@ -1,15 +1,15 @@
 import { StoppedError, seededRandom, TimeoutError } from "@coterie/host";
+import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { SessionKeeper } from "../src/internal.ts";
-import { TestClock } from "./clock.ts";
 
 const leaseMs = 900;
 
 /** A group with leases, whose commands and results take time or are lost. */
 class Group {
-  clock = new TestClock();
+  clock = new ManualClock();
   random;
   /** The sessions that the group knows, with the time at which each lease ends. */
   sessions = new Map();
@@ -125,12 +125,12 @@ test("whatever is lost or late, a holder never relies on a lease that has ended,
     check();
     await clock.pass(10 * leaseMs);
     t.is(sessions.size >= 1 && sessions.has(keeper.session), true);
-    t.true(clock.alarms <= 5, `${clock.alarms} timers`);
+    t.true(clock.alarms.size <= 5, `${clock.alarms.size} timers`);
     const closed = keeper.close();
     await clock.pass(leaseMs);
     await closed;
     t.false(sessions.has(held));
-    t.is(clock.alarms, 0, `seed ${seed}: a timer is left`);
+    t.is(clock.alarms.size, 0, `seed ${seed}: a timer is left`);
   });
   t.deepEqual(situations.missed, []);
 });
@@ -163,12 +163,12 @@ test("a session that is opened while the keeper closes is closed too", async (t)
   await keeper.close();
   await group.clock.pass(leaseMs / 3);
   t.is(group.sessions.size, 0);
-  t.is(group.clock.alarms, 0);
+  t.is(group.clock.alarms.size, 0);
   t.deepEqual(events, []);
 });
 
 test("keepers that have started at different times renew at the same instants", async (t) => {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const renewals = [];
   const commands = { open() {}, opened: () => 1, renew: () => "renew", renewed: () => true };
   const propose = async (command) => command && renewals.push(clock.now());

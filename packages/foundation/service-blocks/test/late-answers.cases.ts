@@ -1,13 +1,13 @@
 // Answers of the group that arrive after a session, a call or a leader has changed.
 import { endsWithin, StoppedError, TimeoutError } from "@coterie/host";
 import { callAuthorize } from "@coterie/node-kit/web-server";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { Admission, ChangeWaiter, SessionKeeper, SessionRequests, VoteKeeper } from "../src/internal.ts";
-import { TestClock } from "./clock.ts";
 
 /** A keeper whose commands wait until the test answers them. Its first session is open. */
 async function keeping(options = {}) {
-  const [clock, pending, events] = [new TestClock(), [], []];
+  const [clock, pending, events] = [new ManualClock(), [], []];
   const propose = (command) => new Promise((resolve, reject) => pending.push({ command, resolve, reject }));
   const keeper = new SessionKeeper({
     log: { propose },
@@ -134,7 +134,7 @@ test("a request that has failed in an earlier session is not sent twice in the n
 });
 
 test("a call gets the rest of its own timeout, or the default timeout since the last success, and never starts after that", async (t) => {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const options = {
     countMax: 1,
     bytesMax: 9,
@@ -157,7 +157,7 @@ test("a call gets the rest of its own timeout, or the default timeout since the 
 });
 
 test("a wait for work says whether the work has ended, in any way, and the first reason for a stop counts", async (t) => {
-  const [clock, never] = [new TestClock(), new Promise(() => {})];
+  const [clock, never] = [new ManualClock(), new Promise(() => {})];
   const waits = [
     [Promise.resolve(), {}],
     [Promise.reject(new Error("failed")), { timeoutMs: 9_000 }],
@@ -172,7 +172,13 @@ test("a wait for work says whether the work has ended, in any way, and the first
     { message: /not answered/ },
   );
   await clock.pass(15_000);
-  t.deepEqual(await Promise.all([...waits, hung.then(() => clock.alarms)]), [true, true, false, false, 0]);
+  t.deepEqual(await Promise.all([...waits, hung.then(() => clock.alarms.size)]), [
+    true,
+    true,
+    false,
+    false,
+    0,
+  ]);
   const waiter = new ChangeWaiter(clock);
   for (const reason of ["first", "second"]) waiter.stop(new Error(reason));
   t.throws(() => waiter.check(), { message: "first" });
@@ -180,7 +186,7 @@ test("a wait for work says whether the work has ended, in any way, and the first
 
 /** The keeper of the votes on member `a` of a group with the voters `a` and `b`, and the learner `c`. */
 function voting(facts, wanted = ["a", "b", "c"]) {
-  const [clock, sent, changes] = [new TestClock(), [], []];
+  const [clock, sent, changes] = [new ManualClock(), [], []];
   const { voters = ["a", "b"], learners = ["c"], isJoint, lostDiskSeenBy, ...inspected } = facts;
   const members = { all: [...voters, ...learners], learners, isJoint, isVoter: (id) => voters.includes(id) };
   const member = {

@@ -1,6 +1,7 @@
 import { getEventListeners } from "node:events";
 import type { Host } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import {
   Batcher,
@@ -11,7 +12,6 @@ import {
   type Task,
   takeFitting,
 } from "../src/internal.ts";
-import { TestClock } from "./clock.ts";
 
 test("items that are added while a batch is in flight go with the next one", async (t) => {
   const sent: number[][] = [];
@@ -94,14 +94,14 @@ test("waiting items can be dropped", async (t) => {
 });
 
 test("a wait ends with a change, at the deadline, with a signal or when the waiter stops, and leaves no timer", async (t) => {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const waiter = new ChangeWaiter(clock);
   const seen = waiter.count;
   const changed = waiter.next([], 100);
   waiter.onChange();
   await changed;
   await waiter.next([], 100, seen);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
   const late = waiter.next([], 50);
   await clock.pass(50);
   await late;
@@ -118,7 +118,7 @@ test("a wait ends with a change, at the deadline, with a signal or when the wait
 });
 
 test("thousands of waits leave no listener on a signal, whichever signal was aborted before", async (t) => {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const waiter = new ChangeWaiter(clock);
   const { signal } = new AbortController();
   for (let i = 0; i < 1_000; i++) {
@@ -131,11 +131,11 @@ test("thousands of waits leave no listener on a signal, whichever signal was abo
   }
   t.is(getEventListeners(signal, "abort").length, 0);
   t.is(waiter.size, 0);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("a member performs each task once, again if it is not done, and not after it was closed", async (t) => {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const done: string[] = [];
   let task: Task | undefined;
   let again: number | undefined;
@@ -194,11 +194,11 @@ test("a member performs each task once, again if it is not done, and not after i
   set({ id: 7, inMs: 0 });
   await clock.pass(1_000);
   t.deepEqual(done, []);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("a lease ends before its deadline in the group, and late results do not change that", async (t) => {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   let lapsed = 0;
   const lease = new LeaseDeadline(clock, 1_000, () => lapsed++, 0.2);
   t.false(lease.isAlive);
@@ -227,7 +227,7 @@ test("a lease ends before its deadline in the group, and late results do not cha
 test("the leader writes a tick when something is due, others a second later, and again after an error", async (t) => {
   const ticks: string[] = [];
   const state = { time: 1_000, nextDue: 1_100 };
-  const clock = new TestClock();
+  const clock = new ManualClock();
   let failures = 1;
   const open = (id: string): LogClock<string> => {
     const log = {
@@ -248,5 +248,5 @@ test("the leader writes a tick when something is due, others a second later, and
   clocks[0]!.close();
   await clock.pass(10_000);
   t.deepEqual(ticks, ["a at 100", "a at 600", "b at 1100"]);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });

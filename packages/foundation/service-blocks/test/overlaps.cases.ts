@@ -1,6 +1,7 @@
 // Work that arrives, or a state that changes, while earlier work is pending. Each test ends with an idle period.
 import { deepEqual, ok } from "node:assert/strict";
 import { callAuthorize, Heartbeat } from "@coterie/node-kit/web-server";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { Situations } from "@coterie/test-support/situations";
 import {
@@ -12,7 +13,6 @@ import {
   VoteKeeper,
   waitForGroup,
 } from "../src/internal.ts";
-import { TestClock } from "./clock.ts";
 
 const upTo = (count) => Array.from({ length: count }, (_, i) => i);
 const sleep = (clock, ms) => new Promise((resolve) => clock.wake(clock.now() + ms, resolve));
@@ -27,7 +27,7 @@ function picker(seed) {
 
 test("overlaps: a batcher sends each item once and in order, whenever it is added", async (t) => {
   for (const seed of upTo(12)) {
-    const [clock, pick, sent, batchesMax] = [new TestClock(), picker(seed), [], 1 + (seed % 3)];
+    const [clock, pick, sent, batchesMax] = [new ManualClock(), picker(seed), [], 1 + (seed % 3)];
     let [added, running, runningMax] = [0, 0, 0];
     const send = async (batch, earlier) => {
       runningMax = Math.max(runningMax, ++running);
@@ -52,7 +52,7 @@ test("overlaps: a batcher sends each item once and in order, whenever it is adde
 test("overlaps: a waiting call starts as soon as it fits, however earlier calls end", async (t) => {
   const situations = new Situations("done", "failed", "timeout", "aborted", "BusyError");
   for (const seed of upTo(12)) {
-    const [clock, pick, waiting, running] = [new TestClock(), picker(seed), new Set(), new Set()];
+    const [clock, pick, waiting, running] = [new ManualClock(), picker(seed), new Set(), new Set()];
     const timedOut = () => new Error("timeout");
     const admission = new Admission(clock, {
       countMax: 3,
@@ -93,14 +93,14 @@ test("overlaps: a waiting call starts as soon as it fits, however earlier calls 
       );
     }
     await clock.pass(100);
-    deepEqual([waiting.size, running.size, clock.alarms], [0, 0, 0]);
+    deepEqual([waiting.size, running.size, clock.alarms.size], [0, 0, 0]);
     await Promise.all(calls);
   }
   t.deepEqual(situations.missed, []);
 });
 
 test("overlaps: a task that is replaced while it runs is not repeated, and the next one is", async (t) => {
-  const [clock, began] = [new TestClock(), []];
+  const [clock, began] = [new ManualClock(), []];
   let id = 1;
   const perform = async () => {
     began.push(`${id} at ${clock.now()}`);
@@ -118,7 +118,7 @@ test("overlaps: a task that is replaced while it runs is not repeated, and the n
 });
 
 test("overlaps: a task that goes and comes back while it runs leaves no timer after closing", async (t) => {
-  const [clock, began] = [new TestClock(), []];
+  const [clock, began] = [new ManualClock(), []];
   let id = 1;
   const perform = async () => {
     began.push(clock.now());
@@ -137,7 +137,7 @@ test("overlaps: a task that goes and comes back while it runs leaves no timer af
 });
 
 const restoresVote = test.macro(async (t, options: object) => {
-  const [clock, changes] = [new TestClock(), []];
+  const [clock, changes] = [new ManualClock(), []];
   const group = { voters: ["a", "b", "c"], learners: ["d"], isUncounted: false, matched: 0, fails: false };
   let [receive, barriers] = [undefined, 0];
   const member = {
@@ -185,7 +185,7 @@ const restoresVote = test.macro(async (t, options: object) => {
     t.deepEqual([keeper.isVoting("c"), keeper.isVoting("b")], [isVoting, undefined]);
   }
   keeper[Symbol.dispose]();
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("overlaps: a leader restores a vote in two steps, and looks again after it has waited", restoresVote, {
@@ -203,7 +203,7 @@ test("overlaps: the waits of closing parts add up only if their group may answer
     [{ leader: "a" }, 1_500],
   ];
   for (const [{ isSame, pauseMs = 0, ...later }, wantedMs] of cases) {
-    const [clock, status] = [new TestClock(), { leader: "a", appliedIndex: 1 }];
+    const [clock, status] = [new ManualClock(), { leader: "a", appliedIndex: 1 }];
     const [host, log] = [{ clock }, { status: () => status }];
     const wait = async (group, timeoutMs) => {
       const began = clock.now();
@@ -245,7 +245,7 @@ test("overlaps: each jump of the wall clock is doubted again, and drift is no ju
 });
 
 test("overlaps: a silent page expires after three pings, and authorize leaves no timer", async (t) => {
-  const [clock, events] = [new TestClock(), []];
+  const [clock, events] = [new ManualClock(), []];
   const later = (ms, run) => clock.wake(clock.now() + ms, run);
   const heartbeat = new Heartbeat(
     later,
@@ -264,5 +264,5 @@ test("overlaps: a silent page expires after three pings, and authorize leaves no
     { message: /thrown string/ },
   );
   await clock.pass(0);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });

@@ -1,13 +1,13 @@
 import { StoppedError, TimeoutError } from "@coterie/host";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { SessionKeeper, type SessionKeeperOptions, SessionRequests } from "../src/internal.ts";
-import { TestClock } from "./clock.ts";
 
 type Command = readonly ["open" | "renew" | "close", number?];
 
 /** A group that knows one session, and does not answer while it is down. */
 class Group {
-  readonly clock: TestClock = new TestClock();
+  readonly clock: ManualClock = new ManualClock();
   readonly events: string[] = [];
   readonly commands: string[] = [];
   current = 0;
@@ -112,7 +112,7 @@ test("a lost renewal can be repeated at once, and an urgent one follows the one 
   t.deepEqual(group.commands, ["open", "lost", "renew"]);
   await group.keeper.close();
   t.is(group.commands.at(-1), "close");
-  t.is(group.clock.alarms, 0);
+  t.is(group.clock.alarms.size, 0);
 });
 
 test("calling start again changes nothing, and a closed keeper opens no session", async (t) => {
@@ -132,7 +132,7 @@ test("calling start again changes nothing, and a closed keeper opens no session"
   keeper.start();
   await clock.pass(1_000);
   t.is(commands.length, 5);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });
 
 test("each urgent renewal is sent, and only an unknown outcome is repeated", async (t) => {

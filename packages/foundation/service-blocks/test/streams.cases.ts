@@ -1,10 +1,10 @@
 import { sleepUntil } from "@coterie/host";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { abortableStream, ChunkWriter, eventStream, type StreamEvent } from "../src/internal.ts";
-import { TestClock } from "./clock.ts";
 
 function setUp(send: () => Promise<void> = async () => {}) {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const batches: number[][] = [];
   const writer = new ChunkWriter<number>(clock, (chunks) => {
     batches.push(chunks);
@@ -22,7 +22,7 @@ test("the first chunk is sent at once, later ones in batches, and the rest at cl
   t.deepEqual(batches, [[0], [1, 2, 3], [4, 5, 6]]);
   await writer.close();
   t.deepEqual(batches.at(-1), [7]);
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
   t.throws(() => writer.write(8, 1), { message: /after its attempt had ended/ });
 });
 
@@ -63,7 +63,7 @@ test("server-sent events carry cursors, and end with a message", async (t) => {
 });
 
 test("a browser that disconnects stops a reader that waits", async (t) => {
-  const clock = new TestClock();
+  const clock = new ManualClock();
   const events = abortableStream(async function* (signal): AsyncIterable<StreamEvent> {
     await sleepUntil(clock, 1_000, signal);
     yield { type: "gap", cursor: "1" };
@@ -71,7 +71,7 @@ test("a browser that disconnects stops a reader that waits", async (t) => {
   const reader = eventStream(events).body!.getReader();
   await reader.read();
   await clock.pass(1);
-  t.is(clock.alarms, 1);
+  t.is(clock.alarms.size, 1);
   await reader.cancel();
-  t.is(clock.alarms, 0);
+  t.is(clock.alarms.size, 0);
 });

@@ -12,7 +12,7 @@ test.skipIf(process.platform === "win32")(
   "with --help alone, an operator starts three nodes, loses two, and recovers",
   async (t) => {
     t.timeout(400_000);
-    const cwd = await temporaryFolder(t);
+    const cwd = temporaryFolder(t);
     const main = join(import.meta.dirname, "../src/main.ts");
     const script = `#!/bin/sh\nexec "${process.execPath}" --conditions=@coterie/source "${main}" "$@"\n`;
     writeFileSync(join(cwd, "coterie-server"), script, { mode: 0o755 });

@@ -38,7 +38,7 @@ async function start(t) {
   t.teardown(() => cluster.close());
   const url = await listen(t, cluster.handle, cluster.upgrade);
   const ask = (line, variables) => command(line, { COTERIE_URL: url, COTERIE_TOKEN: admin, ...variables });
-  return { cluster, url, ask, file: join(await temporaryFolder(t), "file") };
+  return { cluster, url, ask, file: join(temporaryFolder(t), "file") };
 }
 
 test.serial("one address and one token serve the commands for nodes, keys and locks", async (t) => {
@@ -155,7 +155,7 @@ test.serial("a server without the operator's routes is asked through its console
 });
 
 test.serial("recover and adopt take only the folder of a stopped node", async (t) => {
-  const directory = await temporaryFolder(t);
+  const directory = temporaryFolder(t);
   const ask = (line) => command(line, { COTERIE_DATA: directory });
   for (const name of ["recover", "adopt"]) t.regex(await ask(name), /^failed.*No node has used/);
   {

@@ -1,11 +1,11 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { get } from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 
 const canRun = process.platform !== "win32" && spawnSync("openssl", ["version"]).status === 0;
@@ -13,8 +13,7 @@ const canRun = process.platform !== "win32" && spawnSync("openssl", ["version"])
 test.runIf(canRun)(
   "serve uses a renewed certificate, survives SIGHUP and declines an offer of HTTP/2",
   async (t) => {
-    const cwd = mkdtempSync(join(tmpdir(), "coterie-serve-"));
-    t.teardown(() => rmSync(cwd, { recursive: true }));
+    const cwd = temporaryFolder(t);
     const ca = [];
     const issue = (days) => {
       const args = `req -x509 -newkey ed25519 -nodes -days ${days} -subj /CN=${days} -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert`;

@@ -7,10 +7,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { RequestMemory } from "@coterie/client-protocol/internal";
 import { Gateway } from "@coterie/client-protocol/internal/gateway";
 import { defineWorkflow } from "@coterie/objects/workflows";
-import { temporaryFolder } from "@coterie/test-support";
+import { ManualClock, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { numberOf } from "../src/gateway/http-values.ts";
-import { TestClock } from "../../../foundation/service-blocks/test/clock.ts";
 import { localAccess } from "../src/gateway/token-keeper.ts";
 import { HttpBudget } from "../src/http/budget.ts";
 import { openCluster } from "../src/index.ts";
@@ -369,7 +368,7 @@ test("HTTP: input arrives exactly, or is refused", async (t) => {
 });
 
 test("HTTP: requests wait for memory and are then refused, while another token is served", async (t) => {
-  const [clock, memory] = [new TestClock(), new RequestMemory(4_000_000)];
+  const [clock, memory] = [new ManualClock(), new RequestMemory(4_000_000)];
   const limits = { callsPerSecond: Infinity, bytesPerSecond: Infinity };
   const [busy, other] = ["busy", "other"].map((name) => new HttpBudget(clock, limits, memory.shareOf(name)));
   const post = (budget, text, ended?) =>

@@ -3,8 +3,8 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { Deadline, StoppedError } from "@coterie/host";
 import { collectReports, confirmLeader, report } from "@coterie/server-shell/internal";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { TestClock } from "../../../foundation/service-blocks/test/clock.ts";
 import { readBackup, writeBackup } from "../src/backup/backup-file.ts";
 import { takeBackup } from "../src/backup/take-backup.ts";
 import { prometheusText } from "../src/metrics/prometheus.ts";
@@ -47,7 +47,7 @@ test("parts: a backup is of one term and has all services, whatever happens at a
   let repeated = 0;
   for (const event of ["election", "new service", "error", "no copy"])
     for (const at of upTo(11)) {
-      const [clock, services, open] = [new TestClock(), ["store", "queues"], new Set()];
+      const [clock, services, open] = [new ManualClock(), ["store", "queues"], new Set()];
       let [steps, term, copies, isLate] = [0, 1, 0, false];
       /** Resolves with whether the step has a result. */
       const step = async (mayFail = true) => {
@@ -104,7 +104,7 @@ test("parts: a backup is of one term and has all services, whatever happens at a
       await clock.pass(1_000);
       const found = (await taken).map(([, bytes]) => String(bytes));
       deepEqual(
-        [found, open.size, clock.alarms],
+        [found, open.size, clock.alarms.size],
         [services.map((name) => `${name} true`), 0, 0],
         `${event} at ${at}`,
       );
@@ -120,7 +120,7 @@ test("parts: a backup that is aborted, abandoned or stopped ends at once, and re
     ["stop", "StoppedError"],
     ["close", "StoppedError"],
   ]) {
-    const [clock, stop, open] = [new TestClock(), new AbortController(), new Set()];
+    const [clock, stop, open] = [new ManualClock(), new AbortController(), new Set()];
     const group = { barrier: async () => {}, status: () => ({ leader: "a", voters: ["a"] }) };
     const groups = new Map(["cluster", "store", "queues"].map((name) => [name, group]));
     const call = async (_, method) => {
@@ -165,7 +165,7 @@ test("parts: a backup that is aborted, abandoned or stopped ends at once, and re
     };
     const outcome = outcomeOf(read());
     await clock.pass(0);
-    t.deepEqual([outcome.is, open.size, clock.alarms], [wanted, 0, 0], ending);
+    t.deepEqual([outcome.is, open.size, clock.alarms.size], [wanted, 0, 0], ending);
   }
 });
 
@@ -191,7 +191,7 @@ test("parts: a node keeps the latest hundred decisions, also if its log throws",
   let receive = null;
   const channel = { receive: (listener) => (receive = listener), send: (to) => sent.push(to) };
   const transport = { open: () => channel };
-  const host = { id: "a", clock: new TestClock(), transport, warn: (text) => warnings.push(text) };
+  const host = { id: "a", clock: new ManualClock(), transport, warn: (text) => warnings.push(text) };
   const log = new DecisionLog(host, { alive: () => [{ id: "a" }, { id: "b" }] }, (text) => ok(text !== "2"));
   for (const i of upTo(102)) i % 2 ? receive("b", { text: `${i}` }) : log.write(`${i}`);
   t.deepEqual(
@@ -201,7 +201,7 @@ test("parts: a node keeps the latest hundred decisions, also if its log throws",
 });
 
 test("parts: problems begin and end repeatedly, and a repair ends only after catching up", async (t) => {
-  const [clock, problems, catchUps] = [new TestClock(), [], []];
+  const [clock, problems, catchUps] = [new ManualClock(), [], []];
   const impair = (text) => problems.push(text) && (() => problems.pop());
   const membership = {
     self: { metadata: { zone: "z" } },
