@@ -848,7 +848,7 @@ importers:
         specifier: workspace:^
         version: link:../protocols/hashing
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../foundation/host
       '@coterie/ledger':
         specifier: workspace:^
@@ -1128,7 +1128,7 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/crdt
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/node-kit
       '@coterie/storage':
         specifier: workspace:^
@@ -1273,7 +1273,7 @@ importers:
   packages/foundation/host:
     dependencies:
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../node-kit
       '@coterie/options':
         specifier: workspace:^
@@ -1358,7 +1358,7 @@ importers:
   packages/foundation/server-shell:
     dependencies:
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../host
       '@coterie/log-engine':
         specifier: workspace:^
@@ -1953,7 +1953,7 @@ importers:
         specifier: workspace:^
         version: link:../../services/console
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
@@ -2015,7 +2015,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/coordination':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../coordination
       '@coterie/crdt-sync':
         specifier: workspace:^
@@ -2027,7 +2027,7 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/gossip
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
@@ -2039,7 +2039,7 @@ importers:
         specifier: workspace:*
         version: link:../objects
       '@coterie/queue':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../queue
       '@coterie/raft':
         specifier: workspace:^
@@ -2057,7 +2057,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/storage
       '@coterie/store':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../store
       '@coterie/tasks':
         specifier: workspace:^
@@ -2149,7 +2149,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
@@ -2226,7 +2226,7 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/hashing
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
@@ -2345,7 +2345,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/disk-state
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
@@ -2434,7 +2434,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/client-protocol
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^
