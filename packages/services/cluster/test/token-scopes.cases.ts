@@ -92,7 +92,7 @@ test("the right add allows adding jobs and learning their outcome, and nothing m
       await t.throwsAsync(tokens.create({ scopes: [scope] }), denied);
   }));
 
-test("a scope for a subject allows publishing, whoever subscribes", (t) =>
+test("a scope for a subject allows publishing to all subscribers", (t) =>
   withClients(async ({ node, client }) => {
     const audit = await (await node.queues()).open("audit", { subjects: ["#"], bytesMax: 3_000 });
     const queues = await (await client("queues:add:orders.")).queues();
