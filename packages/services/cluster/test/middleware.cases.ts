@@ -255,3 +255,14 @@ test.serial("neither reloading nor the test kit overwrites a method of a handle 
       [],
     );
 });
+
+test.serial("middleware runs around the onChange of documents", async (t) => {
+  const [context, seen] = [new AsyncLocalStorage(), Promise.withResolvers()];
+  const cluster = await open(t, {
+    inMemory: true,
+    middleware: [(call, next) => context.run(call, next)],
+    documents: { debounceMs: 0, onChange: () => seen.resolve(context.getStore()) },
+  });
+  await (await cluster.documents()).use("notes", (text) => void text.insert(0, "x"));
+  t.deepEqual(await seen.promise, { kind: "document", name: "notes" });
+});
