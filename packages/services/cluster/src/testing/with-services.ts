@@ -2,7 +2,6 @@
 import type { Wait } from "@coterie/host";
 import { decorated } from "@coterie/host/internal";
 import type { ClusterHandle, HandleServices } from "../cluster.ts";
-import { openServices } from "../handle.ts";
 
 type Decorators = {
   readonly [Name in keyof HandleServices]?: (service: HandleServices[Name]) => HandleServices[Name];
@@ -19,7 +18,11 @@ export function withServices(cluster: ClusterHandle, decorators: Decorators): Cl
     };
     return [name, open];
   });
-  const services: ClusterHandle["services"] = (names, wait = {}) => openServices(handle, names, wait);
+  const services = async (names: readonly (keyof Decorators)[], wait?: Wait): Promise<unknown> => {
+    const opened: Record<string, unknown> = { ...(await cluster.services(names, wait)) };
+    for (const name of names) if (name in decorators) opened[name] = await handle[name](wait);
+    return opened;
+  };
   const handle: ClusterHandle = decorated(cluster, { ...Object.fromEntries(openers), services });
   return handle;
 }
