@@ -1,4 +1,5 @@
 // Waiting for one promise, or for a time. For many callers that share one timer, see waiting.ts.
+import { OptionError } from "@coterie/options";
 import type { Clock, Wait } from "@coterie/ports";
 import { TimeoutError } from "./errors.ts";
 
@@ -91,6 +92,10 @@ export class Deadline {
 
   constructor(clock: Clock, { signal, timeoutMs }: Wait, defaultMs?: number) {
     this.timeoutMs = timeoutMs ?? defaultMs ?? Infinity;
+    if (typeof this.timeoutMs !== "number")
+      throw new OptionError(
+        `timeoutMs must be a number of milliseconds, but has the type ${typeof timeoutMs}.`,
+      );
     this.at = clock.now() + this.timeoutMs;
     this.clock = clock;
     this.#signal = signal;

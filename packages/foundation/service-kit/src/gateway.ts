@@ -8,8 +8,6 @@ export {
   defaultLimits,
   denied,
   type Fields,
-  fieldsByType,
-  fieldsOf,
   flag,
   Gateway,
   type GatewayLimits,
@@ -28,3 +26,4 @@ export {
   text,
   whole,
 } from "@coterie/client-protocol/internal/gateway";
+export { fieldsByType, fieldsOf } from "./lenient-fields.ts";

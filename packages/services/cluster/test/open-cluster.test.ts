@@ -9,6 +9,7 @@ import { settingsOf } from "../src/settings.ts";
 import "./backup-folder.cases.ts";
 import "./damaged-folder.cases.ts";
 import "./empty-nodes.cases.ts";
+import "./features.cases.ts";
 import "./history.cases.ts";
 import "./http.cases.ts";
 import "./long-reads.cases.ts";
@@ -16,6 +17,7 @@ import "./metrics.cases.ts";
 import "./metrics-history.cases.ts";
 import "./recovery.cases.ts";
 import "./restored-work.cases.ts";
+import "./roles.cases.ts";
 import "./starting-node.cases.ts";
 import "./upgrade-offers.cases.ts";
 

@@ -49,7 +49,7 @@ function acl(_: string, value: Acl): Acl {
   return { ...value };
 }
 
-const changeFields: Readonly<Record<string, Fields>> = {
+export const changeFields: Readonly<Record<string, Fields>> = {
   write: { content, isEphemeral: (_, value: unknown) => value === true, path, expected: checkRevision },
   remove: { path, expected: checkRevision },
   check: { path, expected: checkRevision },
@@ -57,7 +57,7 @@ const changeFields: Readonly<Record<string, Fields>> = {
 const changes: Check = listOf((_, sent) => fieldsByType("change", sent, changeFields), limits.togetherMax);
 
 /** The fields of each command. Members store them in this order. */
-const commands: Readonly<Record<string, Fields>> = {
+export const commands: Readonly<Record<string, Fields>> = {
   open: { ttlMs: (name, value: number) => Math.max(leaseBounds.min, whole(name, value, leaseBounds.max)) },
   acquire: {
     name: lockName,
@@ -79,7 +79,7 @@ const commands: Readonly<Record<string, Fields>> = {
   acl: { path, acl, expected: checkRevision },
 };
 
-const questions: Readonly<Record<string, Fields>> = {
+export const questions: Readonly<Record<string, Fields>> = {
   read: { path },
   acl: { path },
   list: { path, after: optional((_, value: unknown) => String(value)), limit },
@@ -91,13 +91,16 @@ const questions: Readonly<Record<string, Fields>> = {
   news: { session: whole, after: whole, told: wholes },
 };
 
+/** The member knows who has sent a request. */
+const senderFields: readonly string[] = ["client", "as"];
+
 /** Validates a client's command. */
 export function validCommand(sent: unknown, client: string): Order {
-  const order = fieldsByType<Order>("command", sent, commands);
+  const order = fieldsByType<Order>("command", sent, commands, senderFields);
   return order.type === "open" ? { type: "open", client, ttlMs: order.ttlMs } : order;
 }
 
 /** Validates a client's query. */
 export function validQuestion(sent: unknown): Question {
-  return fieldsByType("query", sent, questions);
+  return fieldsByType("query", sent, questions, senderFields);
 }

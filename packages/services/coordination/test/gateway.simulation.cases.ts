@@ -4,6 +4,7 @@ import { RemoteLog } from "@coterie/client-protocol/internal";
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import test from "ava";
 import fc from "fast-check";
+import { changeFields, commands, questions } from "../src/validate-requests.ts";
 import { limits } from "../src/core/limits.ts";
 import { Clients } from "./group.ts";
 import { endOf, lowerLimits, never } from "./lagging-nodes.ts";
@@ -268,6 +269,13 @@ test("no request of a client stops a member", async (t) => {
     fc.oneof({ weight: 12, arbitrary: fc.constantFrom(...values) }, fc.jsonValue({ maxDepth: 1 }));
   const [number, path] = [mostly(0, 1, 2, Number.MAX_SAFE_INTEGER), mostly("/", "/a", "/a/b", "/acl")];
   const target = { path, content: mostly("", Uint8Array.of(1)), expected: mostly(undefined, 0) };
+  const fitted = (one, known, ...more) =>
+    Object.fromEntries(
+      ["type", ...more, ...Object.keys(new Map(Object.entries(known)).get(one.type) ?? {})].map((name) => [
+        name,
+        one[name],
+      ]),
+    );
   const change = fc.record({
     ...target,
     type: mostly("write", "remove", "check"),
@@ -296,13 +304,20 @@ test("no request of a client stops a member", async (t) => {
     ),
     session: mostly(session, session, null),
     holding: mostly(undefined, undefined, { name: "x", token: 1 }),
-    changes: fc.array(change, { maxLength: 3 }),
+    changes: fc.array(
+      change.map((one) => fitted(one, changeFields)),
+      { maxLength: 3 },
+    ),
     as: fc.jsonValue({ maxDepth: 0 }),
   });
   const requests = fc.sample(request, { numRuns: 300, seed: Number(process.env.FC_SEED ?? 1) });
   const ends = await group.ask("n1", () =>
-    Promise.all(requests.flatMap((one) => [log.propose(one), log.read(one)].map(endOf))),
+    Promise.all(
+      requests.flatMap((one) =>
+        [log.propose(fitted(one, commands, "as")), log.read(fitted(one, questions, "as"))].map(endOf),
+      ),
+    ),
   );
-  t.deepEqual([[...new Set(ends)].sort(), group.world.failures], [["OptionError", "done"], []]);
+  t.deepEqual([[...new Set(ends)].sort(), group.world.failures], [["OptionError", "UnsupportedError", "done"], []]);
   t.true(ends.filter((end) => end === "done").length > 100);
 });

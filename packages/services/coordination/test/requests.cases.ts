@@ -63,8 +63,9 @@ const questions = [
 
 test("each request reaches the log with all its fields and no others, and with the name of its client", async (t) => {
   for (const request of [...commands, ...questions]) {
-    const sent = { ...request, as: "another", unknown: 1, ...(request.client && { client: "another" }) };
+    const sent = { ...request, as: "another", ...(request.client && { client: "another" }) };
     t.deepEqual((await passed(sent))[0], { ...request, as: "client" });
+    await t.throwsAsync(passed({ ...sent, later: 1 }), { code: "COTERIE_UNSUPPORTED", message: /later/ });
   }
   t.deepEqual(await passed(questions[0], { from: "member" }), [
     questions[0],

@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { messageFields } from "../src/remote/valid.ts";
 import { z } from "zod";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { defineObject } from "../src/index.ts";
@@ -235,7 +236,9 @@ test("clients: no message and no stored record stops a node", async (t) => {
   const answers = await ask("odd", (_, { link }) =>
     Promise.allSettled(
       changes.map(async ([kind, field, value], i) => {
-        const message = { ...good, kind, name: `${i}`, attempt: i + 1, number: i + 1, [field]: value };
+        const all = { ...good, kind, name: `${i}`, attempt: i + 1, number: i + 1, [field]: value };
+        const names = ["kind", ...Object.keys(messageFields[kind] ?? {})];
+        const message = Object.fromEntries(names.map((name) => [name, all[name]]));
         return link.call("objects.send", { prefix, to: "n1", message });
       }),
     ),

@@ -286,6 +286,12 @@ const waitNames = ["signal", "timeoutMs"] as const;
 
 export function checkWait(call: string, wait: Wait | undefined): void {
   warnOfUnknown(call, wait, waitNames);
+  checkTimeout(wait?.timeoutMs ?? 0);
+}
+
+function checkTimeout(timeoutMs: unknown): void {
+  if (typeof timeoutMs !== "number" || Number.isNaN(timeoutMs))
+    throw new OptionError(`timeoutMs must be a number from 0 on, not ${shown(timeoutMs)}.`);
 }
 
 /** Quotes strings, so that an error message distinguishes "1" from 1. */
@@ -297,6 +303,7 @@ function shown(value: unknown): string {
 
 export function checkPut(options: PutOptions): void {
   warnOfUnknown("put", options, putNames);
+  checkTimeout(options.timeoutMs ?? 0);
   const { key, priority = 0, delayMs = 0, ttlMs, id, whenFull = "wait" } = options;
   if (key !== undefined && !isName(key)) throw new OptionError(`key must be ${name}, not ${String(key)}.`);
   if (id !== undefined && !isName(id)) throw new OptionError(`id must be ${name}, not ${String(id)}.`);

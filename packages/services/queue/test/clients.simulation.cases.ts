@@ -313,10 +313,12 @@ test("a client cannot use the session of another, and its consumers end when its
   const [session] = state.sessions.keys();
   const results = await ask("b", (_, { link }) => {
     const log = new RemoteLog(link, { service: "queues", timeoutMs: 1_000 });
-    const fields = { session, consumer: 1, queue: "q", prefetch: 1, wants: 1, mayWait: true };
+    const consume = { consumer: 1, queue: "q", prefetch: 1, wants: 1, mayWait: true };
     const endings = [{ id: message.id, attempt: 1, how: "acknowledged" }];
-    const types = ["renew", "consume", "cancel", "settle", "close"];
-    const commands = types.map((type) => log.propose({ type, ...fields, endings }));
+    const byType = { renew: {}, consume, cancel: { consumer: 1 }, settle: { endings }, close: {} };
+    const commands = Object.entries(byType).map(([type, fields]) =>
+      log.propose({ type, session, ...fields }),
+    );
     return Promise.all([log.call("deliveries", { session, after: 0 }), ...commands]);
   });
   t.deepEqual(results, [null, ...Array(5).fill({ refused: "session" })]);

@@ -8,7 +8,7 @@ import { causeOf } from "../src/node/stored-error.ts";
 import { ClientCommands } from "../src/remote/client-commands.ts";
 import { ClientQueries } from "../src/remote/client-queries.ts";
 import { Permissions } from "../src/remote/permissions.ts";
-import { commandFields, queryFields } from "../src/remote/request-fields.ts";
+import { commandFields, gatewayFields, queryFields } from "../src/remote/request-fields.ts";
 import { laggingNodes } from "./lagging-nodes.ts";
 
 const put = { body: Uint8Array.of(0), priority: 1, key: "k", delayMs: 1, ttlMs: 50, isAside: true };
@@ -47,7 +47,7 @@ const valid = {
     below: 9,
   },
   // Only nodes may decide these.
-  ...{ version: 9, supports: 1, at: 7, client: "a", epoch: 9, defaults: {} },
+  ...{ version: 9, supports: 1, at: 7, client: "a", epoch: 9 },
 };
 const odd = [
   undefined,
@@ -109,6 +109,9 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     });
     for (const [path, value] of changes)
       path.slice(0, -1).reduce((at, key) => Object(at[key]), sent)[path.at(-1)] = value;
+    const names = Object.keys(commandFields[type] ?? queryFields[type] ?? {});
+    if (type in commandFields) names.push(...gatewayFields);
+    for (const name in sent) if (name !== "type" && !names.includes(name)) delete sent[name];
     let request = null;
     try {
       request =

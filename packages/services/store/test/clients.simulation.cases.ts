@@ -172,22 +172,34 @@ test("no request of a client stops a node, or raises the version that members ne
   const keys = mostly(fc.record({ from: text, to: fc.oneof(text, of(null)) }));
   const number = of(0, 1, 2, 1_000);
   const list = (item) => mostly(fc.array(item, { maxLength: 2 }));
-  const step = fc.record({
-    ...{ type: of("put", "get", "delete", "nested"), key: text, value: text, keys, limit: number },
-    ...{ lease: of(0), exactLease: odd, revision: odd, counts: odd },
-  });
+  const sometimesWith = (forNodes) => (fields) =>
+    fc.oneof(
+      { arbitrary: fc.record(fields), weight: 20 },
+      ...Object.entries(forNodes).map(([name, value]) => fc.record({ ...fields, [name]: value })),
+    );
+  const steps = [
+    { type: of("put"), key: text, value: text, lease: of(0) },
+    { type: of("get"), keys, limit: number },
+    { type: of("delete", "nested"), keys },
+  ];
+  const step = fc.oneof(...steps.map(sometimesWith({ exactLease: odd, revision: odd, counts: odd })));
   const condition = fc.record({
     keys,
     target: of("value", "lease"),
     relation: of("=", "<"),
     operand: of("a", 1),
   });
-  const request = fc.record({
-    type: of("transaction", "transaction", "put", "grant", "compact", "renew"),
-    ...{ key: text, value: text },
-    ...{ if: list(condition), do: list(step), else: list(step), ttlMs: number, revision: number },
-    ...{ version: of(2, 9), guard: number, after: of(2 ** 40), lease: number, exactLease: of(2n ** 60n) },
-  });
+  const parts = { if: list(condition), do: list(step), else: list(step) };
+  const requests = [
+    steps[0],
+    { type: of("transaction"), ...parts },
+    { type: of("grant"), ttlMs: number },
+    { type: of("compact"), revision: number },
+    { type: of("renew"), lease: number },
+    { revision: number, ...parts },
+  ];
+  const forNodes = { version: of(2, 9), guard: number, after: of(2 ** 40), exactLease: of(2n ** 60n) };
+  const request = fc.oneof(...requests.map(sometimesWith(forNodes)));
   const sent = fc.sample(request, { numRuns: 400, seed: 1 });
   const outcomes = await run(world, () =>
     Promise.all(
@@ -197,7 +209,12 @@ test("no request of a client stops a node, or raises the version that members ne
       ]),
     ),
   );
-  t.deepEqual([...new Set(outcomes)].sort(), ["COTERIE_OPTION", "STORE_OPTION", "allowed"]);
+  t.deepEqual([...new Set(outcomes)].sort(), [
+    "COTERIE_OPTION",
+    "COTERIE_UNSUPPORTED",
+    "STORE_OPTION",
+    "allowed",
+  ]);
   for (const type of ["tick", "keep", "limit", "load", "advance", "give", "take", "forget"]) {
     const command = { type, kept: "", bytesMax: 1, revision: 9, entries: [] };
     t.is(await codeOf(run(world, (store) => store.base.propose(command))), "COTERIE_OPTION");

@@ -170,7 +170,7 @@ test("no malformed call stops a node or its stored schedules", async (t) => {
   await world.runFor(2_000);
   t.deepEqual(
     [[...names].sort(), (await messages("job")).length, world.failures],
-    [["OptionError", "done"], 2, []],
+    [["OptionError", "UnsupportedError", "done"], 2, []],
   );
 });
 

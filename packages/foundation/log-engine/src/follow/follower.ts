@@ -7,6 +7,7 @@ import {
   type OptionTable,
   type Wait,
   Waiting,
+  Deadline,
 } from "@coterie/host";
 import type { StateMachine } from "@coterie/state-machine";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
@@ -242,7 +243,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
 
   async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
     const { timeoutMs = this.#timeoutMs, signal } = options;
-    const deadline = this.#host.clock.now() + timeoutMs;
+    const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     this.#counts.proposals++;
     const bytes = this.#machine.commands.encode(command);
     const { result, index, leader } = await this.#forward("A proposal", bytes, { signal, timeoutMs });
@@ -264,7 +265,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
 
   async barrier(wait: Wait = {}): Promise<void> {
     const { timeoutMs = this.#timeoutMs, signal } = wait;
-    const deadline = this.#host.clock.now() + timeoutMs;
+    const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     const { index } = await this.#forward("A read", undefined, { signal, timeoutMs });
     await this.#applies(index, { signal }, Math.max(0, deadline - this.#host.clock.now()));
   }

@@ -1,4 +1,4 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
+import { type Host, type NodeId, type Wait, Deadline } from "@coterie/host";
 import { LogClient, type LogStatus, type ProposeOptions, type ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import type { News } from "../core/news.ts";
@@ -40,7 +40,7 @@ export class RemoteLog implements CoordinationLog, LongPoll {
     const { consistency, maxStalenessMs, signal, timeoutMs = this.#timeoutMs } = options;
     this.#counts.reads++;
     const isFresh = consistency !== "stale" || maxStalenessMs !== undefined;
-    const deadline = this.#host.clock.now() + timeoutMs;
+    const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     const request = { query, isFresh, waits: false };
     if (query.type === "revision") return this.#starts.add(this.#ask(request, { signal, deadline }));
     if (this.#starts.arePending) await this.#starts.ended({ signal, deadline });
@@ -48,7 +48,7 @@ export class RemoteLog implements CoordinationLog, LongPoll {
   }
 
   async barrier({ signal, timeoutMs = this.#timeoutMs }: Wait = {}): Promise<void> {
-    const deadline = this.#host.clock.now() + timeoutMs;
+    const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     await this.#ask({ query: { type: "revision" }, isFresh: true, waits: false }, { signal, deadline });
   }
 

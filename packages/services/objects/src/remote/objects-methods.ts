@@ -2,6 +2,7 @@ import {
   type Call,
   type Caller,
   denied,
+  type Fields,
   fieldsOf,
   type Gateway,
   type Method,
@@ -13,7 +14,7 @@ import { OptionError, sleep } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import { duePrefix, type KeyRange } from "../core/keys.ts";
-import { isResponse } from "../core/messages.ts";
+import { isResponse, type Message } from "../core/messages.ts";
 import { Relay } from "../node/relay.ts";
 import { isReading } from "../node/stand-in.ts";
 import { StoredRoster } from "../node/stored-roster.ts";
@@ -24,7 +25,14 @@ import { Directory } from "./directory.ts";
 import { DueReader } from "./due-reader.ts";
 import { Mailboxes } from "./mailboxes.ts";
 import type { Opened, Reply } from "./protocol.ts";
-import { addressText, typeName, validMember, validMessage } from "./valid.ts";
+import {
+  type Registration,
+  registrationFields,
+  sendFields,
+  typeName,
+  validMember,
+  validMessage,
+} from "./valid.ts";
 
 /** What a gateway keeps for the objects with one prefix. */
 interface Served {
@@ -36,6 +44,10 @@ interface Served {
   readonly dues: DueReader;
 }
 
+const prefixFields: Fields = { prefix: text(100) };
+const knownFields: Fields = { known: whole };
+const dueFields: Fields = { type: typeName, from: text(1_024), to: text(1_024) };
+
 const prefixesMax = 16;
 /** Every worker hears of a registration, so it counts as many calls. */
 const registrationCost = 100;
@@ -45,8 +57,7 @@ export function objectsMethods(gateway: Gateway, store: Store): Methods {
   const byPrefix = new Map<string, Promise<Served>>();
 
   /** Checks that the client may use the objects with this prefix. */
-  const servedFor = (argument: unknown, { access }: Caller): Promise<Served> => {
-    const { prefix } = fieldsOf<{ prefix: string }>("The call", argument, { prefix: text(100) });
+  const servedFor = (prefix: string, { access }: Caller): Promise<Served> => {
     if (!isPrefix(prefix)) throw new OptionError("prefix must be a string of 1 to 100 characters.");
     if (access.prefixes("objects", "read").length === 0) throw denied("objects", "read", "");
     if (prefix !== defaultPrefix) access.demand("store", "write", prefix);
@@ -59,24 +70,26 @@ export function objectsMethods(gateway: Gateway, store: Store): Methods {
     return byPrefix.get(prefix)!;
   };
 
-  const method = (
-    run: (served: Served, argument: unknown, call: Call) => unknown,
+  const method = <Argument>(
+    own: Fields,
+    run: (served: Served, argument: Argument, call: Call) => unknown,
     isPoll = false,
-  ): Method => ({
-    isPoll,
-    async run(argument, call): Promise<Reply<unknown>> {
-      const value = await run(await servedFor(argument, call.caller), argument, call);
-      return { value, revision: store.revision };
-    },
-  });
-
-  const knownOf = (argument: unknown): number =>
-    fieldsOf<{ known: number }>("The call", argument, { known: whole }).known;
+  ): Method => {
+    const fields = { ...prefixFields, ...own };
+    return {
+      isPoll,
+      async run(sent, call): Promise<Reply<unknown>> {
+        const { prefix, ...argument } = fieldsOf<{ prefix: string }>("The call", sent, fields);
+        const value = await run(await servedFor(prefix, call.caller), argument as Argument, call);
+        return { value, revision: store.revision };
+      },
+    };
+  };
 
   return {
     open: {
       async run(argument, { caller }): Promise<Opened> {
-        await servedFor(argument, caller);
+        await servedFor(fieldsOf<{ prefix: string }>("The call", argument, prefixFields).prefix, caller);
         const { access } = caller;
         return {
           read: access.prefixes("objects", "read"),
@@ -85,45 +98,51 @@ export function objectsMethods(gateway: Gateway, store: Store): Methods {
         };
       },
     },
-    members: method(({ directory }, argument) => directory.after(knownOf(argument))),
-    nextMembers: method(async ({ directory }, argument, { signal }): Promise<Listing> => {
-      const known = knownOf(argument);
-      await directory.changed(known, signal);
-      await gateway.gather();
-      return directory.after(known);
-    }, true),
-    register: method(({ roster }, argument, { caller, timeoutMs }) => {
+    members: method<{ known: number }>(knownFields, ({ directory }, { known }) => directory.after(known)),
+    nextMembers: method<{ known: number }>(
+      knownFields,
+      async ({ directory }, { known }, { signal }): Promise<Listing> => {
+        await directory.changed(known, signal);
+        await gateway.gather();
+        return directory.after(known);
+      },
+      true,
+    ),
+    register: method<Registration>(registrationFields, ({ roster }, argument, { caller, timeoutMs }) => {
       const { member, lease } = validMember(argument, clientAddress(caller.id));
       demandWriter(caller);
       for (const type of member.versions.keys()) caller.access.demand("objects", "write", type);
       caller.charge(registrationCost);
       return roster.register(member, lease, { timeoutMs });
     }),
-    due: method(({ prefix, dues }, argument, { caller }) => {
-      const fields = { type: typeName, from: text(1_024), to: text(1_024) };
-      const { type, from, to } = fieldsOf<KeyRange & { type: string }>("The call", argument, fields);
-      caller.access.demand("objects", "write", type);
-      if (
-        from > to ||
-        ![from, to].every((key) => key.startsWith(duePrefix(prefix, type)) && key.isWellFormed())
-      )
-        throw new OptionError("from and to must be a range in the type's index of alarms.");
-      return dues.read(clientAddress(caller.id), type, { from, to });
-    }),
-    receive: method(({ mailboxes }, _, { caller, signal }) => mailboxes.take(caller, signal), true),
-    send: method(({ relay, mailboxes, directory }, argument, { caller }) => {
-      const from = clientAddress(caller.id);
-      const { to } = fieldsOf<{ to: string }>("The call", argument, { to: addressText });
-      const message = validMessage((argument as { message?: unknown }).message, from, store.revision);
-      if (isResponse(message)) demandWriter(caller);
-      if (message.kind === "call") {
-        const { type, method } = message;
-        const onlyReads = isReading(method) && directory.placement.isWorkflow(type);
-        caller.access.demand("objects", onlyReads ? "read" : "write", type);
-      }
-      mailboxes.open(caller);
-      relay.send(from, to, message);
-    }),
+    due: method<KeyRange & { type: string }>(
+      dueFields,
+      ({ prefix, dues }, { type, from, to }, { caller }) => {
+        caller.access.demand("objects", "write", type);
+        if (
+          from > to ||
+          ![from, to].every((key) => key.startsWith(duePrefix(prefix, type)) && key.isWellFormed())
+        )
+          throw new OptionError("from and to must be a range in the type's index of alarms.");
+        return dues.read(clientAddress(caller.id), type, { from, to });
+      },
+    ),
+    receive: method({}, ({ mailboxes }, _, { caller, signal }) => mailboxes.take(caller, signal), true),
+    send: method<{ to: string; message: Message }>(
+      sendFields,
+      ({ relay, mailboxes, directory }, argument, { caller }) => {
+        const from = clientAddress(caller.id);
+        const message = validMessage(argument.message, from, store.revision);
+        if (isResponse(message)) demandWriter(caller);
+        if (message.kind === "call") {
+          const { type, method } = message;
+          const onlyReads = isReading(method) && directory.placement.isWorkflow(type);
+          caller.access.demand("objects", onlyReads ? "read" : "write", type);
+        }
+        mailboxes.open(caller);
+        relay.send(from, argument.to, message);
+      },
+    ),
   };
 }
 

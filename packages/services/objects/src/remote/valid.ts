@@ -3,6 +3,7 @@
 import {
   type Check,
   type Fields,
+  fieldsByType,
   fieldsOf,
   flag,
   listOf,
@@ -25,7 +26,7 @@ function demand(holds: boolean, name: string, must: string): void {
   if (!holds) throw new OptionError(`${name} must ${must}.`);
 }
 
-export const addressText: Check<string> = text(128);
+const addressText: Check<string> = text(128);
 
 export const typeName: Check<string> = (name, value: string) => {
   demand(isTypeName(value), name, "be the name of a type");
@@ -70,8 +71,8 @@ const outcome: Check<string> = (name, value) => {
   return /^\d+=/.test(valid) ? valid : failure(name, value);
 };
 
-const attemptFields: Fields = { kind: text(16), session: addressText, attempt: whole };
-const messageFields: Readonly<Record<Message["kind"], Fields>> = {
+const attemptFields: Fields = { session: addressText, attempt: whole };
+export const messageFields: Readonly<Record<Message["kind"], Fields>> = {
   call: {
     ...attemptFields,
     number: whole,
@@ -102,16 +103,18 @@ const messageFields: Readonly<Record<Message["kind"], Fields>> = {
 const demandOwn = (session: string, address: string): void =>
   demand(clientOf(session) === address, "session", "belong to the client");
 
+export const sendFields: Fields = {
+  to: addressText,
+  message: (name, sent) => fieldsByType(name, sent, messageFields, undefined, "kind"),
+};
+
 /** A client may not claim a revision beyond this node's, because callers would pass it on to objects of other types. */
-export function validMessage(sent: unknown, address: string, revision: number): Message {
-  const { kind } = fieldsOf<Message>("message", sent, attemptFields);
-  demand(Object.hasOwn(messageFields, kind), "kind", "be a kind of message");
-  const message = fieldsOf<Message>("message", sent, messageFields[kind]);
+export function validMessage(message: Message, address: string, revision: number): Message {
   if (!isResponse(message)) demandOwn(message.session, address);
   return message.kind === "done" ? { ...message, revision: Math.min(message.revision, revision) } : message;
 }
 
-interface Registration extends Pick<Member, "session" | "isLeaving" | "seen" | "indexesRuns"> {
+export interface Registration extends Pick<Member, "session" | "isLeaving" | "seen" | "indexesRuns"> {
   readonly types: readonly {
     readonly type: string;
     readonly version: number;
@@ -122,7 +125,7 @@ interface Registration extends Pick<Member, "session" | "isLeaving" | "seen" | "
 }
 
 const typeFields: Fields = { type: typeName, version: whole, isWorkflow: flag };
-const registrationFields: Fields = {
+export const registrationFields: Fields = {
   session: addressText,
   types: listOf((name, value) => fieldsOf(name, value, typeFields), 1_000),
   isLeaving: flag,
@@ -132,8 +135,11 @@ const registrationFields: Fields = {
   lease: whole,
 };
 
-export function validMember(sent: unknown, id: string): { readonly member: Member; readonly lease: number } {
-  const { types, held, lease, ...rest } = fieldsOf<Registration>("The call", sent, registrationFields);
+export function validMember(
+  sent: Registration,
+  id: string,
+): { readonly member: Member; readonly lease: number } {
+  const { types, held, lease, ...rest } = sent;
   demandOwn(rest.session, id);
   demand(lease > 0, "lease", "be the id of a lease");
   const versions = new Map(types.map(({ type, version }) => [type, version]));

@@ -12,7 +12,7 @@ import type { QueuesNode } from "../node/queues.ts";
 import { chooseQueueOptions } from "../options.ts";
 import { ClientQuotas } from "./client-quotas.ts";
 import { mayAddAny, type Permissions } from "./permissions.ts";
-import { commandFields } from "./request-fields.ts";
+import { commandFields, gatewayFields } from "./request-fields.ts";
 
 type AnyCommand = Command | Operation | Addition;
 type Cancellation = Extract<Addition, { readonly type: "cancel-message" }>;
@@ -52,7 +52,7 @@ export class ClientCommands {
 
   /** Throws `OptionError`, `AccessDeniedError`, and the errors that a node finds before it proposes. */
   commandOf(sent: unknown, call: Call): Command | Promise<Command> {
-    const command = fieldsByType<AnyCommand>("command", sent, commandFields);
+    const command = fieldsByType<AnyCommand>("command", sent, commandFields, gatewayFields);
     for (const field of ["queue", "to"]) this.#rename(command, field);
     return this.#complete(command, call) as Command | Promise<Command>;
   }

@@ -1,4 +1,4 @@
-// The fields that clients may send. A gateway drops all others, and adds the times, versions and defaults by itself.
+// The fields that clients may send. A gateway refuses all others, and adds the times, versions and defaults by itself.
 
 import {
   type Check,
@@ -131,6 +131,9 @@ const { min: leaseMsMin, max: leaseMsMax } = queuesTable.leaseMs as {
   readonly min: number;
   readonly max: number;
 };
+
+/** A client builds its commands as a node does, but its gateway decides on these fields. */
+export const gatewayFields: readonly string[] = ["at", "version", "supports", "client", "epoch", "tellsLate"];
 
 export const commandFields: Readonly<Record<string, Fields>> = {
   "open-queue": { queue, settings },

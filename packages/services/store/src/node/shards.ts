@@ -1,4 +1,4 @@
-import type { Host, Wait } from "@coterie/host";
+import { type Host, type Wait, Deadline } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
 import {
   type Command,
@@ -273,7 +273,7 @@ export class Shards implements Base {
     attempt: (left: Wait & { readonly timeoutMs: number }) => Promise<Answer | undefined>,
   ): Promise<Answer> {
     const { clock } = this.#host;
-    const deadline = clock.now() + timeoutMs;
+    const deadline = new Deadline(clock, { timeoutMs }).at;
     for (;;) {
       signal?.throwIfAborted();
       this.#map.feed.check();

@@ -54,6 +54,7 @@ const comparisonFields = {
   keys,
   target: oneOf("value", "version", "created", "revision", "lease"),
   relation: oneOf("=", "!=", "<", ">"),
+  operand: (_: string, value: unknown) => value,
 };
 const comparison: Check<Comparison> = (name, value: { readonly operand: never }) => {
   const valid = fieldsOf<Comparison>(name, value, comparisonFields);
@@ -63,8 +64,11 @@ const comparison: Check<Comparison> = (name, value: { readonly operand: never })
 const reads = { get: { keys, limit: (name: string, value: never) => limitOf(whole(name, value)) } };
 const operations = { ...reads, put: { key, value: bytes, lease: integer }, delete: { keys } };
 
+/** The gateway chooses the size of a page. */
+const gatewayFields: readonly string[] = ["bytesMax"];
+
 function transactionFields(known: typeof reads): Record<keyof Transaction, Check> {
-  const list = listOf((_, value) => fieldsByType<Operation>("step", value, known), partsMax);
+  const list = listOf((_, value) => fieldsByType<Operation>("step", value, known, gatewayFields), partsMax);
   const steps: Check = (name, value) => demandDistinct(list(name, value));
   return { if: listOf(comparison, partsMax), do: steps, else: steps };
 }

@@ -63,13 +63,15 @@ const done = { task: name, id: whole, attempts: whole, hasChildren: optional(fla
 const contents: Readonly<Record<string, Check>> = {
   progress: any,
   output: any,
-  cancelled: fields(done),
-  unsent: fields({ ...done, reason: text(10_000) }),
+  cancelled: optional(fields(done)),
+  unsent: optional(fields({ ...done, reason: text(10_000) })),
 };
 
 const content: Check = (what, value: object) => {
-  const kind = oneOf(...Object.keys(contents))(what, Object.keys(value ?? {})[0] as never);
-  return fieldsOf(what, value, { [kind]: contents[kind]! });
+  const valid = fieldsOf<Readonly<Record<string, unknown>>>(what, value, contents);
+  const [kind, ...others] = Object.keys(valid);
+  if (kind && others.length === 0 && (contents[kind] === any || valid[kind])) return valid;
+  throw new OptionError(`${what} must be one of ${Object.keys(contents).join(", ")}.`);
 };
 
 const epoch: Check = (what, value) => (typeof value === "string" ? name(what, value) : whole(what, value));
