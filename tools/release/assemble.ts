@@ -5,8 +5,7 @@
 import { existsSync } from "node:fs";
 import { cp, glob, readdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join, posix, relative, resolve, sep } from "node:path";
-import { isInternal } from "../launch/projects.mjs";
-import { groups } from "../launch/projects.mjs";
+import { groups, isInternal } from "../launch/projects.mjs";
 import { type Package, publishedPackages, workspace } from "./packages.ts";
 
 /** Maps the import name of each scoped package's entries to its path in the folder, under a condition of `exports`. */

@@ -1,9 +1,9 @@
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test, { type ExecutionContext } from "ava";
-import { StoreClient } from "@coterie/server/internal";
 import { backup } from "../../../packages/servers/server/src/commands/backup.ts";
 import { demoNodes } from "../src/command-line/demo-nodes.ts";
 import { restore } from "../src/commands/restore.ts";

@@ -1,7 +1,7 @@
+import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { pino } from "pino";
-import { StoreClient } from "@coterie/server/internal";
 import { add } from "../../../packages/servers/server/src/commands/members.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";

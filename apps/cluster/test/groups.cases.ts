@@ -1,6 +1,6 @@
+import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { StoreClient } from "@coterie/server/internal";
 import { labExtension } from "../src/lab/node/extension.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import type { GroupView, OwnView } from "../src/lab/view/view.ts";

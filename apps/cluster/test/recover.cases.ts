@@ -1,7 +1,7 @@
 import { FolderInUseError } from "@coterie/host";
+import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { StoreClient } from "@coterie/server/internal";
 import { recover } from "../src/commands/recover.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
+import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { StoreClient } from "@coterie/server/internal";
 import { labExtension } from "../src/lab/node/extension.ts";
 import { joinNext } from "../src/lab/supervisor/joined.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";

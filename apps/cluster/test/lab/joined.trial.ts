@@ -1,6 +1,6 @@
+import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { StoreClient } from "@coterie/server/internal";
 import { Lab } from "../../src/lab/lab.ts";
 import { joinedBefore } from "../../src/lab/supervisor/joined.ts";
 import { Supervisor } from "../../src/lab/supervisor/supervisor.ts";

@@ -1,13 +1,11 @@
-
 import { join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
-import test from "ava";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
+import test from "ava";
 import { writeCopy } from "../src/file-copies.ts";
 import { realStateDisk, StateFiles } from "../src/internal.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);
-
 
 withFolders(
   "a new state's folder is durable, and SQLite empties the drive's cache at checkpoints",

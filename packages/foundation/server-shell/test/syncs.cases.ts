@@ -1,15 +1,14 @@
-import { mkdirSync, } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Marker } from "@coterie/service-blocks/internal";
 import { fileDisk } from "@coterie/storage";
 import { temporaryFolder } from "@coterie/test-support";
+import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
 import { CrashDisk } from "../../storage/test/support/crash-disk.ts";
-import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import { RunningNode } from "../src/node/node.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);
-
 
 test("a marker stays set, and stays cleared, after a power failure", async (t) => {
   const marker = new Marker("cluster", "busy");

@@ -2,8 +2,8 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { callAuthorize, Heartbeat } from "@coterie/node-kit/web-server";
 import { ManualClock } from "@coterie/test-support";
-import test from "ava";
 import { Situations } from "@coterie/test-support/situations";
+import test from "ava";
 import {
   Admission,
   Batcher,

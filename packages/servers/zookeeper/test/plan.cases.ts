@@ -1,5 +1,5 @@
 import { EventEmitter, once } from "node:events";
-import { copyFileSync, readFileSync, } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ListenerCertificates } from "@coterie/server-shell/internal";
 import { temporaryFolder } from "@coterie/test-support";

@@ -106,7 +106,11 @@ export class FakeMembership {
 
 /** The nodes in `up` are alive. Other nodes report the same groups as this one, unless `answers` has a function for them. */
 export function surroundings(up = "abc", named = { cluster: new FakeGroup() }) {
-  const [clock, membership, failure] = [new ManualClock(1_000_000), new FakeMembership(), new AbortController()];
+  const [clock, membership, failure] = [
+    new ManualClock(1_000_000),
+    new FakeMembership(),
+    new AbortController(),
+  ];
   const [sent, warnings, receivers, served, answers] = [[], [], new Map(), new Map(), {}];
   const groups = new Map(Object.entries(named));
   membership.set(up);
