@@ -26,8 +26,9 @@ export class ClusterChangedError extends Error {
 
 /**
  * The client's node does not know a method or an option of the call, because it runs an earlier release than the client.
- * - May have happened: check `mayCommit`
- * - What to do: Upgrade the nodes, or leave out what the message names.
+ * - May have happened: no
+ * - What to do: Upgrade the nodes, or leave out what the message names. After a failover, `mayCommit` is true if the previous
+ *   node may have run the call.
  */
 export class UnsupportedError extends kit.OptionError {
   override readonly code: string = "COTERIE_UNSUPPORTED";
