@@ -4,13 +4,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 /** Long enough for a busy machine, and shorter than AVA's timeout, which would not name the condition. */
 const patienceMs = 180_000;
 
-/** Resolves with whether the condition came true in time. The pauses grow, so that a long wait takes little CPU time. */
+/** Resolves with whether the condition came true in time. */
 export async function eventually(holds: () => unknown, timeoutMs: number = patienceMs): Promise<boolean> {
   const began = performance.now();
   while (!(await holds())) {
-    const waitedMs = performance.now() - began;
-    if (waitedMs >= timeoutMs) return false;
-    await sleep(Math.min(3 + waitedMs / 20, 50));
+    if (performance.now() - began >= timeoutMs) return false;
+    await sleep(10);
   }
   return true;
 }
