@@ -1,8 +1,8 @@
 // A client's end of the protocol between clients and nodes.
 export { type Carrier, type CarrierListener, carrierPair } from "./carrier.ts";
 export { type CallOptions, Link, type LinkOptions } from "./client/link.ts";
-export { keepPolling } from "./client/polling.ts";
 export type { LinkToken } from "./client/link-options.ts";
+export { keepPolling } from "./client/polling.ts";
 export { type LogReply, RemoteLog, type RemoteLogOptions } from "./client/remote-log.ts";
 export {
   AccessDeniedError,

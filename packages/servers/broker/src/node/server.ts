@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { type Cancel, type Chosen, type Clock, type Host, type NodeId, type Wait } from "@coterie/host";
+import type { Cancel, Chosen, Clock, Host, NodeId, Wait } from "@coterie/host";
 import type { ConsensusStatus } from "@coterie/log-engine";
 import {
   addServerMetrics,

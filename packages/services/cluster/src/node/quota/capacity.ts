@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import { realStateDisk } from "@coterie/disk-state/internal";
 import type { Member } from "@coterie/gossip";
 import type { Host, StateDisk } from "@coterie/host";
-import { realStateDisk } from "@coterie/disk-state/internal";
 import { type DiskUse, type Pressure, roomOf } from "../../core/disk-budget.ts";
 import type { Capacity, LimitedService, Offer, Space } from "../../core/quota.ts";
 import { heapSpace } from "../../heap.ts";
