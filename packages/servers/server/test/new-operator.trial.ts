@@ -90,8 +90,9 @@ test.skipIf(process.platform === "win32")(
 
     await kill(nodes.splice(0));
     lose("a");
-    await type(again(a).replace("&", "--restore shop.backup --restore-paused &"));
+    const paused = again(a).replace("&", "--restore shop.backup --restore-paused");
+    await t.throwsAsync(type(paused), { message: /need a continuous backup/ });
+    await type(again(a).replace("&", "--restore shop.backup &"));
     await expectData();
-    t.regex(await ask("jobs counts"), /mail .* yes/);
   },
 );

@@ -84,6 +84,8 @@ test.serial("failed jobs and runs are retried, deleted and cancelled", async (t)
     t.is(await ask(`jobs pause ${name}`), "paused");
   }
   t.regex(await ask("jobs configure mail ttl=1"), /^failed.*ttl is unknown/);
+  await ask("jobs add new");
+  t.is(await ask("jobs configure new.dead ttlMs=1d"), "configured");
   t.regex(await ask("jobs pause mial"), /^failed.*no queue/);
   t.regex(await ask(`jobs retry mail ${ids[2]}`), /^failed.*no failed job/);
   t.is(await ask(`jobs retry mail ${ids[0]}`), "retried 1");

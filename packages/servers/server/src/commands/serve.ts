@@ -1,4 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
+import { statSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
@@ -113,6 +114,8 @@ function setRestoreVariables({ restore, restoreAt, restoreBranch, restorePaused 
     if (value === undefined) continue;
     process.env[`COTERIE_RESTORE${suffix}`] = String(value);
     if (!process.env.COTERIE_RESTORE) throw new SettingsError("Name the backup with --restore.");
+    if (suffix !== "" && statSync(process.env.COTERIE_RESTORE, { throwIfNoEntry: false })?.isFile())
+      throw new SettingsError("--restore-at, --restore-branch and --restore-paused need a continuous backup, not a file.");
   }
 }
 

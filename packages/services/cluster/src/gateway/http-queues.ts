@@ -42,10 +42,14 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
       },
     },
     "/queues/{name}/options": {
-      POST: changing(async (queue, request) => {
-        const options = await optionsIn(request, queue);
-        await (await tasksOf(request.wait)).configure(queue.name, { ...options, ...request.wait });
-      }),
+      async POST(request) {
+        const { name, wait } = request;
+        access.demand("queues", "write", name);
+        // A dead-letter queue exists only from the first failure on.
+        const options = await optionsIn(request, await open(name.replace(/\.dead$/, ""), wait));
+        await (await tasksOf(wait)).configure(name, { ...options, ...wait });
+        return noContent;
+      },
     },
     "/queues/{name}/pause": { POST: changing((queue, { wait }) => queue.pause(wait)) },
     "/queues/{name}/resume": { POST: changing((queue, { wait }) => queue.resume(wait)) },
