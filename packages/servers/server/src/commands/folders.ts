@@ -42,7 +42,10 @@ export async function recover(options: Partial<RecoverOptions>, others?: OtherNo
   for (const [group, { message }] of refused) note(`${group} cannot be recovered here: ${message}`);
   if (refused.size > 0)
     throw new SettingsError(`${id} cannot serve all groups. Recover another survivor, or restore a backup.`);
-  if (lost.size === 0 && !acceptLoss) return say(`${id} is the only voter already. If its recovery was interrupted, finish it with --accept-loss.`);
+  if (lost.size === 0 && !acceptLoss)
+    return say(
+      `${id} is the only voter already. If its recovery was interrupted, finish it with --accept-loss.`,
+    );
   say(
     acceptLoss
       ? `Done. Start ${id}. Then start the other nodes with empty folders and without COTERIE_FOUNDERS, and restart all clients.`

@@ -115,7 +115,9 @@ function setRestoreVariables({ restore, restoreAt, restoreBranch, restorePaused 
     process.env[`COTERIE_RESTORE${suffix}`] = String(value);
     if (!process.env.COTERIE_RESTORE) throw new SettingsError("Name the backup with --restore.");
     if (suffix !== "" && statSync(process.env.COTERIE_RESTORE, { throwIfNoEntry: false })?.isFile())
-      throw new SettingsError("--restore-at, --restore-branch and --restore-paused need a continuous backup, not a file.");
+      throw new SettingsError(
+        "--restore-at, --restore-branch and --restore-paused need a continuous backup, not a file.",
+      );
   }
 }
 
