@@ -8,8 +8,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Command, Option } from "commander";
 import { table } from "@coterie/server/internal";
+import { Command, Option } from "commander";
 import { type ConsensusName, consensusNames } from "../src/consensus.ts";
 import { chaos, say } from "./run.ts";
 

@@ -9,8 +9,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Command } from "commander";
 import { table } from "@coterie/server/internal";
+import { Command } from "commander";
 import type { Member } from "../src/lab/supervisor/member.ts";
 import { chaos } from "./run.ts";
 

@@ -12,10 +12,10 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom } from "@coterie/host";
+import { table } from "@coterie/server/internal";
 import { Command } from "commander";
 import { parse } from "yaml";
 import { say } from "../chaos/run.ts";
-import { table } from "@coterie/server/internal";
 import { programArguments } from "../src/paths.ts";
 import { missing, Network } from "./network.ts";
 

@@ -1,5 +1,5 @@
-import test, { type ExecutionContext } from "ava";
 import { StoreClient } from "@coterie/server/internal";
+import test, { type ExecutionContext } from "ava";
 import { statusOf } from "../src/client/ask-node.ts";
 import { StoreUnavailableError } from "../src/errors.ts";
 import { createServer } from "../src/http/server.ts";

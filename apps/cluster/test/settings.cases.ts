@@ -1,5 +1,5 @@
-import test from "ava";
 import { parseEndpoint } from "@coterie/server/internal";
+import test from "ava";
 import { type NodeFlags, parseSettings } from "../src/node/settings.ts";
 
 const flags: NodeFlags = {

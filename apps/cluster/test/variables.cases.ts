@@ -1,7 +1,7 @@
 import test from "ava";
 import { Command, Option } from "commander";
-import { warnOfVariables } from "../src/command-line/variables.ts";
 import { tidyVariables } from "../../../packages/servers/server/src/command-line/variables.ts";
+import { warnOfVariables } from "../src/command-line/variables.ts";
 
 const command = new Command();
 for (const name of ["id", "seeds", "directory"])

@@ -8,9 +8,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { table } from "@coterie/server/internal";
 import { Command } from "commander";
 import { judge, say } from "../chaos/run.ts";
-import { table } from "@coterie/server/internal";
 import { rollOver } from "./roll-over.ts";
 
 const options = new Command("upgrade")

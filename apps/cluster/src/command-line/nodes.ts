@@ -1,6 +1,6 @@
+import { interrupted, say, withVariables } from "@coterie/server/internal";
 import type { Command } from "commander";
 import type { NodeExtension } from "../node/extension.ts";
-import { withVariables, interrupted, say } from "@coterie/server/internal";
 import { consensusOption, groupsOption, locksOption, socketsOption } from "./options.ts";
 
 /** Options of `coterie node` for parts that an extension adds. */

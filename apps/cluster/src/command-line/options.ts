@@ -1,5 +1,5 @@
-import { Option } from "commander";
 import { whole } from "@coterie/server/internal";
+import { Option } from "commander";
 import { consensusNames } from "../consensus.ts";
 import { socketsNames } from "../sockets.ts";
 

@@ -1,4 +1,4 @@
-import { type StoreClient, note, say, table } from "@coterie/server/internal";
+import { note, type StoreClient, say, table } from "@coterie/server/internal";
 import { linesOf, openText, type TextFile, type TextFileOptions } from "../client/lines.ts";
 import { forEachConcurrently } from "../client/pool.ts";
 import { progress } from "./output.ts";

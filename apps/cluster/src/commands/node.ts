@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { dataFolderOf } from "@coterie/host";
-import { type Logger, pino } from "pino";
 import { aborted, explainError } from "@coterie/server/internal";
+import { type Logger, pino } from "pino";
 import { NodeStartError } from "../errors.ts";
 import type { NodeExtension } from "../node/extension.ts";
 import { startNode } from "../node/node.ts";

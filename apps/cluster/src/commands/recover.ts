@@ -1,9 +1,9 @@
 import { folderOwner, lockFolder } from "@coterie/host";
 import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft/leader";
+import { type RecoverOptions, recoveryWarning, table } from "@coterie/server/internal";
 import { recoverNode } from "@coterie/server-shell/internal";
 import { fileDisk } from "@coterie/storage";
-import { type RecoverOptions, recoveryWarning, table } from "@coterie/server/internal";
 import { groupName, locksGroupName, placeOf, protocols, storedConsensus } from "../node/consensus.ts";
 
 /** `openCluster` keeps all groups in the shared journal. A node of the demo always has its first group in its own journal. */

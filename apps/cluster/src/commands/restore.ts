@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { type StoreClient, openBackup } from "@coterie/server/internal";
+import { openBackup, type StoreClient } from "@coterie/server/internal";
 import { BackupError } from "../errors.ts";
 import { type Entry, Fill } from "../gen/store.ts";
 import { type Backup, readBackup } from "../store/backup.ts";

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { Problem } from "@coterie/console/api";
+import { type Endpoint, SettingsError } from "@coterie/server/internal";
 import { queryOf } from "@coterie/server-shell/internal/http";
 import Fastify, {
   type FastifyBaseLogger,
@@ -9,7 +10,6 @@ import Fastify, {
   type FastifyRequest,
   LogController,
 } from "fastify";
-import { SettingsError, type Endpoint } from "@coterie/server/internal";
 import { MembersError, StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import { valueBytesMax } from "../store/limits.ts";
 

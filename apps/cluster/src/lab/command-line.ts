@@ -1,5 +1,5 @@
+import { interrupted, say, whole } from "@coterie/server/internal";
 import { type Command, Option } from "commander";
-import { whole, interrupted, say } from "@coterie/server/internal";
 import type { ExtensionOptions } from "../command-line/nodes.ts";
 import {
   consensusOption,

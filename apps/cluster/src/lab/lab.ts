@@ -1,4 +1,4 @@
-import { StoreClient, RequestRefusedError } from "@coterie/server/internal";
+import { RequestRefusedError, StoreClient } from "@coterie/server/internal";
 import { askNode } from "../client/ask-node.ts";
 import { Teller } from "./bank/teller.ts";
 import { Load } from "./load/load.ts";

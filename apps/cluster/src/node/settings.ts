@@ -1,7 +1,7 @@
 import { isSeed } from "@coterie/gossip";
+import { type Endpoint, parseEndpoint, SettingsError } from "@coterie/server/internal";
 import { isNodeId, type NodeId } from "@coterie/transport";
 import { type ConsensusName, consensusNames } from "../consensus.ts";
-import { type Endpoint, parseEndpoint, SettingsError } from "@coterie/server/internal";
 import type { SocketsName } from "../sockets.ts";
 
 /** The settings of one node. */

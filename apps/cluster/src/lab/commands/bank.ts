@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { drawTimeline, type Step } from "@coterie/commit";
 import { seededRandom } from "@coterie/host";
-import { StoreClient, table, ClusterUnreachableError } from "@coterie/server/internal";
+import { ClusterUnreachableError, StoreClient, table } from "@coterie/server/internal";
 import { forEachConcurrently } from "../../client/pool.ts";
 import { progress } from "../../commands/output.ts";
 import { drawTransfers, readTransfers, type Transfer } from "../bank/transfers.ts";

@@ -1,7 +1,7 @@
 import {
   bodyOf,
-  type ErrorBody,
   ClusterUnreachableError,
+  type ErrorBody,
   RequestRefusedError,
 } from "@coterie/server/internal";
 

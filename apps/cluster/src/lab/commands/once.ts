@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { StoreClient, table, ClusterUnreachableError, SettingsError } from "@coterie/server/internal";
+import { ClusterUnreachableError, SettingsError, StoreClient, table } from "@coterie/server/internal";
 import { type Line, linesOf, openText, type TextFile } from "../../client/lines.ts";
 import { forEachConcurrently } from "../../client/pool.ts";
 import { progress } from "../../commands/output.ts";

@@ -1,4 +1,4 @@
-import { StoreClient, aborted, table, parseEndpoint } from "@coterie/server/internal";
+import { aborted, parseEndpoint, StoreClient, table } from "@coterie/server/internal";
 import { NodeStartError } from "../../errors.ts";
 import { Lab } from "../lab.ts";
 import { openLab } from "../server/server.ts";

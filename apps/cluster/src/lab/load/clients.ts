@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createRecorder, type History, type KvInput, type KvOutput } from "@coterie/checker";
 import type { Random } from "@coterie/host";
-import { StoreClient, RequestRefusedError } from "@coterie/server/internal";
+import { RequestRefusedError, StoreClient } from "@coterie/server/internal";
 
 export interface Clients {
   readonly counts: { ok: number; failed: number; unknown: number };

@@ -4,8 +4,8 @@ import { dirname } from "node:path";
 import { promisify } from "node:util";
 import type { StoreClient } from "../client/client.ts";
 import { ClusterUnreachableError } from "../errors.ts";
-import type { OtherNodes } from "./other-nodes.ts";
 import { openBackup } from "./backup-kind.ts";
+import type { OtherNodes } from "./other-nodes.ts";
 
 async function* writtenTo(file: FileHandle, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {

@@ -16,9 +16,9 @@ import {
 } from "@coterie/server-shell/internal";
 import { systemClock } from "@coterie/transport";
 import { gatewayPath } from "../client/http.ts";
+import { parseEndpoint } from "../command-line/endpoint.ts";
 import { aborted, note, say } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
-import { parseEndpoint } from "../command-line/endpoint.ts";
 
 /** Also from `COTERIE_HTTP`, `COTERIE_VOTERS`, `COTERIE_TLS_CERT`, `COTERIE_TLS_KEY` and `COTERIE_LOG_FORMAT`. */
 export interface ServeFlags {

@@ -26,6 +26,7 @@ import {
 import { validTraceContext } from "@coterie/service-blocks/internal";
 import type { Cluster } from "../cluster.ts";
 import { HttpBudget } from "../http/budget.ts";
+import { Downloads } from "../http/downloads.ts";
 import {
   descriptionPath,
   exchange,
@@ -34,15 +35,14 @@ import {
   headerNames,
   unauthorized,
 } from "../http/exchange.ts";
-import { type TokenOptions, type Tokens, tokensThrough } from "../tokens.ts";
-import { description, parametersOf } from "./http-description.ts";
-import { Downloads } from "../http/downloads.ts";
 import type { Inspector } from "../inspector.ts";
+import { type TokenOptions, type Tokens, tokensThrough } from "../tokens.ts";
 import { clusterRoutes } from "./http-cluster.ts";
+import { description, parametersOf } from "./http-description.ts";
+import { HttpJobs } from "./http-jobs.ts";
 import { keyAndLockRoutes } from "./http-keys.ts";
 import { queueRoutes } from "./http-queues.ts";
 import { runRoutes } from "./http-runs.ts";
-import { HttpJobs } from "./http-jobs.ts";
 import { jsonBody, malformed } from "./http-values.ts";
 import { HttpWorkflows } from "./http-workflows.ts";
 import type { TokenKeeper } from "./token-keeper.ts";

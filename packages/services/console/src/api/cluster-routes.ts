@@ -1,9 +1,9 @@
 import {
   type ApiBackend,
   apiRoutes,
-  HeldLocks,
   clusterMembers,
   clusterStatus,
+  HeldLocks,
   Problem,
   type Routes,
   storeKeys,
