@@ -30,6 +30,7 @@ export {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
+export type { HandlerCall, Middleware } from "@coterie/host/internal";
 export { CommandTooLargeError } from "@coterie/log-engine";
 export {
   type Broadcast,
@@ -168,4 +169,3 @@ export {
   type TaskWorkOptions,
   type WorkOptions,
 } from "@coterie/tasks";
-export type { HandlerCall, Middleware } from "@coterie/host/internal";

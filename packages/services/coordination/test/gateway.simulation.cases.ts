@@ -4,8 +4,8 @@ import { RemoteLog } from "@coterie/client-protocol/internal";
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import test from "ava";
 import fc from "fast-check";
-import { changeFields, commands, questions } from "../src/validate-requests.ts";
 import { limits } from "../src/core/limits.ts";
+import { changeFields, commands, questions } from "../src/validate-requests.ts";
 import { Clients } from "./group.ts";
 import { endOf, lowerLimits, never } from "./lagging-nodes.ts";
 
@@ -318,6 +318,9 @@ test("no request of a client stops a member", async (t) => {
       ),
     ),
   );
-  t.deepEqual([[...new Set(ends)].sort(), group.world.failures], [["OptionError", "UnsupportedError", "done"], []]);
+  t.deepEqual(
+    [[...new Set(ends)].sort(), group.world.failures],
+    [["OptionError", "UnsupportedError", "done"], []],
+  );
   t.true(ends.filter((end) => end === "done").length > 100);
 });

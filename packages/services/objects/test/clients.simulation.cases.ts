@@ -1,10 +1,10 @@
 import test from "ava";
 import fc from "fast-check";
-import { messageFields } from "../src/remote/valid.ts";
 import { z } from "zod";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { defineObject } from "../src/index.ts";
 import { namedWorkflows } from "../src/remote/index.ts";
+import { messageFields } from "../src/remote/valid.ts";
 import { defineWorkflow, resultOf, searchRuns, streamOf } from "../src/workflows/index.ts";
 import { box, owners, withClients } from "./support/clients.ts";
 

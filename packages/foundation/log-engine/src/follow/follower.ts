@@ -1,13 +1,13 @@
 import {
   chooseOptions,
   concatBytes,
+  Deadline,
   type Host,
   isNodeId,
   type NodeId,
   type OptionTable,
   type Wait,
   Waiting,
-  Deadline,
 } from "@coterie/host";
 import type { StateMachine } from "@coterie/state-machine";
 import { RemoteError, StreamFailedError } from "@coterie/transport";

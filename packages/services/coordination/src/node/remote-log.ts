@@ -1,4 +1,4 @@
-import { type Host, type NodeId, type Wait, Deadline } from "@coterie/host";
+import { Deadline, type Host, type NodeId, type Wait } from "@coterie/host";
 import { LogClient, type LogStatus, type ProposeOptions, type ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import type { News } from "../core/news.ts";

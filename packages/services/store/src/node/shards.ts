@@ -1,4 +1,4 @@
-import { type Host, type Wait, Deadline } from "@coterie/host";
+import { Deadline, type Host, type Wait } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
 import {
   type Command,
