@@ -35,6 +35,8 @@ const nameOf = (...inputs: unknown[]): string => hash("sha256", JSON.stringify(i
 /** Runs the steps of Dockerfiles. Equal steps share a layer, so the repository is packed once for all images. */
 export class Builder {
   readonly #folder: string;
+  /** A failed step stays here, so that other images do not repeat it. */
+  readonly #filled = new Map<string, Promise<string>>();
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -141,7 +143,12 @@ export class Builder {
   }
 
   /** Fills a folder, unless an earlier call has completed it. */
-  async #once(name: string, fill: (folder: string) => Promise<unknown>): Promise<string> {
+  #once(name: string, fill: (folder: string) => Promise<unknown>): Promise<string> {
+    if (!this.#filled.has(name)) this.#filled.set(name, this.#create(name, fill));
+    return this.#filled.get(name)!;
+  }
+
+  async #create(name: string, fill: (folder: string) => Promise<unknown>): Promise<string> {
     const [folder, part] = [join(this.#folder, name), join(this.#folder, `${name}.part`)];
     if (existsSync(folder)) return folder;
     await rm(part, { recursive: true, force: true });

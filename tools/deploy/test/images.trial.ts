@@ -28,9 +28,14 @@ const trial = obstacle ? test.serial.skip : test.serial;
 
 let scratch;
 let builder;
-/** The stages of each tag. */
+/** The function that builds each tag. A test builds only the images that it needs. */
+const recipes = new Map();
 const built = new Map();
-const imageOf = (tag) => built.get(tag).at(-1);
+function stagesOf(tag) {
+  if (!built.has(tag)) built.set(tag, recipes.get(tag)());
+  return built.get(tag);
+}
+const imageOf = async (tag) => (await stagesOf(tag)).at(-1);
 const newFolder = () => mkdtempSync(join(scratch, "files-"));
 const read = (path) => readFileSync(join(root, path), "utf8");
 const outputOf = async (image, ...command) =>
@@ -39,7 +44,7 @@ const outputOf = async (image, ...command) =>
 /** Builds the manual's Dockerfile around the manual's server.js. The tarballs take the place of a registry. */
 async function buildApplication({ path, text }) {
   const context = newFolder();
-  const [packed] = built.get("coterie-server");
+  const [packed] = await stagesOf("coterie-server");
   const mounts = [...layersOf(packed), "--ro-overlay", "/mnt"];
   writeFileSync(
     join(context, "server.js"),
@@ -62,7 +67,7 @@ async function buildApplication({ path, text }) {
   return builder.build({ dockerfile: text, ignoreFile, context, mounts });
 }
 
-test.before("every Dockerfile builds", async (t) => {
+test.before("every Dockerfile has a tag", async (t) => {
   scratch = mkdtempSync(join(tmpdir(), "images-"));
   builder = new Builder(process.env.IMAGE_LAYERS ?? join(scratch, "layers"));
   const paths = new Set();
@@ -70,9 +75,8 @@ test.before("every Dockerfile builds", async (t) => {
     for (const { image, build } of Object.values((await readProject(file, newFolder())).services)) {
       if (!build) continue;
       const path = relative(root, join(build.context, build.dockerfile));
-      built.set(
-        image,
-        await builder.build({ ...build, dockerfile: read(path), ignoreFile: read(`${path}.dockerignore`) }),
+      recipes.set(image, () =>
+        builder.build({ ...build, dockerfile: read(path), ignoreFile: read(`${path}.dockerignore`) }),
       );
       paths.add(path);
     }
@@ -81,7 +85,7 @@ test.before("every Dockerfile builds", async (t) => {
     others.map(({ path }) => path),
     ["docs/operations/kubernetes.md"],
   );
-  built.set("app", await buildApplication(others[0]));
+  recipes.set("app", () => buildApplication(others[0]));
 });
 test.after.always(() => scratch && rmSync(scratch, { recursive: true }));
 
@@ -152,17 +156,19 @@ async function deploy(t, names, planOf) {
 
 trial("the server's image has fewer than 45 packages, and no code of the demo", async (t) => {
   const pattern = String.raw`.*/node_modules/\(@[^/]+/\)?[^/]+/package\.json`;
-  const files = await outputOf(imageOf("coterie-server"), "find", "/coterie", "-regex", pattern);
+  const files = await outputOf(await imageOf("coterie-server"), "find", "/coterie", "-regex", pattern);
   const names = files.split("\n").map((file) => /.*node_modules\/(.*)\/package\.json/.exec(file)[1]);
   t.log(`${names.length} packages`);
   t.true(names.includes("@coterie/server") && names.length < 45, names.join());
   for (const name of ["coterie", "@coterie/demo"]) t.false(names.includes(name), name);
-  await t.throwsAsync(outputOf(imageOf("coterie-server"), "ls", "/source"), { message: /No such file/ });
+  await t.throwsAsync(outputOf(await imageOf("coterie-server"), "ls", "/source"), {
+    message: /No such file/,
+  });
 });
 
 trial("both images of a node have `coterie serve`", async (t) => {
   for (const tag of ["coterie", "coterie-server"])
-    t.regex(await outputOf(imageOf(tag), "coterie", "serve", "--help"), /--http/, tag);
+    t.regex(await outputOf(await imageOf(tag), "coterie", "serve", "--help"), /--http/, tag);
 });
 
 for (const file of composeFiles)
@@ -170,8 +176,8 @@ for (const file of composeFiles)
     const folder = newFolder();
     const project = await readProject(file, folder);
     const names = Object.keys(project.services);
-    const { network, start, serve, curl } = await deploy(t, names, (name) =>
-      planService(project, name, imageOf(project.services[name].image), folder),
+    const { network, start, serve, curl } = await deploy(t, names, async (name) =>
+      planService(project, name, await imageOf(project.services[name].image), folder),
     );
     const jobs = names.filter((name) =>
       Object.values(project.services).some(
@@ -197,7 +203,7 @@ for (const { path, text } of manifestFiles) {
   if (!set) continue;
   trial(`the StatefulSet of ${path} passes its probes, also after a restart`, async (t) => {
     const folder = newFolder();
-    const image = imageOf(basename(set.spec.template.spec.containers[0].image).split(":")[0]);
+    const image = await imageOf(basename(set.spec.template.spec.containers[0].image).split(":")[0]);
     const secrets = await createSecret(path, image, folder);
     const pods = new Map(podsOf(set).map((pod) => [pod.name, pod]));
     const names = [...pods.keys()];
