@@ -26,8 +26,8 @@ if (obstacle && process.env.GITHUB_ACTIONS) throw new Error(`The images cannot b
 if (obstacle) console.error(`The images are not tried: ${obstacle}`);
 const trial = obstacle ? test.serial.skip : test.serial;
 
-let scratch;
-let builder;
+let scratch: string;
+let builder: Builder;
 /** The function that builds each tag. A test builds only the images that it needs. */
 const recipes = new Map();
 const built = new Map();
