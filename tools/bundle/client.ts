@@ -31,8 +31,11 @@ const serverCode: readonly RegExp[] = [
   /^(store|queue|coordination)\/(core\/(machine|state|snapshot|version-store)|node\/(open\.|disk\/))/,
 ];
 
-/** A client has no disk, listens on no port, and starts no process. It starts threads only for the handlers of tasks. */
-const serverBuiltins = /^node:(fs|fs\/promises|sqlite|net|dgram|child_process)$/;
+/**
+ * A client stores nothing, listens on no port, and starts no process. It starts threads only for the handlers of tasks, and uses
+ * `node:fs/promises` only to read its token.
+ */
+const serverBuiltins = /^node:(fs|sqlite|net|dgram|child_process)$/;
 
 export interface Contents {
   /** The source files that have left code in the bundle, as `PACKAGE/FILE`. */

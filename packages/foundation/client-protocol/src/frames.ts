@@ -79,6 +79,9 @@ export interface Pass {
   readonly signatures: readonly string[];
 }
 
+/** A token is overdue for renewal for this long before it expires. */
+export const expiringMsOf = (ttlMs: number): number => Math.min(ttlMs / 4, 14 * 86_400_000);
+
 /** Describes a token that expires. It has durations, because the client's clock may be wrong. */
 export interface TokenLife {
   readonly name: string;

@@ -14,6 +14,13 @@ export {
   UnsupportedError,
 } from "./errors.ts";
 export { type Feature, features, MissingFeatures } from "./features.ts";
-export { frameBytesMax, protocolVersion, remoteLimits, type TokenLife, type Welcome } from "./frames.ts";
+export {
+  expiringMsOf,
+  frameBytesMax,
+  protocolVersion,
+  remoteLimits,
+  type TokenLife,
+  type Welcome,
+} from "./frames.ts";
 export { type MemoryShare, RequestMemory } from "./gateway/request-memory.ts";
 export { publicMarkOf } from "./public-mark.ts";

@@ -1,13 +1,13 @@
 import {
   AccessDeniedError,
   type Carrier,
+  expiringMsOf,
   Link,
   type LinkToken,
   type TokenLife,
   type Welcome,
 } from "@coterie/client-protocol/internal";
 import { type Cancel, errorText, OptionError, within, withoutContext } from "@coterie/host";
-import { expiringMsOf } from "../core/token-table.ts";
 import { checkedToken, type TokenSource } from "./token-source.ts";
 
 export type TokenDial = (signal: AbortSignal, token: string | undefined) => Promise<Carrier>;

@@ -32,9 +32,6 @@ const tableBytesMax = 512 * 1024;
 export const hasExpired = ({ expiresAt }: Pick<StoredToken, "expiresAt">, now: number): boolean =>
   expiresAt !== null && expiresAt <= now;
 
-/** A token is overdue for renewal for this long before it expires. */
-export const expiringMsOf = (ttlMs: number): number => Math.min(ttlMs / 4, 14 * 86_400_000);
-
 /** Returns the table after the command, or the reason why the command changes nothing. */
 export function changeTokens(table: TokenTable, command: TokenCommand): TokenTable | TokenRefusal {
   if (command.type === "restoreTokens") return command.table;

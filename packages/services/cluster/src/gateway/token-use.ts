@@ -1,5 +1,5 @@
+import { expiringMsOf } from "@coterie/client-protocol/internal";
 import type { Cancel, Host } from "@coterie/host";
-import { expiringMsOf } from "../core/token-table.ts";
 import type { TokenInfo } from "../tokens.ts";
 
 /** An HTTP client has no lasting connection, so its token counts as used for this long after a request. */
