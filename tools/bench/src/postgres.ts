@@ -3,7 +3,7 @@ import { chownSync, existsSync, globSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "@coterie/test-support";
-import { type Servers } from "./servers.ts";
+import type { Servers } from "./servers.ts";
 
 /** The folder of PostgreSQL's programs, which Debian keeps off the path. */
 function programs(): string | undefined {

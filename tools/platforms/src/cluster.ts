@@ -1,7 +1,7 @@
 // Drives processes of programs/member.mjs.
 import assert from "node:assert/strict";
 import { freePorts } from "@coterie/test-support";
-import { type Program, type Testbed } from "./testbed.ts";
+import type { Program, Testbed } from "./testbed.ts";
 
 type Variables = Readonly<Record<string, string>>;
 

@@ -6,7 +6,7 @@ import { freePorts } from "@coterie/test-support";
 import { transformSync } from "esbuild";
 import { root } from "../../launch/projects.mjs";
 import { publishedPackages } from "../../release/packages.ts";
-import { type Testbed } from "./testbed.ts";
+import type { Testbed } from "./testbed.ts";
 
 /** Writes `readme-1.mjs` and `readme-2.mjs`. Only their types are removed. */
 export function writeExamples(folder: string): void {

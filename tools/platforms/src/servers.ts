@@ -7,7 +7,7 @@ import { freePorts } from "@coterie/test-support";
 import { connect as connectAmqp } from "amqplib";
 import { Etcd3 } from "etcd3";
 import { connectAsync as connectMqtt } from "mqtt";
-import { type Testbed } from "./testbed.ts";
+import type { Testbed } from "./testbed.ts";
 
 interface Server {
   readonly file: string;

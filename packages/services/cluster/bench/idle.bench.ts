@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type Bench } from "@coterie/bench";
+import type { Bench } from "@coterie/bench";
 import { freePorts } from "@coterie/test-support";
 
 export const peers = {};

@@ -63,7 +63,7 @@ async function behaviorOf(cluster) {
 }
 
 const { "a node": openNode, ...others } = roles;
-let known;
+let known: ReturnType<typeof behaviorOf> | undefined;
 const ofNode = (t) => (known ??= openNode(t).then(behaviorOf));
 
 test.serial("each failure has its class on a node", async (t) => {

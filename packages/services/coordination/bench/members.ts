@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Figures } from "@coterie/bench";
+import type { Figures } from "@coterie/bench";
 import { freePorts } from "@coterie/test-support";
 import type { Order, Start, Usage } from "./member.ts";
 

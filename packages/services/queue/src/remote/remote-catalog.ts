@@ -1,5 +1,5 @@
-import { Deadline, type Wait } from "@coterie/host";
 import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { Deadline, type Wait } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { QueueSettings } from "../core/settings.ts";
