@@ -109,7 +109,12 @@ test("after an interrupted restore the cluster serves nothing, and can be restor
   // The first parts may take any time. Only the requests that must fail have a short timeout.
   const client = new StoreClient([target.url], { timeoutMs: 100 });
   const impatiently = client.restore.bind(client);
-  client.restore = (part) => (parts < 2 ? target.client.restore(part) : impatiently(part));
+  // The request that drops the restore is not sent, because it could arrive after the store works again.
+  let failing: ReturnType<typeof impatiently> | undefined;
+  client.restore = (part) => {
+    if (parts >= 2) failing ??= impatiently(part);
+    return failing ?? target.client.restore(part);
+  };
   await t.throwsAsync(restore(client, file, silent), { code: "CLUSTER_UNREACHABLE" });
   target.store.failure = undefined;
   target.store.execute = execute;

@@ -63,7 +63,8 @@ export class Access {
 /** The error for a call that needs the scope `service:right:name`. */
 export function denied(service: string, right: Right, name: string): AccessDeniedError {
   const scope = [service, right, ...(name === "" ? [] : [name.slice(0, 200)])].join(":");
+  const adding = service === "queues" ? ", the right add to add jobs" : "";
   return new AccessDeniedError(
-    `The client's token does not allow this call. It needs a scope such as ${scope}${right === "read" ? ", or the right write to make changes" : ""}.`,
+    `The client's token does not allow this call. It needs a scope such as ${scope}${right === "read" ? `${adding}, or the right write to make changes` : ""}.`,
   );
 }

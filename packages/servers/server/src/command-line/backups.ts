@@ -12,7 +12,8 @@ Use this only if most voters have lost their disks. If they are only down, start
 2. See where each survivor's logs end. Choose the highest term, and then the highest index.
 3. Recover that one node. Acknowledged writes that had not reached it are lost.
 4. Start it as usual. Start the others with empty folders, and without COTERIE_FOUNDERS.
-5. Restart all clients.
+5. Wait until all nodes vote again: run "ready --all-voters" with all their addresses in --url.
+6. Restart all clients. Job numbers and revisions jump ahead, so that none is used twice.
 
 Steps 2 and 3:
 

@@ -24,7 +24,7 @@ export function addMemberCommand(program: Command): void {
 
 /** Adds the commands that show a cluster, and change its members. */
 export function clusterCommands(program: Command): void {
-  clusterCommand(program, "status", "show the state of each node")
+  clusterCommand(program, "status", "show the state of each node of --url")
     .option(...jsonOption)
     .action(async ({ nodes, token, json }) =>
       say(await (await import("../commands/status.ts")).status(nodes, json, token)),

@@ -54,7 +54,8 @@ export function gatewayCommands(program: Command): void {
     .addHelpText(
       "after",
       () => `
-The services are store, jobs, locks, workflows and cluster. The rights are read, write, and for jobs also add.
+The services are store, jobs (or queues), locks (or coordination), workflows (or objects) and cluster.
+The rights are read, write, and for jobs also add.
 A cluster without tokens serves only its own machines. Its first token must have the scope all:
 
   export COTERIE_TOKEN=$(${commandName()} tokens create admin --scope all)`,
