@@ -22,3 +22,16 @@ test.serial("on a single node, loops of reads and a backup let the event loop tu
   t.true(await turnsWithin(1_000, () => chunks.next()));
   await chunks.return();
 });
+
+test.serial("a read that waits for its turn fails when the node closes", async (t) => {
+  const cluster = await openCluster({ inMemory: true, log: () => {} });
+  const store = await cluster.store();
+  // A single node answers without I/O, so the event loop only turns while a read waits for that.
+  const closed = new Promise((resolve) => setImmediate(() => resolve(cluster.close())));
+  const readForever = async () => {
+    for (;;) await store.get("key");
+  };
+  await t.throwsAsync(readForever, { name: "StoppedError" });
+  await closed;
+  await t.throwsAsync(store.get("key"), { name: "StoppedError" });
+});

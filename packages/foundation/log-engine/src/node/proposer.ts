@@ -245,6 +245,7 @@ export class Proposer<Result> {
   refuseAll(error: () => Error): void {
     this.#cancelSweep?.();
     for (const proposal of this.#backlog.calls) this.#backlog.delete(proposal);
+    this.#backlog.endPause();
     this.#waiting.refuseAll(error);
   }
 }

@@ -1,4 +1,4 @@
-import { type Clock, sleep, type Wait, Waiting } from "@coterie/host";
+import { type Clock, type Wait, Waiting } from "@coterie/host";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { TimeoutError } from "../errors.ts";
 import { Checks, type ReadOptions } from "../options.ts";
@@ -25,6 +25,8 @@ export class Readers {
   readonly #byTicket: Map<number, number[]> = new Map();
   #next = 1;
   #queriedMs = 0;
+  #endTurn: (() => void) | undefined;
+  #hasStopped = false;
   /** Reads must wait for this promise. */
   turn: Promise<void> | undefined;
 
@@ -58,8 +60,11 @@ export class Readers {
     const began = this.#clock.now();
     const answer = query();
     this.#queriedMs += this.#clock.now() - began;
-    if (this.#queriedMs >= turnMs)
-      this.turn ??= sleep(this.#clock, 0).then(() => {
+    if (this.#queriedMs >= turnMs && !this.#hasStopped)
+      this.turn ??= new Promise<void>((resolve) => {
+        this.#endTurn = resolve;
+        this.#clock.wake(this.#clock.now(), resolve);
+      }).then(() => {
         [this.turn, this.#queriedMs] = [undefined, 0];
       });
     return answer;
@@ -141,6 +146,9 @@ export class Readers {
   }
 
   refuseAll(error: () => Error): void {
+    this.#hasStopped = true;
+    // The timer that the groups share may stop too.
+    this.#endTurn?.();
     this.#waiting.refuseAll(error);
   }
 }

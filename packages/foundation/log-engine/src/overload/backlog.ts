@@ -1,4 +1,4 @@
-import { type Clock, sleep } from "@coterie/host";
+import type { Clock } from "@coterie/host";
 import { DrainRate } from "./drain-rate.ts";
 
 /**
@@ -73,6 +73,7 @@ export class Backlog<Call extends BacklogCall> {
   /** The shortest latency since the last time that no call ran. */
   #fastestMs = 0;
   #pause: Promise<void> | undefined;
+  #endPause: (() => void) | undefined;
 
   constructor(clock: Clock, parts: BacklogParts<Call>) {
     this.#clock = clock;
@@ -106,10 +107,18 @@ export class Backlog<Call extends BacklogCall> {
     if (isAdmitted || aheadMs === 0) return undefined;
     // A refusal that overload itself has caused must not extend it to more patient callers.
     this.#miss(call.cost, aheadMs > call.timeoutMs ? call.timeoutMs : 0, now);
-    this.#pause ??= sleep(this.#clock, refusalMs).then(() => {
+    this.#pause ??= new Promise<void>((resolve) => {
+      this.#endPause = resolve;
+      this.#clock.wake(this.#clock.now() + refusalMs, resolve);
+    }).then(() => {
       this.#pause = undefined;
     });
     return this.#pause.then(() => reasonOf(aheadMs));
+  }
+
+  /** Delivers the refusals now. Call this before the clock stops. */
+  endPause(): void {
+    this.#endPause?.();
   }
 
   /** The rate is optimistic, so a call that barely fits would often be wasted work. */
