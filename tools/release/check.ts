@@ -9,14 +9,15 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { isInternal } from "../launch/projects.mjs";
 import { run } from "./command.ts";
 import { contentProblems } from "./contents.ts";
 import { tryOldestNode } from "./engines.ts";
 import { packagingProblems, typeProblems } from "./lint.ts";
 import { tryMix } from "./mix.ts";
-import { closure, type Package, publishedPackages, workspace } from "./packages.ts";
+import { closure, entryNames, type Package, publishedPackages, workspace } from "./packages.ts";
 import { inParallel } from "./parallel.ts";
-import { firstExample, installedPackages } from "./readme.ts";
+import { type Example, firstExample, installedPackages } from "./readme.ts";
 import { placeholderUrl, type Repository } from "./repository.ts";
 import { build, pack } from "./tarballs.ts";
 import { tryTypes } from "./types.ts";
@@ -68,8 +69,14 @@ async function install(
   await run("npm", ["install", "--no-audit", "--no-fund", "--prefer-offline"], { cwd: folder });
 }
 
+/** A package with only internal entries has nothing to show to users, but it must load. */
+function importOf({ manifest }: Package): Example | undefined {
+  if (!entryNames(manifest).every(isInternal)) return undefined;
+  return { language: "js", code: `import "${manifest.name}/internal";` };
+}
+
 async function runExample(of: Package, folder: string): Promise<void> {
-  const example = firstExample(await readmeOf(of));
+  const example = firstExample(await readmeOf(of)) ?? importOf(of);
   if (example === undefined)
     throw new Error("README.md has no ```ts or ```js example: add one that runs without changes");
   const file = `example.${example.language}`;
