@@ -250,6 +250,10 @@ test("a new cluster has the latest versions, so its first token needs no member 
   t.like(await nodes.ask("a", create({ name: "first" })), { name: "first" });
   for (const name of ["coordination", "queues"])
     await nodes.ask("a", async (node) =>
-      t.is((await node[name]()).log.status().requiredVersion, await versionOfService(node.host, name), name),
+      t.is(
+        (await node[name]()).log.status().requiredVersion,
+        versionOfService(node.host, nodeServices.get(name)),
+        name,
+      ),
     );
 });
