@@ -1,3 +1,4 @@
+// Repeats the most important steps in Firefox, whose WebSockets and IndexedDB behave differently.
 import { join } from "node:path";
 import { firefox } from "@coterie/browser";
 import { temporaryFolder } from "@coterie/test-support";

@@ -1,3 +1,4 @@
+// Two people in a real browser, with a server that is killed and a network that is cut.
 import { chromium, chromiumFlags } from "@coterie/browser";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";

@@ -1,3 +1,4 @@
+// The syncs whose absence random crashes rarely show.
 import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";

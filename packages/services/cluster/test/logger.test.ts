@@ -1,3 +1,4 @@
+// These tests watch the process's warnings, so they run one after another.
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { temporaryFolder } from "@coterie/test-support";
