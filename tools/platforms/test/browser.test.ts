@@ -7,7 +7,9 @@ import manifest from "../package.json" with { type: "json" };
 import * as inNode from "./scenarios.ts";
 
 /** To check another package, add it to this project's package.json. */
-const portable = Object.keys(manifest.devDependencies).filter((name) => /^@coterie\/(?!browser)/.test(name));
+const portable = Object.keys(manifest.devDependencies).filter((name) =>
+  /^@coterie\/(?!browser|test-support)/.test(name),
+);
 
 /** The bundle has these names wherever its code uses a global of Node.js. Code that checks for one writes `globalThis.Buffer`. */
 const marked = Object.fromEntries(
