@@ -6,6 +6,8 @@ export const features = {
   "store-fullness": ["store.fullness"],
   // Running work marks its writes by itself. A node without a reserve must take them as ordinary writes.
   "quota-reserve": [],
+  // The node has version 10 of the queues' commands. Its group may still use an earlier one.
+  "queues-10": [],
 } as const;
 
 export type Feature = keyof typeof features;

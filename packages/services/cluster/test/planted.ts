@@ -4,7 +4,7 @@ export const planted = [
     name: "suspect-blocks-its-process",
     what: "keeps the old rule that a process gets no other job while it repeats a lost one",
     file: "../queue/src/node/watchdog.ts",
-    find: "return [...missing, 9];",
+    find: "return [...missing, 10];",
     replace: "return hasManyJudges ? (isVersion7 ? missing : [7]) : [5];",
     test: "test/simulate-cluster.cases.ts",
   },

@@ -65,7 +65,7 @@ type Writable = {
   sharding?: Sharding;
 };
 
-export const recordVersion = 4;
+export const recordVersion = 5;
 const writersMax = 32;
 
 const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
@@ -81,7 +81,7 @@ export function founding(
 }
 
 function versionOf(command: RecordCommand): number {
-  // Version 4 has no command of its own. It proves the versions of the services.
+  // Versions 4 and 5 have no commands of their own. They prove the versions of the services.
   if ("version" in command) return command.version as number;
   if (command.type === "jump" || command.type === "jumped") return 3;
   if (command.type === "backup" || command.type === "place" || (command.type === "found" && command.counts))

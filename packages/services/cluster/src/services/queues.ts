@@ -21,7 +21,7 @@ export const queuesService: ServiceDescription<Queues> = {
       const { folder } = withFolder("queues", queues, stateFolder);
       return new Map([["queues", queuesMachine(host, "queues", folder) as ServiceMachine]]);
     },
-    versionsByRecord: () => ({ 3: 8, 4: 9 }),
+    versionsByRecord: () => ({ 3: 8, 4: 9, 5: 10 }),
     jump: (to) => ({ type: "jump", version: 8, to }),
   },
   async open({ host, boundedHost, options, log, voters, meter, quotas, jumped, use }) {

@@ -12,6 +12,7 @@ import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
 import {
   type Addition,
+  beginVersion10,
   isAddition,
   isOperation,
   type Operation,
@@ -31,8 +32,8 @@ import { urgencyOf } from "./urgency.ts";
 export class QueuesMachine {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 9: `Addition`. */
-  readonly version = 9;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 10: `Addition`. */
+  readonly version = 10;
   readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
@@ -80,6 +81,7 @@ export class QueuesMachine {
     state.history.onCommand();
     endSessions(state);
     yield* endTimers(state);
+    if (!state.isVersion10 && this.versionOf(command) >= 10) beginVersion10(state);
     const result = yield* performAny(state, command, index);
     yield* dispatch(state);
     if (state.isVersion7) yield* state.history.archive.trim();

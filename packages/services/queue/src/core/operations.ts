@@ -73,7 +73,9 @@ export type Addition =
   /** Includes version 5, and replaces its rules for the messages of lost sessions. */
   | { readonly type: "upgrade"; readonly version: 8 }
   /** Includes version 8. Adds the reserve for running work, and lets dead letters expire. */
-  | { readonly type: "upgrade"; readonly version: 9 };
+  | { readonly type: "upgrade"; readonly version: 9 }
+  /** Includes version 9. Any other command of version 10 has the same effect. */
+  | { readonly type: "upgrade"; readonly version: 10 };
 
 const additions = new Set<string>([
   "upgrade",
@@ -97,8 +99,7 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
     case "upgrade":
       if (command.version === 5) allowManyJudges(state);
       if (command.version === 8) dismissJudges(state);
-      if (command.version === 9 && !state.isVersion8) dismissJudges(state);
-      if (command.version === 9) placeReserve(state);
+      if (command.version === 9) beginVersion9(state);
       if (command.version === 6) state.followsQuota = true;
       return { values: [] };
     case "forget-ids":
@@ -142,6 +143,16 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       });
     }
   }
+}
+
+function beginVersion9(state: State): void {
+  if (!state.isVersion8) dismissJudges(state);
+  placeReserve(state);
+}
+
+export function beginVersion10(state: State): void {
+  if (state.reserveStart === undefined) beginVersion9(state);
+  state.isVersion10 = true;
 }
 
 function placeReserve(state: State): void {

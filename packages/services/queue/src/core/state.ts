@@ -45,6 +45,8 @@ export class State {
   isVersion7 = false;
   /** Whether the `upgrade` to version 8 was applied. Since then, suspects hold back no other messages. */
   isVersion8 = false;
+  /** Whether a command of version 10 was applied. See "Versions" in INTERNALS.md. */
+  isVersion10 = false;
   /** The log time at which a message that crashes its consumers has last failed permanently. */
   solvedAt = 0;
   lastId = 0;

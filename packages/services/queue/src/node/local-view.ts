@@ -18,6 +18,7 @@ export class LocalView implements ProducerView, InboxView {
   readonly supports: number;
   readonly upgrade: Upgrade;
   readonly upgradeTo7: Upgrade;
+  readonly upgradeTo10: Upgrade;
   readonly room: Room;
   readonly #log: QueuesLog;
   readonly #machine: QueuesMachine;
@@ -26,6 +27,7 @@ export class LocalView implements ProducerView, InboxView {
     this.supports = machine.version;
     this.upgrade = new Upgrade(log, machine, clock, timeoutMs);
     this.upgradeTo7 = new Upgrade(log, machine, clock, timeoutMs, 7);
+    this.upgradeTo10 = new Upgrade(log, machine, clock, timeoutMs, 10);
     this.room = new Room(machine, clock);
     this.#log = log;
     this.#machine = machine;

@@ -13,6 +13,7 @@ import {
   afterWait,
   flowPutsOf,
   needsVersion7,
+  needsVersion10,
   type PutCommand,
   putsOf,
   upgradeFor,
@@ -108,6 +109,7 @@ export class Producer {
     return (
       bytes < batchBytesMax &&
       !needsVersion7(messages) &&
+      !needsVersion10(messages) &&
       this.#view.hasRoom?.(queue, running.bytesMax) === true
     );
   }

@@ -98,8 +98,16 @@ export function needsVersion7(messages: readonly Put[]): boolean {
   return messages.some(({ replace, attemptsMax, tags }) => replace || attemptsMax || tags);
 }
 
+/** The fields of a put that do not work without version 10. */
+const version10Fields: readonly (keyof Put)[] = [];
+
+export function needsVersion10(messages: readonly Put[]): boolean {
+  return messages.some((put) => version10Fields.some((field) => put[field] !== undefined));
+}
+
 /** Uses version 3 only if the messages need it, and all members support it. */
 export function versioned(command: PutCommand, messages: readonly Put[], isUpgraded: boolean): Command {
+  if (needsVersion10(messages)) return { ...command, version: 10 } as unknown as Command;
   if (needsVersion7(messages)) return { ...command, version: 7 } as unknown as Command;
   const isNew = isUpgraded && messages.some(({ id, isAside }) => id !== undefined || isAside);
   return (isNew ? { ...command, version: 3 } : command) as Command;

@@ -9,11 +9,16 @@ const confirmMs = 1_000;
 /** The time between two attempts. */
 const againMs = 10_000;
 
+/** The field of the state that shows each version. */
+const flags = { 3: "isUpgraded", 7: "isVersion7", 10: "isVersion10" } as const;
+type Version = keyof typeof flags;
+
 export interface Upgrades {
   /** To version 3. */
   readonly upgrade: Pick<Upgrade, "isDone" | "request">;
-  /** A client leaves this upgrade to its gateway. */
+  /** A client leaves the later upgrades to its gateway. */
   readonly upgradeTo7?: Pick<Upgrade, "isDone" | "request">;
+  readonly upgradeTo10?: Pick<Upgrade, "isDone" | "request">;
 }
 
 /**
@@ -25,11 +30,11 @@ export class Upgrade {
   readonly #machine: QueuesMachine;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  readonly #version: 3 | 7;
+  readonly #version: Version;
   #attempt: Promise<void> | undefined;
   #failedAt: number | undefined;
 
-  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number, version: 3 | 7 = 3) {
+  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number, version: Version = 3) {
     this.#log = log;
     this.#machine = machine;
     this.#clock = clock;
@@ -38,8 +43,7 @@ export class Upgrade {
   }
 
   get isDone(): boolean {
-    const { isUpgraded, isVersion7 } = this.#machine.state;
-    return this.#version === 3 ? isUpgraded : isVersion7;
+    return this.#machine.state[flags[this.#version]];
   }
 
   /** Tries the upgrade if necessary. Returns a promise if the caller should wait, which it does until one attempt has failed. */

@@ -131,21 +131,22 @@ export class Watchdog {
     queueMicrotask(() => this.#upgrade());
   }
 
-  /** Version 9 includes 5, 7 and 8, which a group needs by themselves only while a member runs an earlier release. */
-  get #missingVersions(): (5 | 6 | 7 | 8 | 9)[] {
+  /** Version 10 includes 5, 7, 8 and 9, which a group needs by themselves only while a member runs an earlier release. */
+  get #missingVersions(): (5 | 6 | 7 | 8 | 9 | 10)[] {
     const { hasManyJudges, quota, followsQuota, isVersion7, isVersion8, reserveStart } = this.#machine.state;
-    const missing: (5 | 6 | 7 | 8)[] = quota === undefined || followsQuota ? [] : [6];
-    if (reserveStart !== undefined) return missing;
+    const missing: (5 | 6 | 7 | 8 | 9)[] = quota === undefined || followsQuota ? [] : [6];
+    if (this.#machine.state.isVersion10) return missing;
     if (this.#hasOldMembers && !hasManyJudges) missing.push(5);
     if (this.#hasOldMembers && !isVersion7) missing.push(7);
     if (this.#hasOldMembers && !isVersion8) missing.push(8);
-    return [...missing, 9];
+    if (this.#hasOldMembers && reserveStart === undefined) missing.push(9);
+    return [...missing, 10];
   }
 
   #upgrade(): void {
     for (const version of this.#missingVersions)
       void this.#propose({ type: "upgrade", version }).then(() => {
-        if (version === 9) this.#hasOldMembers = this.#machine.state.reserveStart === undefined;
+        if (version === 10) this.#hasOldMembers = !this.#machine.state.isVersion10;
       });
   }
 

@@ -20,7 +20,9 @@ export function proposeFor(node: QueuesNode, command: Command, given: ProposeOpt
   }
   // The log reports members that are behind only at the end of the time limit. By then, the client would have given up.
   const ms = given.timeoutMs!;
-  const mayWait = "version" in any && !(any.version === 7 ? view.upgradeTo7 : view.upgrade).isDone;
+  const version: number = ("version" in any && any.version) || 0;
+  const upgrade = version === 10 ? view.upgradeTo10 : version === 7 ? view.upgradeTo7 : view.upgrade;
+  const mayWait = version > 0 && !upgrade.isDone;
   const options = mayWait ? { ...given, timeoutMs: ms - Math.min(answerMs, ms / 10) } : given;
   if (any.type === "purge" || any.type === "move") return proposeStep(node, any, options);
   if (any.type !== "put-flows") return log.propose(command, options);
