@@ -27,6 +27,7 @@ export {
 } from "./members/reconciler.ts";
 export { uncountedVoter } from "./members/uncounted.ts";
 export { hasLostVote, openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
+export { NonRetryableError } from "./non-retryable.ts";
 export {
   type GroupOptions,
   type OpenedGroup,
@@ -42,6 +43,7 @@ export {
   type SessionKeeperOptions,
 } from "./session-keeper.ts";
 export { SessionRequests } from "./session-requests.ts";
+export { shareClass } from "./share-class.ts";
 export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
 export { abortableStream, eventStream, type StreamEvent } from "./streams/event-stream.ts";
 export {

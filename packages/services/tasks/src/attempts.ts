@@ -40,6 +40,12 @@ export interface Task<Input = unknown> {
 
 /** A task, as the library passes it to a handler. A release may add members. */
 export interface TaskContext<Input = unknown> extends Task<Input> {
+  /** The job's name, for a handler that serves several names. */
+  readonly name: string;
+  /** How many earlier attempts have failed. `attemptsMax` limits this number. */
+  readonly failures: number;
+  /** When the job was added. Undefined if an earlier release has added or delivered it. */
+  readonly addedAt: Date | undefined;
   /**
    * Pass this to other systems, so that they can ignore a repeated request. It is the same in all attempts, also after `retry` or
    * a restore. No other task has it, in any cluster.
@@ -172,7 +178,10 @@ export class Attempts {
       id,
       idempotencyKey: idempotencyKeyOf(message),
       key,
+      name: this.name,
       attempt,
+      failures: message.failures,
+      addedAt: message.putAt,
       children,
       get signal() {
         return own.read();

@@ -2,6 +2,7 @@ export { type ErrorInfo, FlowConflictError } from "@coterie/queue";
 export {
   eventStream,
   InvalidInputError,
+  NonRetryableError,
   type StandardSchema,
   type StreamEvent,
 } from "@coterie/service-blocks/internal";

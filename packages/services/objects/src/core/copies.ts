@@ -1,19 +1,7 @@
 // A process may have two copies of this package, because @coterie/client contains one. The definitions may then come from one
 // copy, and the code that runs them from the other.
 
-/** Makes `instanceof` accept the errors of this class from all copies. Assign the result to a static field, so that a bundler can drop an unused class. */
-export function shareClass(Class: abstract new (...args: never[]) => Error, name: string): symbol {
-  const mark = Symbol.for(`coterie.objects.${name}`);
-  Object.defineProperty(Class.prototype, mark, { value: true });
-  Object.defineProperty(Class, Symbol.hasInstance, {
-    value(this: unknown, value: unknown): boolean {
-      return this === Class
-        ? typeof value === "object" && value !== null && mark in value
-        : Function.prototype[Symbol.hasInstance].call(this, value);
-    },
-  });
-  return mark;
-}
+export { shareClass } from "@coterie/service-blocks/internal";
 
 /** Recognizes an error of another package, which may have several copies too. */
 export const isNamed = (error: unknown, ...names: readonly string[]): boolean =>

@@ -21,16 +21,7 @@ export class StepFailedError extends Error {
   protected static readonly mark: symbol = /* @__PURE__ */ shareClass(StepFailedError, "StepFailedError");
 }
 
-/**
- * Throw this error in a step to make the step fail without further retries.
- * - May have happened: not applicable
- * - What to do: Catch the resulting `StepFailedError` in the workflow if the run should continue.
- */
-export class NonRetryableError extends Error {
-  override readonly name = "NonRetryableError";
-  readonly code = "WORKFLOW_NON_RETRYABLE";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(NonRetryableError, "NonRetryableError");
-}
+export { NonRetryableError } from "@coterie/service-blocks/internal";
 
 /**
  * The event that the workflow was waiting for did not arrive in time.

@@ -55,6 +55,8 @@ export interface Delivery<Body = unknown> {
    * delivery of this package has this property.
    */
   readonly fingerprint?: string;
+  /** When the message was put. Undefined if an earlier release has put or delivered it. */
+  readonly putAt?: Date | undefined;
   /** The error of the latest failure. */
   readonly cause?: ErrorInfo | undefined;
   /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, by `interrupt`, or with a `DeliveryCancelledError` by `cancel`. */
@@ -202,6 +204,10 @@ export class HeldMessage<Body> implements Delivery<Body> {
   get fingerprint(): string {
     const hash = createHash("sha256").update(`${this.death?.id ?? this.id} ${this.#putAt} `);
     return hash.update(bytesOf(this.#storedBody)).digest("hex").slice(0, 32);
+  }
+
+  get putAt(): Date | undefined {
+    return this.#putAt === 0 ? undefined : new Date(this.#putAt);
   }
 
   get lostAttempts(): number {

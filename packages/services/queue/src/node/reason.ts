@@ -1,4 +1,5 @@
 import { errorText, guarded, OptionError } from "@coterie/host";
+import { NonRetryableError } from "@coterie/service-blocks/internal";
 import { limits } from "../core/limits.ts";
 import type { NotifyOptions, RejectOptions } from "../options.ts";
 import { summaryOf } from "./error-summary.ts";
@@ -27,7 +28,7 @@ export function warningOf(thrown: unknown): string {
 
 /**
  * The options of `reject` for an error of a handler. If `retryAfterMs` throws or returns no delay, the process prints a warning,
- * and the queue's back-off applies.
+ * and the queue's back-off applies. A `NonRetryableError` is final, whatever `retryAfterMs` would return.
  */
 export function rejectionOf<Message>(
   error: unknown,
@@ -36,7 +37,8 @@ export function rejectionOf<Message>(
 ): RejectOptions {
   let chosen: number | undefined;
   guarded("retryAfterMs", () => {
-    const ms: unknown = retryAfterMs?.(error, message);
+    const ms: unknown =
+      error instanceof NonRetryableError ? Number.POSITIVE_INFINITY : retryAfterMs?.(error, message);
     if (ms instanceof Promise) ms.catch(() => {});
     if (ms !== undefined && !(typeof ms === "number" && ms >= 0))
       throw new OptionError(`retryAfterMs must return a number from 0 on or undefined, not ${String(ms)}.`);
