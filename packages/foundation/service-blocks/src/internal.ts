@@ -27,6 +27,7 @@ export {
 } from "./members/reconciler.ts";
 export { uncountedVoter } from "./members/uncounted.ts";
 export { hasLostVote, openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
+export { eitherName } from "./older-names.ts";
 export { NonRetryableError } from "./non-retryable.ts";
 export {
   type GroupOptions,

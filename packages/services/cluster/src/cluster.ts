@@ -153,11 +153,8 @@ export interface TransferOptions extends Wait {
   readonly to?: NodeId | undefined;
 }
 
-/**
- * A node of a cluster that serves locks, data, queues, jobs and documents. Each service opens on all nodes when any node first
- * uses it. The first call for a service waits until this node has caught up, by default for 30 s; later calls resolve at once.
- * Applications may implement this type, so new members go into `ClusterHandle`.
- */
+// Applications may implement this type, so new members go into `ClusterHandle`.
+/** @deprecated Use `ClusterHandle`, which has all members of what `openCluster` resolves with. */
 export interface Cluster extends AsyncDisposable {
   readonly host: Host;
   /** The other nodes and their health. */
@@ -224,6 +221,9 @@ export interface Cluster extends AsyncDisposable {
 export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signal"> {}
 
 /**
+ * A node of a cluster that serves locks, data, queues, jobs and documents. Each service opens on all nodes when any node first
+ * uses it. The first call for a service waits until this node has caught up, by default for 30 s; later calls resolve at once.
+ *
  * What `openCluster` resolves with. Only the library creates a handle, and a release may add members to it. For a parameter or a
  * fake, name the members that you use: `Pick<ClusterHandle, "store" | "tasks">`.
  */

@@ -15,7 +15,7 @@ import type { Replies } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 import { startProcess } from "./task-spans.ts";
 
-/** A task, as passed to its handler. */
+/** @deprecated Use `TaskContext`, which has all that a handler gets. */
 export interface Task<Input = unknown> {
   readonly input: Input;
   /** The task's id, which is the same for every attempt. It is unique only within this cluster. */
@@ -51,7 +51,7 @@ export interface TaskContext<Input = unknown> extends Task<Input> {
    * a restore. No other task has it, in any cluster.
    */
   readonly idempotencyKey: string;
-  /** The option `key` of the task. */
+  /** The option `key` of `add`, such as a tenant. Many jobs share it, so never use it in place of `idempotencyKey`. */
   readonly key: string | undefined;
   /**
    * Adds a value of at most 64 KiB to the task's stream, which `stream` reads. Await the result if you write more than about

@@ -2,7 +2,7 @@ import { type NoFaults, OptionError, type Storable, type Wait } from "@coterie/h
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import { knownOptions } from "./known-options.ts";
-import { checkOptions } from "./options.ts";
+import { checkOptions, type FailedTaskContext } from "./options.ts";
 
 /** The options that each task gets unless its call sets them. */
 export type TaskDefaults = Pick<PutOptions, "key" | "priority" | "ttlMs">;
@@ -15,7 +15,12 @@ export interface DefineTaskOptions<In = unknown, Out = unknown, Parsed = In>
   readonly input?: StandardSchema<In, Parsed> | undefined;
   /** Checks what the handler returns. The schema's output is the task's output. */
   readonly output?: StandardSchema<Out> | undefined;
+  /** A worker calls it at least once for each job that has failed permanently, and again if it throws. Default: none. */
+  readonly onFailure?: FailureHook<NoInfer<In>> | undefined;
 }
+
+/** The compiler compares methods loosely, so that each definition still fits `AnyTaskDefinition`. */
+type FailureHook<In> = { hook(job: FailedTaskContext<In>): unknown }["hook"];
 
 /** A task for `addAll`, `addFlow` or `runFlow`, with the options of `add`. A child cannot have an `id`. */
 export interface NewTask extends Omit<PutOptions, keyof Wait | "whenFull"> {
@@ -37,6 +42,7 @@ export interface TaskDefinition<In = unknown, Out = unknown, Parsed = In> {
   readonly name: string;
   readonly input?: StandardSchema<In, Parsed> | undefined;
   readonly output?: StandardSchema<Out> | undefined;
+  readonly onFailure?: FailureHook<In> | undefined;
   /** `work` and `configure` set these options of the queue. */
   readonly queueOptions: QueueOptions;
   readonly defaults: TaskDefaults;
@@ -69,7 +75,9 @@ export function defineTask<In = unknown, Out = unknown, Parsed = In>(
   if (typeof name !== "string" || name === "")
     throw new OptionError(`defineTask needs a name, as in defineTask("email"), not ${String(name)}.`);
   checkOptions("defineTask", options, "{ attemptsMax: 3 }");
-  const { input, output, key, priority, ...queueOptions } = knownOptions("defineTask", options);
+  const { input, output, onFailure, key, priority, ...queueOptions } = knownOptions("defineTask", options);
+  if (onFailure !== undefined && typeof onFailure !== "function")
+    throw new OptionError(`onFailure must be a function, not ${String(onFailure)}.`);
   for (const [option, schema] of Object.entries({ input, output }))
     if (schema !== undefined && !isStandardSchema(schema))
       throw new OptionError(
@@ -79,6 +87,7 @@ export function defineTask<In = unknown, Out = unknown, Parsed = In>(
     name,
     input,
     output,
+    ...(onFailure && { onFailure }),
     queueOptions: setOptions(queueOptions),
     defaults: setOptions({ key, priority, ttlMs: options.ttlMs }),
     with: (value: unknown, own = {}) =>

@@ -43,12 +43,15 @@ export type {
   TasksPage,
 } from "./stored-tasks.ts";
 export type {
+  FoundTask,
+  FoundTasks,
   SearchTasksOptions,
   StreamOptions,
   TaskAttempt,
   TaskRecord,
   TaskRecordState,
   TaskRecordsPage,
+  TaskStatus,
 } from "./task-history.ts";
 export type { AddAllOptions } from "./task-producer.ts";
 export type {

@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/host";
+import { type Wait, warnOfSetting, warnOfUnknown } from "@coterie/host";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import type { TaskWorkOptions } from "./options.ts";
 
@@ -89,12 +89,12 @@ const namesOf: Readonly<Record<Call, object>> = {
   runFlow: { ...addAll, onProgress: true },
   work,
   configure: { ...queue, ...wait },
-  defineTask: { ...queue, input: true, output: true, key: true, priority: true },
+  defineTask: { ...queue, input: true, output: true, onFailure: true, key: true, priority: true },
   get: read,
   result: wait,
   search: {
     name: true,
-    state: true,
+    status: true,
     tags: true,
     since: true,
     until: true,
@@ -108,16 +108,38 @@ const namesOf: Readonly<Record<Call, object>> = {
   "A task of a batch or flow": task,
 };
 
-const timeLimit = "To limit the duration of each attempt, call configure(name, { holdMsMax }).";
+const timeLimit = "To limit the duration of each attempt, set holdMsMax in defineTask or configure.";
 
-/** The names under which users look for a time limit. The most similar options only limit how long a call waits. */
-const hintsOf: Partial<Record<Call, ReadonlyMap<string, string>>> = {
-  work: new Map(["timeout", "timeoutMs", "holdMsMax"].map((name) => [name, timeLimit])),
-  configure: new Map([["timeout", timeLimit]]),
-  defineTask: new Map(
-    ["timeout", "timeoutMs"].map((name) => [name, "To limit the duration of each attempt, set holdMsMax."]),
-  ),
-};
+/** The names that users know from workflows or other libraries. The most similar option would mislead them. */
+const hints: ReadonlyMap<string, string> = new Map([
+  ["timeout", timeLimit],
+  ["timeoutMs", timeLimit],
+  ["holdMsMax", timeLimit],
+  ["retries", "Set attemptsMax in defineTask, configure or add. It also counts the first attempt."],
+  ["backoffMs", "Set it in defineTask or configure."],
+  ["backoffMsMax", "Set it in defineTask or configure."],
+  ["onFailure", "Set it in defineTask."],
+  ["idempotencyKey", "To add a job only once, pass id to add. The option key does not do that."],
+]);
+const hinted: ReadonlySet<Call> = new Set([
+  "work",
+  "configure",
+  "defineTask",
+  "add",
+  "run",
+  "A task of a batch or flow",
+]);
+/** A caller that adds a job may mean its own wait. */
+const addingHints: typeof hints = new Map([...hints].filter(([name]) => name !== "timeout"));
+
+const hintsOf = (call: Call): typeof hints | undefined =>
+  hinted.has(call) ? ("whenFull" in namesOf[call] ? addingHints : hints) : undefined;
+
+/** Such a call sets nothing, so its caller has probably meant the limit of an attempt. */
+export function warnOfLoneTimeout(task: unknown, options: Wait): void {
+  if (typeof task === "string" && options.timeoutMs !== undefined && Object.keys(options).length === 1)
+    warnOfSetting(`timeoutMs only limits how long configure waits. ${timeLimit}`);
+}
 
 /** Warns about unknown options, and removes them. Otherwise, the queue would warn under the names of its own calls. */
 export function knownOptions<Options extends object>(call: Call, options: Options): Options {
@@ -127,6 +149,6 @@ export function knownOptions<Options extends object>(call: Call, options: Option
   const isKept = ([name]: [string, unknown]): boolean =>
     Object.hasOwn(names, name) || (name === "id" && "whenFull" in names);
   const entries = Object.entries(options);
-  warnOfUnknown(call, Object.fromEntries(entries.filter((entry) => !isKept(entry))), names, hintsOf[call]);
+  warnOfUnknown(call, Object.fromEntries(entries.filter((entry) => !isKept(entry))), names, hintsOf(call));
   return Object.fromEntries(entries.filter(isKept)) as Options;
 }

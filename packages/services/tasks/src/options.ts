@@ -37,7 +37,7 @@ export interface WorkOptions extends NotifyOptions<Delivery> {
   readonly startTimeoutMs?: number;
 }
 
-/** A task that has failed permanently, as `onFailure` gets it. */
+/** @deprecated Use `FailedTaskContext`, which has all that `onFailure` gets. */
 export interface FailedTask<Input = unknown> {
   readonly id: number;
   /** The value that was added. If the schema has refused it, it may have any shape. */
@@ -54,10 +54,7 @@ export interface FailedTaskContext<Input = unknown> extends FailedTask<Input> {
 
 /** Options of a worker, with its hook. */
 export interface TaskWorkOptions<Input = unknown> extends WorkOptions {
-  /**
-   * Called at least once for each task that has failed permanently, in any process with this hook. If it throws, it is called
-   * again later. Default: none.
-   */
+  /** @deprecated Pass it to `defineTask`. */
   readonly onFailure?: ((task: FailedTaskContext<Input>) => unknown) | undefined;
 }
 

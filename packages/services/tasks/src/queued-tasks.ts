@@ -1,7 +1,7 @@
 import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import { hookOf, ownHandler } from "@coterie/host/internal";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
-import { type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
+import { eitherName, type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
 import type { Assigner } from "./assigner.ts";
 import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
 import {
@@ -15,7 +15,7 @@ import {
 import { consumeFailures, failureQueueOf } from "./failure-hook.ts";
 import type { AddedTask } from "./flows.ts";
 import { HandlerThreads } from "./handler-threads.ts";
-import { type AddingCall, knownOptions } from "./known-options.ts";
+import { type AddingCall, knownOptions, warnOfLoneTimeout } from "./known-options.ts";
 import {
   checkedListener,
   checkHandler,
@@ -46,8 +46,8 @@ import {
   type SearchTasksOptions,
   type StreamOptions,
   TaskHistory,
-  type TaskRecord,
-  type TaskRecordsPage,
+  type FoundTask,
+  type FoundTasks,
 } from "./task-history.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
 import { TaskWorker } from "./task-worker.ts";
@@ -117,7 +117,9 @@ export class QueuedTasks implements TasksHandle {
     const name = nameOf(task);
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
-    const { startTimeoutMs: timeoutMs, onFailure, ...own } = knownOptions("work", options);
+    const { startTimeoutMs: timeoutMs, onFailure: olderHook, ...own } = knownOptions("work", options);
+    const hook = isDefinition(task) ? task.onFailure : undefined;
+    const onFailure = eitherName("onFailure of defineTask", hook, "onFailure of work", olderHook);
     if (onFailure !== undefined && typeof onFailure !== "function")
       throw new OptionError(`onFailure must be a function, not ${String(onFailure)}.`);
     const threads = typeof handler === "function" ? undefined : new HandlerThreads(this.#host, name, handler);
@@ -196,6 +198,7 @@ export class QueuedTasks implements TasksHandle {
 
   async configure(task: Named, options: QueueOptions & Wait = {}): Promise<void> {
     checkOptions("configure", options, "{ concurrencyMax: 5 }");
+    warnOfLoneTimeout(task, options);
     await this.#queues.open(nameOf(task), { ...queueOptionsOf(task), ...knownOptions("configure", options) });
   }
 
@@ -249,16 +252,16 @@ export class QueuedTasks implements TasksHandle {
     return this.#stored.inspect(id, options);
   }
 
-  get<Input, Output>(...args: Lookup<TaskReadOptions>): Promise<TaskRecord<Input, Output> | null> {
-    return this.#history.get(args) as Promise<TaskRecord<Input, Output> | null>;
+  get<Input, Output>(...args: Lookup<TaskReadOptions>): Promise<FoundTask<Input, Output> | null> {
+    return this.#history.get(args) as Promise<FoundTask<Input, Output> | null>;
   }
 
   result<Output>(...args: Lookup<Wait>): Promise<Output> {
     return this.#history.result(args) as Promise<Output>;
   }
 
-  search<Input, Output>(options: SearchTasksOptions = {}): Promise<TaskRecordsPage<Input, Output>> {
-    return this.#history.search(options) as Promise<TaskRecordsPage<Input, Output>>;
+  search<Input, Output>(options: SearchTasksOptions = {}): Promise<FoundTasks<Input, Output>> {
+    return this.#history.search(options) as Promise<FoundTasks<Input, Output>>;
   }
 
   stream<Chunk>(...args: Lookup<StreamOptions>): AsyncIterable<StreamEvent<Chunk>> {

@@ -40,7 +40,7 @@ export interface ListTasksOptions extends Omit<ListMessagesOptions, "state"> {
   readonly state: TaskState;
 }
 
-/** A task that is not done yet, or has failed. */
+/** @deprecated Use `FoundTask`, which `get` and `search` return. */
 export interface TaskInfo<Input = unknown> {
   readonly id: number;
   readonly name: string;

@@ -1,22 +1,26 @@
 import { type Clock, Deadline, OptionError, type Wait } from "@coterie/host";
 import { type Attempt, type ErrorInfo, type MessageLife, NoMessageError, type Queues } from "@coterie/queue";
-import { abortableStream, type StreamEvent, traceIdIn } from "@coterie/service-blocks/internal";
+import { abortableStream, eitherName, type StreamEvent, traceIdIn } from "@coterie/service-blocks/internal";
 import { type AnyTaskDefinition, nameOf } from "./definition.ts";
 import { errorOf, TaskNotFoundError } from "./errors.ts";
 import { knownOptions } from "./known-options.ts";
 import { checkOptions } from "./options.ts";
 import { isTaskMessage, type TaskMessage, type TaskReadOptions, type TaskState } from "./stored-tasks.ts";
 
-/** The state of a task that is queued or has ended. */
+/** The status of a job that is queued or has ended. */
+export type TaskStatus = TaskState | "completed" | "cancelled" | "expired";
+
+/** @deprecated Use `TaskStatus`. */
 export type TaskRecordState = TaskState | "done" | "cancelled" | "expired";
 
 /** One delivery of a task to a worker. */
 export type TaskAttempt = Attempt;
 
-/** All that the cluster knows about a task. */
+/** @deprecated Use `FoundTask`, which also has `status`. */
 export interface TaskRecord<Input = unknown, Output = unknown> {
   readonly id: number;
   readonly name: string;
+  /** @deprecated Use `status`, which says "completed" for "done". */
   readonly state: TaskRecordState;
   readonly input: Input;
   /** What the handler has returned, once the task is done. */
@@ -40,10 +44,18 @@ export interface TaskRecord<Input = unknown, Output = unknown> {
   readonly traceId?: string;
 }
 
+/** All that the cluster knows about a job. A release may add members. */
+export interface FoundTask<Input = unknown, Output = unknown> extends TaskRecord<Input, Output> {
+  readonly status: TaskStatus;
+}
+
 /** Options of `search`. A task must match all of them. */
 export interface SearchTasksOptions<Definition = AnyTaskDefinition> extends TaskReadOptions {
   /** A name or a definition. Default: all tasks. */
   readonly name?: string | Definition | undefined;
+  /** Only jobs with this status, or with one of these. */
+  readonly status?: TaskStatus | readonly TaskStatus[] | undefined;
+  /** @deprecated Use `status`, with "completed" for "done". */
   readonly state?: TaskRecordState | undefined;
   /** The task must have each of these tags. */
   readonly tags?: readonly string[] | undefined;
@@ -57,10 +69,16 @@ export interface SearchTasksOptions<Definition = AnyTaskDefinition> extends Task
   readonly limit?: number | undefined;
 }
 
+/** @deprecated Use `FoundTasks`. */
 export interface TaskRecordsPage<Input = unknown, Output = unknown> {
   readonly tasks: readonly TaskRecord<Input, Output>[];
   /** Pass this cursor as `after` to get the next page. Undefined on the last page. */
   readonly next: string | undefined;
+}
+
+/** A page of `search`. */
+export interface FoundTasks<Input = unknown, Output = unknown> extends TaskRecordsPage<Input, Output> {
+  readonly tasks: readonly FoundTask<Input, Output>[];
 }
 
 export interface StreamOptions extends Pick<Wait, "signal"> {
@@ -73,7 +91,7 @@ export type Lookup<Options> =
   | [id: number, options?: Options | undefined]
   | [task: string | AnyTaskDefinition, id: number, options?: Options | undefined];
 
-const states = ["waiting", "delayed", "running", "done", "failed", "cancelled", "expired"];
+const statuses = ["waiting", "delayed", "running", "completed", "failed", "cancelled", "expired"];
 const isQueued = ({ state }: MessageLife): boolean => ["waiting", "delayed", "held"].includes(state);
 
 /** Reads the queues' history as tasks. */
@@ -91,7 +109,7 @@ export class TaskHistory {
     throw new OptionError("These queues keep no history. Update @coterie/queue.");
   }
 
-  async get(args: Lookup<TaskReadOptions>): Promise<TaskRecord | null> {
+  async get(args: Lookup<TaskReadOptions>): Promise<FoundTask | null> {
     const { name, id, options } = lookupOf("get", args);
     const life = await this.#find(name, id, options);
     return life && recordOf(life);
@@ -108,15 +126,15 @@ export class TaskHistory {
     return life.result;
   }
 
-  async search(given: SearchTasksOptions): Promise<TaskRecordsPage> {
-    checkOptions("search", given, '{ state: "failed" }');
-    const { name, state, ...options } = knownOptions("search", given);
-    if (state !== undefined && !states.includes(state))
-      throw new OptionError(`state must be one of ${states.join(", ")}, not ${String(state)}.`);
+  async search(given: SearchTasksOptions): Promise<FoundTasks> {
+    checkOptions("search", given, '{ status: "failed" }');
+    const { state, ...current } = given;
+    const { name, status, ...options } = knownOptions("search", current);
+    const wanted = eitherName("status", status, "state", state === "done" ? "completed" : state);
     const { messages, next } = await this.#history.search({
       ...options,
       queue: name && nameOf(name),
-      state: state === "running" ? "held" : state,
+      state: wanted === undefined ? undefined : [wanted].flat().map(lifeStateOf),
     });
     return { tasks: messages.filter(({ body }) => isTaskMessage(body)).map(recordOf), next };
   }
@@ -167,11 +185,19 @@ function lookupOf<Options extends object>(
   return { name, id, options: knownOptions(call, options as Options) };
 }
 
-function recordOf(life: MessageLife): TaskRecord {
+/** Throws `OptionError`. */
+function lifeStateOf(status: TaskStatus): MessageLife["state"] {
+  if (!statuses.includes(status))
+    throw new OptionError(`status must be one of ${statuses.join(", ")}, not ${String(status)}.`);
+  return status === "running" ? "held" : status === "completed" ? "done" : status;
+}
+
+function recordOf(life: MessageLife): FoundTask {
   const { id, state, progress, cause, attempts, tags, key, priority, parent, endedAt } = life;
   return {
     id,
     name: life.queue,
+    status: state === "held" ? "running" : state === "done" ? "completed" : state,
     state: state === "held" ? "running" : state,
     input: (life.body as TaskMessage<unknown>).input,
     output: life.result,

@@ -19,7 +19,7 @@ import type {
   TaskReadOptions,
   TasksPage,
 } from "./stored-tasks.ts";
-import type { SearchTasksOptions, StreamOptions, TaskRecord, TaskRecordsPage } from "./task-history.ts";
+import type { SearchTasksOptions, StreamOptions, FoundTask, FoundTasks } from "./task-history.ts";
 import type { AddAllOptions } from "./task-producer.ts";
 import type { RunOptions, Tasks } from "./tasks.ts";
 
@@ -96,20 +96,20 @@ export interface TasksHandle extends Tasks {
   ): Promise<readonly StoredScheduleInfo[]>;
   /** Removes a stored schedule, and stops it in this process. Returns whether there was such a schedule. */
   removeSchedule(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<boolean>;
-  /** Lists the queued or failed tasks with this name and state, in pages. Throws `OptionError`, and the log's errors. */
+  /** @deprecated Use `search({ name, status })`. It returns the newest job first, and this call the next to start. */
   list<Input = unknown, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
     task: string | Definition,
     options: ListTasksOptions,
   ): Promise<TasksPage<Either<Definition, TaskInput<Definition>, Input>>>;
   counts(task: string | AnyTaskDefinition, options?: TaskReadOptions): Promise<TaskCounts>;
   /** Returns a task in any state; null if it is unknown, or has ended and is no longer kept. */
-  get(id: number, options?: TaskReadOptions): Promise<TaskRecord | null>;
+  get(id: number, options?: TaskReadOptions): Promise<FoundTask | null>;
   /** Also returns null if the task has another name. */
   get<Definition extends AnyTaskDefinition>(
     task: string | Definition,
     id: number,
     options?: TaskReadOptions,
-  ): Promise<TaskRecord<TaskInput<Definition>, TaskOutput<Definition>> | null>;
+  ): Promise<FoundTask<TaskInput<Definition>, TaskOutput<Definition>> | null>;
   /**
    * Waits until a task has ended, by default without a time limit, and resolves with its output. Throws `TaskFailedError`,
    * `TaskCancelledError`, `TaskNotFoundError` and `TimeoutError`.
@@ -123,7 +123,7 @@ export interface TasksHandle extends Tasks {
   /** Finds queued and finished tasks, newest first, in pages. */
   search<Definition extends AnyTaskDefinition>(
     options?: SearchTasksOptions<Definition>,
-  ): Promise<TaskRecordsPage<TaskInput<Definition>, TaskOutput<Definition>>>;
+  ): Promise<FoundTasks<TaskInput<Definition>, TaskOutput<Definition>>>;
   /**
    * Reads what a task's handler writes, until the task has ended in any way. Call `result` to learn how it has ended. The
    * iteration throws `TaskNotFoundError`, and the signal's reason.

@@ -18,7 +18,7 @@ export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id" | 
   readonly onProgress?: (progress: Progress) => void;
 }
 
-/** Background jobs: any process can add a task, and any process can work on it. */
+/** @deprecated Use `TasksHandle`, which also takes definitions, and has `get`, `result`, `stream` and `search`. */
 export interface Tasks extends AsyncDisposable {
   /**
    * Starts a worker for tasks with this name. If the handler throws, the task is retried according to its queue's options. The
@@ -75,10 +75,10 @@ export interface Tasks extends AsyncDisposable {
    * stores it again. The tasks of `openCluster` always have this method.
    */
   removeSchedule?(name: string, id: string, wait?: Wait): Promise<boolean>;
-  /** Lists the tasks of all processes with this name and state, in pages. Throws `OptionError`, and the log's errors. */
+  /** @deprecated Use `search({ name, status })`. It returns the newest job first, and this call the next to start. */
   list<Input = unknown>(name: string, options: ListTasksOptions): Promise<TasksPage<Input>>;
   counts(name: string, options?: TaskReadOptions): Promise<TaskCounts>;
-  /** Returns a task; null if it is done, was cancelled, or has expired. */
+  /** @deprecated Use `get`, which also finds jobs that have ended. */
   inspect(id: number, options?: TaskReadOptions): Promise<TaskInfo | null>;
   /**
    * Deletes a task that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. The queue

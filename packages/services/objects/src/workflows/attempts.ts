@@ -110,7 +110,7 @@ export class Attempts {
     const job = this.jobOf(step);
     if (job === undefined || step.isBackingOff) return undefined;
     if (job.ending === undefined && step.until !== undefined && step.until <= this.#now) {
-      const thrown = new TimeoutError(`The attempt has not ended within ${options.timeoutMs} ms.`);
+      const thrown = new TimeoutError(`The attempt has not ended within ${options.holdMsMax} ms.`);
       this.#jobs.timeOut(job, thrown, step.until, this.#now + stopMs);
     }
     if (job.ending === undefined || "value" in job.ending) return undefined;
@@ -122,7 +122,7 @@ export class Attempts {
     }
     const failures = step.failures ?? 0;
     const isFinal = thrown instanceof NonRetryableError || thrown instanceof WorkflowUsageError;
-    if (!step.isQueued && (isFinal || failures >= options.retries)) {
+    if (!step.isQueued && (isFinal || failures + 1 >= options.attemptsMax)) {
       const take: Ready["take"] = () => {
         this.#runtime.report("step_failures");
         return { error: infoOf(thrown) };
@@ -157,7 +157,7 @@ export class Attempts {
     const { lostAttempts = 0 } = step;
     const isQueued = lostAttempts >= suspectFrom && !step.hasSurvived;
     const attempt = ++step.attempts;
-    const until = isQueued ? undefined : after(this.#now, command.options.timeoutMs);
+    const until = isQueued ? undefined : after(this.#now, command.options.holdMsMax);
     if (step.batches) this.restarts.push({ step: step.name, stepNumber: step.number, attempt });
     Object.assign(step, {
       isBackingOff: undefined,
@@ -175,7 +175,7 @@ export class Attempts {
       if (isQueued) {
         endIsolation = await isolate({ id: key, losses: lostAttempts, signal });
         if (signal.aborted) return endIsolation();
-        const args = [address, attempt, command.options.timeoutMs];
+        const args = [address, attempt, command.options.holdMsMax];
         if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();
       }
       const { name, at: firstAt, runInput } = command;

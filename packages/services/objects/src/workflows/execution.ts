@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { type Chosen, type Clock, chooseOptions, OptionError } from "@coterie/host";
+import { type Clock, chooseOptions, OptionError } from "@coterie/host";
 import { copy } from "../core/json.ts";
 import { EventTimeoutError, StepFailedError, WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import {
@@ -11,18 +11,17 @@ import {
   labelsOf,
   openStepsMax,
   shortened,
-  stepTable,
   storable,
   waitTable,
 } from "./limits.ts";
 import { microtasksDone, rejectQuietly } from "./microtasks.ts";
 import type { Cause, Ending, OpenStep, Turn } from "./state.ts";
+import { type ChosenStep, chooseStepOptions } from "./step-options.ts";
 import { StepPromise } from "./step-promise.ts";
 import type {
   ChildStartOptions,
   ErrorInfo,
   StartOptions,
-  StepOptions,
   TaskLike,
   WaitOptions,
   WorkflowFunction,
@@ -42,7 +41,7 @@ type Request = {
       readonly kind: "step";
       readonly work: (step: WorkflowStep) => unknown;
       readonly runInput: () => unknown;
-      options: Chosen<StepOptions>;
+      options: ChosenStep;
     }
   | { readonly kind: "sleep" | "event" }
   | { readonly kind: "child"; readonly type: string; readonly input: unknown; readonly labels: StartOptions }
@@ -189,7 +188,7 @@ export class Execution {
       step: (name, work, options = {}) => {
         if (typeof work !== "function")
           throw new OptionError('step takes a name and a function: step("charge", () => charge(order)).');
-        const chosen = chooseOptions("step", options, stepTable);
+        const chosen = chooseStepOptions(options);
         const isAssumed = options.cleanup === undefined && this.#isAfterFailure;
         const cleanup = chosen.cleanup ? "marked" : isAssumed ? "assumed" : undefined;
         const runInput = (): unknown => copy(this.#options.input);

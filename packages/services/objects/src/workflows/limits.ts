@@ -74,11 +74,11 @@ export const labelsOf = ({ tags, key }: Chosen<StartOptions>): StartOptions => (
   ...(key && { key }),
 });
 
-export const stepTable: OptionTable<StepOptions> = {
-  retries: { default: 3, min: 0, max: Number.POSITIVE_INFINITY, whole: true },
+export const stepTable: OptionTable<Omit<StepOptions, "retries" | "timeoutMs">> = {
+  attemptsMax: { default: 4, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   backoffMs: { default: 1_000, min: 0, max: durationMsMax },
   backoffMsMax: { default: 3_600_000, min: 0, max: durationMsMax },
-  timeoutMs: { default: 600_000, max: Number.POSITIVE_INFINITY },
+  holdMsMax: { default: 600_000, max: Number.POSITIVE_INFINITY },
   cleanup: { default: false },
 };
 

@@ -32,7 +32,7 @@ export type WorkflowMethods<Input, Result> = {
   cancel(object: RunObject, reason?: string, options?: { readonly force?: boolean }): Promise<boolean>;
   /** Lets a run that is parked after too many lost attempts try again. Returns false if it is not parked. */
   resume(object: RunObject): Promise<boolean>;
-  /** Returns null if there is no run with this id. */
+  /** @deprecated Use `runsOf(objects).get(type, id)`. */
   inspect(
     object: RunObject,
     options?: { readonly before?: number | undefined },

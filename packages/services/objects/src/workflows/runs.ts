@@ -17,10 +17,7 @@ const batchSize = 50;
 const diagnosisMs = 500;
 const busyPauseMs = 100;
 
-/**
- * Waits for the end of a run, on any node, and resolves with its result. By default, it waits without a time limit. Throws
- * `WorkflowFailedError`, `WorkflowCancelledError`, `WorkflowNotFoundError` and `TimeoutError`.
- */
+/** @deprecated Use `runsOf(objects).result(type, id)`. */
 export async function resultOf<Types extends Definitions, Type extends keyof Types & string>(
   objects: Objects<Types>,
   type: Type,
@@ -92,10 +89,7 @@ async function endOf<Types extends Definitions>(
 
 export interface ListRunsOptions extends ListOptions, Pick<SearchRunsOptions, "status"> {}
 
-/**
- * Lists the runs of a workflow in the order of their ids. The list is shorter than `limit` only at the end. It asks every run for
- * its status, so `searchRuns` is faster.
- */
+/** @deprecated Use `runsOf(objects).search({ type })`, which is faster. It sorts by start, and this call by id. */
 export async function listRuns<Types extends Definitions>(
   objects: Objects<Types>,
   type: keyof Types & string,

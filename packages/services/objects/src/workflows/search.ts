@@ -73,7 +73,7 @@ export function statusesOf(given: SearchRunsOptions["status"]): readonly RunStat
   );
 }
 
-/** Finds runs by an index, the newest first. It needs no worker, and wakes no run. Throws `OptionError` and the store's errors. */
+/** @deprecated Use `runsOf(objects).search(options)`. */
 export async function searchRuns<
   Types extends Definitions,
   Type extends keyof Types & string = keyof Types & string,

@@ -46,10 +46,7 @@ function positionOf(cursor: unknown): Position {
   return { run, sequence: Number(sequence), count: Number(count) };
 }
 
-/**
- * Follows what the steps of a run write, on any node, until the run has ended. It does not wake the run. Throws `OptionError`. The
- * iteration throws `WorkflowNotFoundError`.
- */
+/** @deprecated Use `runsOf(objects).stream(type, id)`. */
 export function streamOf<Chunk = unknown, Types extends Definitions = Definitions>(
   objects: Objects<Types>,
   type: keyof Types & string,

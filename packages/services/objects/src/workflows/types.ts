@@ -2,9 +2,9 @@ import type { ErrorInfo as CauseInfo, NoFaults, Storable } from "@coterie/host";
 import type { StandardSchema } from "@coterie/service-blocks/internal";
 import type { Objects } from "../definition.ts";
 
-/** What the work of a step gets. */
+/** @deprecated Use `WorkflowStep`, which has all that a step gets. */
 export interface StepContext {
-  /** The same as `idempotencyKey`. Prefer that name, because the `key` of a task is something else. */
+  /** @deprecated Use `idempotencyKey`. In the handler of a job, `key` is the tenant's key, which many jobs share. */
   readonly key: string;
   /** The number of the attempt, starting at 1. */
   readonly attempt: number;
@@ -28,13 +28,17 @@ export interface WorkflowStep extends StepContext {
 }
 
 export interface StepOptions {
-  /** How often the work is repeated after it has thrown or timed out. Default: 3. */
+  /** The number of failed attempts after which the step fails. Default: 4. */
+  readonly attemptsMax?: number;
+  /** @deprecated Use `attemptsMax`, which is one higher. */
   readonly retries?: number;
   /** The delay before the first retry. It doubles with each retry. Default: 1,000. */
   readonly backoffMs?: number;
   /** The longest delay before a retry. Default: an hour. */
   readonly backoffMsMax?: number;
   /** The time limit of one attempt. Default: ten minutes. */
+  readonly holdMsMax?: number;
+  /** @deprecated Use `holdMsMax`. */
   readonly timeoutMs?: number;
   /**
    * Marks a step that undoes other steps. It starts once the other steps have ended, and `cancel` and the end of the run wait
@@ -56,7 +60,7 @@ export interface ChildOptions extends WaitOptions {
   readonly cleanup?: boolean;
 }
 
-/** The first parameter of a workflow's function. The function may await only the promises of these calls. */
+/** @deprecated Use `WorkflowRun`, which has all calls of a run. */
 export interface Run {
   readonly id: string;
   /** The wall clock at the start of the run, or when its latest step ended. It is the same in every replay. */
@@ -86,6 +90,7 @@ export interface Run {
   ): Promise<Result>;
 }
 
+/** @deprecated Use `WorkflowFunction`. */
 export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Result>;
 
 /** The options of a child or a task, with those of its start. */
@@ -108,7 +113,7 @@ export type InputArguments<Input, Options> = undefined extends Input
   ? [input?: Input, options?: Options]
   : [input: Input, options?: Options];
 
-/** What `defineWorkflow` passes to a workflow's function. A release may add members. */
+/** What `defineWorkflow` passes to a workflow's function, which may await only the promises of these calls. A release may add members. */
 export interface WorkflowRun<Input = never> extends Run {
   /** Runs `work` at least once, and records one result. Throws `StepFailedError` after the last retry. */
   step<Result, Check = NoFaults>(
@@ -182,6 +187,8 @@ export interface WorkflowOptions {
 export interface RunFailure<Input = unknown> extends StepContext {
   /** The id of the run. */
   readonly id: string;
+  /** The library always sets it. */
+  readonly idempotencyKey?: string;
   readonly input: Input;
   readonly error: ErrorInfo;
 }
@@ -258,7 +265,9 @@ export interface RunSummary {
   readonly traceId?: string | undefined;
 }
 
+/** @deprecated Use `RunRecord`. */
 export interface RunInfo<Result = unknown> extends RunSummary {
+  /** @deprecated Use `output`, which `runs.get` returns. */
   readonly result?: Result | undefined;
   /** Up to 50 of the latest steps, in the order in which they ended. */
   readonly steps: readonly EndedStep[];
