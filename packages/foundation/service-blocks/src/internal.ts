@@ -46,7 +46,14 @@ export {
 export { SessionRequests } from "./session-requests.ts";
 export { shareClass } from "./share-class.ts";
 export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
-export { abortableStream, eventStream, type StreamEvent } from "./streams/event-stream.ts";
+export { endMessage, eventStream, keepAliveMs } from "./streams/event-stream.ts";
+export {
+  abortableStream,
+  type OutputStream,
+  type StreamEvent,
+  type StreamStatus,
+} from "./streams/output-stream.ts";
+export { type InternalQueue, internalQueueOf, isReservedQueue, type QueueOwner } from "./internal-queues.ts";
 export {
   continuing,
   type TraceContext,

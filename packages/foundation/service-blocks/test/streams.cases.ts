@@ -62,6 +62,32 @@ test("server-sent events carry cursors, and end with a message", async (t) => {
   );
 });
 
+test("an idle connection gets comments, which do not pile up, and then the status", async (t) => {
+  const clock = new ManualClock();
+  async function* read(signal: AbortSignal): AsyncIterable<StreamEvent> {
+    await sleepUntil(clock, 100_000, signal);
+    yield { type: "chunk", value: 5n, cursor: "1" };
+    return "failed";
+  }
+  const stream = abortableStream(read, undefined, clock);
+  const reader = eventStream(stream).body!.getReader();
+  const texts: string[] = [];
+  for (const times of [1, 1, 4, 1, 0, 0]) {
+    texts.push(Buffer.from((await reader.read()).value ?? []).toString());
+    await clock.pass(1);
+    for (let i = 0; i < times; i++) await clock.pass(15_000);
+  }
+  t.regex(texts.join(""), /^(:\n\n){4}id: 1\n.*"5".*\n\ndata: {"type":"end","status":"failed"}\n\n$/);
+  t.deepEqual([stream.status, clock.alarms.size], ["failed", 0]);
+});
+
+test("a browser gets only a status, and reconnects after an error that may pass", async (t) => {
+  const sent = (next: () => Promise<IteratorResult<StreamEvent>>) =>
+    eventStream({ [Symbol.asyncIterator]: () => ({ next }) }).text();
+  t.notRegex(await sent(async () => ({ done: true, value: "secret" })), /secret/);
+  await t.throwsAsync(sent(() => Promise.reject(new Error("closed"))));
+});
+
 test("a browser that disconnects stops a reader that waits", async (t) => {
   const clock = new ManualClock();
   const events = abortableStream(async function* (signal): AsyncIterable<StreamEvent> {

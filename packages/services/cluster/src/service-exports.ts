@@ -111,7 +111,9 @@ export {
   eventStream,
   InvalidInputError,
   type StandardSchema,
+  type OutputStream,
   type StreamEvent,
+  type StreamStatus,
 } from "@coterie/service-blocks/internal";
 export {
   type Change as StoreChange,

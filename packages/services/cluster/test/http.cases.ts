@@ -151,7 +151,8 @@ test("HTTP: a job's stream arrives as it is written, also through a client, and 
   await t.throwsAsync(untilRevoked("end"), { message: "terminated" });
   await message.report({ chunks: ["two"] });
   await message.acknowledge();
-  const rest = 'id: 2\ndata: {"type":"chunk","value":"two","cursor":"2"}\n\ndata: {"type":"end"}\n\n';
+  const rest =
+    'id: 2\ndata: {"type":"chunk","value":"two","cursor":"2"}\n\ndata: {"type":"end","status":"completed"}\n\n';
   t.is(await until('"end"'), `id: 1\ndata: {"type":"chunk","value":"1","cursor":"1"}\n\n${rest}`);
   const resumed = await ask(`GET /jobs/a/${id}/stream`, undefined, { "last-event-id": "1" });
   t.is(resumed.value.replaceAll(":\n\n", ""), rest);

@@ -1,4 +1,7 @@
 import test, { type ExecutionContext } from "ava";
+import { Draft } from "../src/core/draft.ts";
+import { ObjectKeys } from "../src/core/keys.ts";
+import { decodeRecord, encodeRecord, noRecord } from "../src/core/record.ts";
 import { defineWorkflow, eventStream, resultOf, streamOf } from "../src/workflows/index.ts";
 import { testObjects } from "./support/test-objects.ts";
 
@@ -91,7 +94,43 @@ test("streams: a retry of the run restarts the steps that it repeats, and a brow
   await flow.retry({ from: "b" });
   t.deepEqual(await read(), ["a", "b", "c", "restart b 1", "restart c 1", "b", "c"]);
   const text = await eventStream(streamOf(objects, "flow", "1")).text();
-  t.regex(text, /id: \S+\ndata: {"type":"chunk","value":"c".*\n\ndata: {"type":"end"}\n\n$/);
+  t.regex(
+    text,
+    /id: \S+\ndata: {"type":"chunk","value":"c".*\n\ndata: {"type":"end","status":"completed"}\n\n$/,
+  );
+});
+
+test("streams: the end says whether the run has failed, was cancelled, or is unknown", async (t) => {
+  const { objects, flow } = await started(t, (run) =>
+    run.id === "1" ? run.waitForEvent("never") : Promise.reject(new Error("secret")),
+  );
+  const stream = streamOf(objects, "flow", "1");
+  const [events] = await Promise.all([Array.fromAsync(stream), flow.cancel()]);
+  t.deepEqual([events, stream.status], [[], "cancelled"]);
+  const sent = () => eventStream(streamOf(objects, "flow", "2")).text();
+  t.regex(await sent(), /"status":"unknown"/);
+  await objects.get("flow", "2").start();
+  t.is(await sent(), ':\n\ndata: {"type":"end","status":"failed"}\n\n');
+});
+
+test("streams: a run keeps its last 2 MiB, however many writes they take", (t) => {
+  let record = noRecord;
+  const write = (times: number): number => {
+    for (let i = 0; i < times; i++) {
+      const draft = new Draft(new ObjectKeys("p/", "flow", "1"), record, 1);
+      const broadcasts = Array(8).fill("x".repeat(512));
+      draft.apply(
+        { ...record, state: "0", isAlarmNew: false, firstItem: 1, items: [], broadcasts },
+        1_000,
+        true,
+      );
+      record = decodeRecord(encodeRecord(draft.commit(0, true).record));
+    }
+    return record.b[2] - record.b[1] + 1;
+  };
+  t.is(write(512), 4_096);
+  const kept = write(500);
+  t.true(kept >= 4_096 && kept <= 4_608, `${kept} are kept`);
 });
 
 test("streams: a reader can leave while it waits", async (t) => {

@@ -4,7 +4,9 @@ export {
   InvalidInputError,
   NonRetryableError,
   type StandardSchema,
+  type OutputStream,
   type StreamEvent,
+  type StreamStatus,
 } from "@coterie/service-blocks/internal";
 export * from "./assignment/policies.ts";
 export type { Task, TaskContext } from "./attempts.ts";

@@ -144,6 +144,7 @@ export class TaskHistory {
     return abortableStream(
       (signal) => this.#read(name, id, options.after || undefined, signal),
       options.signal,
+      this.#clock,
     );
   }
 
@@ -156,7 +157,7 @@ export class TaskHistory {
     if (name !== undefined && (await this.#find(name, id, { signal })) === null)
       throw new TaskNotFoundError(id, name);
     try {
-      yield* this.#history.read(id, { after, signal });
+      return yield* this.#history.read(id, { after, signal });
     } catch (error) {
       throw error instanceof NoMessageError ? new TaskNotFoundError(id, name) : error;
     }

@@ -1,6 +1,6 @@
 import type { NoFaults, Storable, Wait } from "@coterie/host";
 import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
-import type { StreamEvent } from "@coterie/service-blocks/internal";
+import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
 import type { TaskContext } from "./attempts.ts";
 import type {
   AnyTaskDefinition,
@@ -125,15 +125,15 @@ export interface TasksHandle extends Tasks {
     options?: SearchTasksOptions<Definition>,
   ): Promise<FoundTasks<TaskInput<Definition>, TaskOutput<Definition>>>;
   /**
-   * Reads what a task's handler writes, until the task has ended in any way. Call `result` to learn how it has ended. The
+   * Reads what a task's handler writes, until the task has ended in any way. The stream's `status` then says how. The
    * iteration throws `TaskNotFoundError`, and the signal's reason.
    */
-  stream<Chunk = unknown>(id: number, options?: StreamOptions): AsyncIterable<StreamEvent<Chunk>>;
+  stream<Chunk = unknown>(id: number, options?: StreamOptions): OutputStream<StreamEvent<Chunk>>;
   stream<Chunk = unknown>(
     task: string | AnyTaskDefinition,
     id: number,
     options?: StreamOptions,
-  ): AsyncIterable<StreamEvent<Chunk>>;
+  ): OutputStream<StreamEvent<Chunk>>;
   /**
    * Deletes a task, and returns whether it did. It cancels a running task only with `running: true`. Callers of `run` and
    * `result` get a `TaskCancelledError`. The queue still remembers the task's option `id` for its `rememberMs`.

@@ -131,8 +131,31 @@ test("a reader sees the restart of a retry, resumes behind a cursor, and costs f
   const after = live.value.at(-2).cursor;
   t.is(
     await ask(({ tasks }) => eventStream(tasks.stream(id, { after })).text()),
-    `:\n\nid: ${live.value.at(-1).cursor}\ndata: ${JSON.stringify(live.value.at(-1))}\n\ndata: {"type":"end"}\n\n`,
+    `:\n\nid: ${live.value.at(-1).cursor}\ndata: ${JSON.stringify(live.value.at(-1))}\n\ndata: {"type":"end","status":"completed"}\n\n`,
   );
+});
+
+test("a stream tells a program and a browser how its job has ended", async (t) => {
+  const { ask } = await start();
+  const ids = await ask(async ({ tasks }) => {
+    await tasks.work(render, ({ input }) => input && Promise.reject(new Error("secret")), quiet);
+    const cancelled = await tasks.add("unserved", null);
+    await tasks.cancel(cancelled);
+    return {
+      cancelled,
+      completed: await tasks.add(render, false),
+      failed: await tasks.add(render, true, { attemptsMax: 1 }),
+      expired: await tasks.add("unserved", null, { ttlMs: 500 }),
+    };
+  });
+  const sent = (...args) => ask(({ tasks }) => eventStream(tasks.stream(...args)).text());
+  for (const [status, id] of Object.entries(ids)) {
+    const stream = await ask(async ({ tasks }) => tasks.stream(id));
+    t.deepEqual([await ask(() => all(stream)), stream.status], [[], status]);
+    t.is(await sent(id), `:\n\ndata: {"type":"end","status":"${status}"}\n\n`);
+  }
+  for (const args of [[999], [render, ids.expired], [ids.completed, { after: "7" }]])
+    t.regex(await sent(...args), /retry: \d+\n\ndata: {"type":"end","status":"unknown"}\n\n$/);
 });
 
 test("bad chunks throw, and progress that cannot be stored or a late chunk is reported", async (t) => {

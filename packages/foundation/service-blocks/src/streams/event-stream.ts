@@ -1,13 +1,5 @@
-/**
- * An event in the output of a task or workflow. To resume behind an event, pass its `cursor` as `after`.
- * - `chunk`: a value that the handler has written.
- * - `restart`: a retry starts the output again. Discard the chunks so far.
- * - `gap`: the stream has exceeded its limit, and chunks were dropped here.
- */
-export type StreamEvent<Chunk = unknown> =
-  | { readonly type: "chunk"; readonly value: Chunk; readonly cursor: string }
-  | { readonly type: "restart"; readonly attempt: number; readonly cursor: string }
-  | { readonly type: "gap"; readonly cursor: string };
+import type { Cancel, Clock } from "@coterie/host";
+import { clockOf, isNotFound, streamStatuses } from "./output-stream.ts";
 
 interface SentEvent {
   readonly type: string;
@@ -21,27 +13,68 @@ const headers = {
   "x-accel-buffering": "no",
 };
 
+/** Proxies close a connection that has been silent for 30 or 60 seconds. */
+export const keepAliveMs = 15_000;
+const comment = ":\n\n";
+/** Takes the place of the status 404: an `EventSource` that is not closed waits a day before it reconnects. */
+const stayAway = "retry: 86400000\n\n";
+
+/** The last message. It has only the status, because an error's text may contain secrets. */
+export function endMessage(returned: unknown): string {
+  const status = streamStatuses.find((one) => one === returned);
+  return `${status === "unknown" ? stayAway : ""}data: ${JSON.stringify({ type: "end", status })}\n\n`;
+}
+
+const withBigInts = (_: string, value: unknown): unknown =>
+  typeof value === "bigint" ? String(value) : value;
+
+/** A new connection would fail in the same way if there is no such job or run, or the cursor is not one of its own. */
+function endIfUnknown(error: unknown): IteratorReturnResult<"unknown"> {
+  if (isNotFound(error) || (error as Error | undefined)?.name === "OptionError")
+    return { done: true, value: "unknown" };
+  throw error;
+}
+
+function whenIdle(clock: Clock | undefined, call: () => void): Cancel {
+  if (clock) return clock.wake(clock.now() + keepAliveMs, call);
+  const timer = setTimeout(call, keepAliveMs);
+  timer.unref?.();
+  return () => clearTimeout(timer);
+}
+
 /**
  * Turns a stream into a response with server-sent events. Each message has one event as JSON, and its cursor as the id, so an
- * `EventSource` resumes with the header `Last-Event-ID`. The last message is `{ "type": "end" }`. If reading fails, the response
- * breaks off without that message. If the browser disconnects, the iterator's `return` is called.
+ * `EventSource` resumes with the header `Last-Event-ID`. The last message is `{ "type": "end", "status": … }`, with the
+ * `StreamStatus` that the iterator returns. It is `unknown` if the job, run or cursor does not exist. After other errors, the
+ * response breaks off without that message. An idle connection gets a comment every 15 seconds. If the browser disconnects, the
+ * iterator's `return` is called.
  */
 export function eventStream(events: AsyncIterable<SentEvent>): Response {
   const iterator = events[Symbol.asyncIterator]();
   const encoder = new TextEncoder();
   let isCancelled = false;
+  let cancelTimer: Cancel | undefined;
   const body = new ReadableStream<Uint8Array>({
     // Servers send the headers together with the first bytes, and the first event may take long.
-    start: (controller) => controller.enqueue(encoder.encode(":\n\n")),
+    start: (controller) => controller.enqueue(encoder.encode(comment)),
     async pull(controller) {
-      const { done, value } = await iterator.next();
+      const send = (text: string): void => controller.enqueue(encoder.encode(text));
+      const next = Promise.resolve(iterator.next()).catch(endIfUnknown);
+      const keepAlive = (): void => {
+        cancelTimer = whenIdle(clockOf(events), () => {
+          if (controller.desiredSize! > 0) send(comment);
+          keepAlive();
+        });
+      };
+      keepAlive();
+      const { done, value } = await next.finally(() => cancelTimer?.());
       if (isCancelled) return;
       if (done) {
-        controller.enqueue(encoder.encode('data: {"type":"end"}\n\n'));
+        send(endMessage(value));
         return controller.close();
       }
       try {
-        controller.enqueue(encoder.encode(`id: ${value.cursor}\ndata: ${JSON.stringify(value)}\n\n`));
+        send(`id: ${value.cursor}\ndata: ${JSON.stringify(value, withBigInts)}\n\n`);
       } catch (error) {
         await iterator.return?.();
         throw error;
@@ -49,35 +82,10 @@ export function eventStream(events: AsyncIterable<SentEvent>): Response {
     },
     cancel() {
       isCancelled = true;
+      cancelTimer?.();
       // The `return` of a generator waits for its next event.
       iterator.return?.().catch(() => {});
     },
   });
   return new Response(body, { headers });
-}
-
-/**
- * An iterable whose reader can leave at any time. A plain generator that waits for its next event would ignore `return` until that
- * event arrives. Here, `return` aborts the signal that `read` gets. Each iteration calls `read` again.
- */
-export function abortableStream<Event>(
-  read: (signal: AbortSignal) => AsyncIterable<Event>,
-  signal?: AbortSignal,
-): AsyncIterable<Event> {
-  return {
-    [Symbol.asyncIterator]() {
-      const left = new AbortController();
-      const events = read(signal ? AbortSignal.any([signal, left.signal]) : left.signal);
-      const iterator = events[Symbol.asyncIterator]();
-      const end = { done: true, value: undefined } as const;
-      return {
-        next: () => iterator.next().catch((error) => (left.signal.aborted ? end : Promise.reject(error))),
-        async return() {
-          left.abort();
-          await iterator.return?.();
-          return end;
-        },
-      };
-    },
-  };
 }

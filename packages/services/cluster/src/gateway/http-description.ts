@@ -205,7 +205,7 @@ const streaming = (operationId: string, summary: string): Operation =>
   operation(operationId, summary, ["after", "Last-Event-ID"], {
     200: {
       description:
-        "Server-sent events. The data of each is JSON with the type chunk, restart, gap or end. If the answer closes before end, ask again with the last id.",
+        "Server-sent events. The data of each is JSON with the type chunk, restart, gap or end. The status of end is completed, failed, cancelled, expired, superseded or unknown. If the answer closes before end, ask again with the last id.",
       content: { "text/event-stream": {} },
     },
   });

@@ -1,11 +1,10 @@
 import { addAbortListener } from "node:events";
 import type { Clock } from "@coterie/host";
 import type { ApiAnswer, ApiRequest } from "@coterie/server-shell/internal/http";
+import { endMessage, keepAliveMs, type OutputStream } from "@coterie/service-blocks/internal";
 import { nextPartHeader } from "../http/exchange.ts";
 import { plain } from "./http-values.ts";
 
-/** A part without events ends after this time, so that proxies keep the connection. */
-const idleMs = 15_000;
 /** The first part ends early, because the headers go with it. */
 const firstMs = 100;
 /** A part ends this long after its first event, or at this size. */
@@ -22,7 +21,7 @@ const headers = {
 type Read = (options: {
   readonly after: string | undefined;
   readonly signal: AbortSignal;
-}) => AsyncIterable<{ readonly cursor: string }>;
+}) => OutputStream<{ readonly cursor: string }>;
 
 /** One part of the stream of a job or a run, as server-sent events. `exchange` joins the parts. */
 export async function streamPart(
@@ -35,16 +34,17 @@ export async function streamPart(
   const over = new AbortController();
   const endIn = (ms: number): (() => void) => clock.wake(clock.now() + ms, () => over.abort());
   const listener = addAbortListener(disconnected, () => over.abort());
-  const timers = [endIn(continued === undefined ? firstMs : idleMs)];
+  const timers = [endIn(continued === undefined ? firstMs : keepAliveMs)];
   let body = "";
   try {
-    for await (const event of read({ after: after || undefined, signal: over.signal })) {
+    const stream = read({ after: after || undefined, signal: over.signal });
+    for await (const event of stream) {
       if (body === "") timers.push(endIn(collectMs));
       after = event.cursor;
       body += `id: ${after}\ndata: ${JSON.stringify(plain(event))}\n\n`;
       if (body.length >= partBytes) over.abort();
     }
-    return { status: 200, headers, body: `${body}data: {"type":"end"}\n\n` };
+    return { status: 200, headers, body: body + endMessage(stream.status) };
   } catch (error) {
     disconnected.throwIfAborted();
     if (!over.signal.aborted) throw error;

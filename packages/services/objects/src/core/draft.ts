@@ -14,6 +14,7 @@ import {
   type Span,
 } from "./record.ts";
 import { type CallId, remember } from "./sessions.ts";
+import { addToPages } from "./stream-pages.ts";
 
 /** What one method has changed. */
 export interface Changes {
@@ -78,16 +79,28 @@ export class Draft {
     this.#bytes = commitBytes;
   }
 
-  apply(changes: Changes, broadcastsKept: number): void {
+  /** With `keepsStream`, the broadcasts of the last 2 MiB stay too. */
+  apply(changes: Changes, broadcastsKept: number, keepsStream = false): void {
     const { version, state, alarm, isAlarmNew, firstItem } = changes;
     const [swept, , last] = this.#append("i", changes.items, Number.POSITIVE_INFINITY);
-    const b = this.#append("b", changes.broadcasts, broadcastsKept);
+    const kept = keepsStream ? this.#growStream(changes.broadcasts, broadcastsKept) : broadcastsKept;
+    const b = this.#append("b", changes.broadcasts, kept);
     for (const [key, value] of changes.outer ?? []) {
       this.outer.set(key, value);
       this.#bytes += entryBytes(this.keys, key + (value ?? ""));
     }
     const retry = isAlarmNew ? null : this.record.retry;
     this.record = { ...this.record, version, state, alarm, retry, i: [swept, firstItem, last], b };
+  }
+
+  /** Returns how many broadcasts stay. Their sizes are counted only once there are more than `keptMin`. */
+  #growStream(broadcasts: readonly string[], keptMin: number): number {
+    const [, first, last] = this.record.b;
+    const end = last + 1 + broadcasts.length;
+    if (end - first <= keptMin || broadcasts.length === 0) return end - first;
+    const pages = addToPages(this.record.pages ?? [[first, 0]], last + 1, broadcasts);
+    this.record = { ...this.record, pages };
+    return Math.max(keptMin, end - pages[0]![0]);
   }
 
   /** Stores the outcome of a call for its retries. */

@@ -2,6 +2,7 @@ import { ObjectVersionError } from "../errors.ts";
 import { lists } from "./keys.ts";
 import { timeMax, valueBytesMax } from "./limits.ts";
 import { fitted, highestSince, noSessions, type Sessions } from "./sessions.ts";
+import type { StreamPage } from "./stream-pages.ts";
 
 /** The numbers of a list's entries. Entries below `first` are deleted, and those below `swept` have also left the store. */
 export type Span = readonly [swept: number, first: number, last: number];
@@ -23,6 +24,8 @@ export interface ObjectRecord {
   readonly h: Span;
   /** The sequence number before the object's first broadcast. */
   readonly base: number;
+  /** Only in a run with more than `broadcastsKept` broadcasts. Earlier releases ignore it. */
+  readonly pages?: readonly StreamPage[];
   readonly sessions: Sessions;
 }
 
@@ -86,6 +89,7 @@ function isRecord(record: ObjectRecord): boolean {
     isNumbers([version, alarm ?? 0, purgeAt ?? 0, base, sessions.evicted], 5) &&
     (retry === null || isNumbers(retry, 2)) &&
     lists.every((list) => isNumbers(record[list], 3)) &&
+    (record.pages ?? []).every((page) => isNumbers(page, 2)) &&
     sessions.open.every(({ calls }) =>
       calls.every((call) => Array.isArray(call) && (call[1] === null || typeof call[1] === "string")),
     )

@@ -21,6 +21,7 @@ import { awaitsEnd, type Runtime } from "../core/runtime.ts";
 import { shareOf } from "../core/shares.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
+import { objectsTable } from "../options.ts";
 import { endWithOutcome } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
 import { refusableUntil, verdictOf } from "./commit-failures.ts";
@@ -370,7 +371,10 @@ export class Activation {
     if (turn.span) endWithOutcome(turn.span, outcome);
     if (turn.calls && !isFailure(outcome)) turn.calls.hasSucceeded = true;
     else if (turn.calls?.areOpen && "value" in ending) void turn.withdrawCalls(true);
-    if (changes) draft.apply(changes, options.broadcastsKept);
+    // A limit that the user has lowered also holds for streams.
+    const isLowered = options.broadcastsKept < objectsTable.broadcastsKept.default;
+    if (changes)
+      draft.apply(changes, options.broadcastsKept, this.#type.workflow !== undefined && !isLowered);
     if (request === undefined) {
       counters.alarms++;
       draft.hasEndedDue = true;

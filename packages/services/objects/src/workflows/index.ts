@@ -1,4 +1,4 @@
-export { eventStream } from "@coterie/service-blocks/internal";
+export { eventStream, type OutputStream, type StreamStatus } from "@coterie/service-blocks/internal";
 export { defineWorkflow, type WorkflowDefinition } from "./define.ts";
 export * from "./errors.ts";
 export type { RunControls, WorkflowMethods } from "./methods.ts";

@@ -1,6 +1,11 @@
 // The output of steps is stored as broadcasts of their run. The last broadcast of a run that has ended is its status.
 import { OptionError, sleep } from "@coterie/host";
-import { abortableStream, type StreamEvent } from "@coterie/service-blocks/internal";
+import {
+  abortableStream,
+  type OutputStream,
+  type StreamEvent,
+  type StreamStatus,
+} from "@coterie/service-blocks/internal";
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";
@@ -52,14 +57,14 @@ export function streamOf<Chunk = unknown, Types extends Definitions = Definition
   type: keyof Types & string,
   id: string,
   options: StreamOptions = {},
-): AsyncIterable<RunStreamEvent<Chunk>> {
+): OutputStream<RunStreamEvent<Chunk>> {
   checkWait("streamOf", options, ["after"]);
   // This throws for a type that does not exist.
   objects.get(type, id);
   const after = options.after ? positionOf(options.after) : undefined;
   const read = (signal: AbortSignal): AsyncIterable<RunStreamEvent> =>
     follow(objects as Objects, type, id, after, signal);
-  return abortableStream(read, options.signal) as AsyncIterable<RunStreamEvent<Chunk>>;
+  return abortableStream(read, options.signal, objects.host.clock) as OutputStream<RunStreamEvent<Chunk>>;
 }
 
 async function* follow(
@@ -68,7 +73,7 @@ async function* follow(
   id: string,
   after: Position | undefined,
   signal: AbortSignal,
-): AsyncGenerator<RunStreamEvent> {
+): AsyncGenerator<RunStreamEvent, StreamStatus> {
   let stored = await readPatiently(objects, type, id, signal);
   if (stored === undefined) throw notFound(type, id);
   const run = markOf(stored);
@@ -79,17 +84,20 @@ async function* follow(
   const isWritten = after && after.count > 0 && after.sequence >= start.sequence && after.sequence <= newest;
   if (after && (isWritten || (after.run === run && after.sequence <= newest + 1))) at = after;
   else if (after) yield { type: "gap", cursor: cursorOf(at) };
+  // The run may be deleted before the next read.
+  let status: StreamStatus = "unknown";
   for (let isLost = false; ; stored = await readPatiently(objects, type, id, signal)) {
     if (stored === undefined || markOf(stored) !== run) {
       if (isLost) yield { type: "gap", cursor: cursorOf(at) };
-      return;
+      return status;
     }
+    status = hasEnded(stored.run) ? (stored.run.status as StreamStatus) : "unknown";
     const [, first, last] = stored.record.b;
     if (at.sequence < first || at.sequence > last + 1) {
       at = { run, sequence: first, count: 0 };
       yield { type: "gap", cursor: cursorOf(at) };
     }
-    if (hasEnded(stored.run) && at.sequence > last) return;
+    if (hasEnded(stored.run) && at.sequence > last) return status;
     try {
       isLost = false;
       for await (const { sequence, message } of objects.subscribe(type, id, {
@@ -106,8 +114,10 @@ async function* follow(
         for (let { count } = at; count < events.length; count++)
           yield { ...events[count]!, cursor: cursorOf({ run: mark, sequence, count: count + 1 }) };
         at = { run, sequence: sequence + 1, count: 0 };
+        if (Array.isArray(message)) continue;
         // The run has ended here, but it may have been retried since.
-        if (!Array.isArray(message)) break;
+        if (sequence > last) status = message as StreamStatus;
+        break;
       }
     } catch (error) {
       if (!isNamed(error, "BroadcastsLostError")) throw error;

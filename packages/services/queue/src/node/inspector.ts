@@ -86,6 +86,8 @@ export interface QueueInfo {
   readonly counts: Counts;
   /** The name of the queue's dead-letter queue; null if it keeps no dead letters. */
   readonly deadLetters: string | null;
+  /** The option with this name, if it is set. */
+  readonly failureQueue?: string;
 }
 
 export interface QueuesPage {
@@ -147,7 +149,13 @@ export class Inspector {
     const page = chooseOptions("list", { after, limit, search }, pageTable);
     const { queues, next } = await this.#read({ type: "list-queues", ...page }, read);
     const infos = queues.map((queue) => {
-      return { name: queue.name, counts: this.#countsOf(queue), deadLetters: queue.settings.deadLetters };
+      const { deadLetters, failureQueue } = queue.settings;
+      return {
+        name: queue.name,
+        counts: this.#countsOf(queue),
+        deadLetters,
+        ...(failureQueue && { failureQueue }),
+      };
     });
     return { queues: infos, next };
   }

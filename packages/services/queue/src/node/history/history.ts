@@ -1,6 +1,11 @@
 import { chooseOptions, isDate, OptionError, TimeoutError, type Wait, warnOfUnknown } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { abortableStream, type StreamEvent } from "@coterie/service-blocks/internal";
+import {
+  abortableStream,
+  type OutputStream,
+  type StreamEvent,
+  type StreamStatus,
+} from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../../core/body.ts";
 import type { Query } from "../../core/commands.ts";
@@ -134,18 +139,22 @@ export class HistoryReader implements History {
     }
   }
 
-  read<Chunk>(id: number, options: StreamOptions = {}): AsyncIterable<StreamEvent<Chunk>> {
+  read<Chunk>(id: number, options: StreamOptions = {}): OutputStream<StreamEvent<Chunk>> {
     checkId(id);
     warnOfUnknown("read", options, ["after", "signal"]);
     const after = positionIn(options.after);
-    return abortableStream((signal) => this.#events<Chunk>(id, after, signal), options.signal);
+    return abortableStream(
+      (signal) => this.#events<Chunk>(id, after, signal),
+      options.signal,
+      this.#parts.inbox.clock,
+    );
   }
 
   async *#events<Chunk>(
     id: number,
     after: Position,
     signal: AbortSignal,
-  ): AsyncGenerator<StreamEvent<Chunk>> {
+  ): AsyncGenerator<StreamEvent<Chunk>, StreamStatus> {
     let { from, prefix } = after;
     let found = await this.#patiently({ type: "events", id, from }, { signal }, never);
     if (found === null || !this.#isKept(found)) throw new NoMessageError(id);
@@ -164,7 +173,9 @@ export class HistoryReader implements History {
         yield eventOf(event, prefix);
       }
       if (from >= found.length) {
-        if (found.hasEnded) return;
+        const read = { signal, consistency: "stale" } as const;
+        const status = found.hasEnded && statusOf(await this.#patiently({ type: "life", id }, read, never));
+        if (status) return status;
         await this.#awaitNews(id, from, { signal });
       }
       const { length, hasEnded }: { length: number; hasEnded: boolean } = found;
@@ -174,7 +185,16 @@ export class HistoryReader implements History {
       if (found === null && (isBehind || (!hasEnded && length > 0)))
         yield { type: "gap", cursor: prefix + from };
     }
+    return "unknown";
   }
+}
+
+/** Undefined if the message is queued, for example after a retry by hand. */
+function statusOf(found: FoundLife | null): StreamStatus | undefined {
+  if (found === null) return "unknown";
+  if (found.state === "cancelled" && found.reason === "superseded") return "superseded";
+  const state = endStates.find((one) => one === found.state);
+  return state === "done" ? "completed" : state;
 }
 
 function statesOf(state: SearchOptions["state"]): readonly LifeState[] | undefined {

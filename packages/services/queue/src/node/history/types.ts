@@ -1,6 +1,6 @@
 import type { ErrorInfo, Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import type { StreamEvent } from "@coterie/service-blocks/internal";
+import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
 import type { AttemptOutcome, LifeState } from "../../core/history/life.ts";
 
 /** One delivery of a message. A time is undefined if the group did not keep the message's history then. */
@@ -99,5 +99,5 @@ export interface History {
   /** Lists messages in pages. The message that was put last comes first. */
   search<Body = unknown, Result = unknown>(options?: SearchOptions): Promise<LivesPage<Body, Result>>;
   /** Yields the events of the message's stream as they come, until the message has ended. Throws `NoMessageError`. */
-  read<Chunk = unknown>(id: number, options?: StreamOptions): AsyncIterable<StreamEvent<Chunk>>;
+  read<Chunk = unknown>(id: number, options?: StreamOptions): OutputStream<StreamEvent<Chunk>>;
 }
