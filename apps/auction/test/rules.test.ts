@@ -1,5 +1,5 @@
 import { testObjects } from "@coterie/objects/testing";
-import { resultOf } from "@coterie/objects/workflows";
+import { runsOf } from "@coterie/objects/workflows";
 import test from "ava";
 import { definitions } from "../src/auction.ts";
 
@@ -23,7 +23,7 @@ test("the highest bid wins when the time is up, and is charged once, declined, o
   await t.throwsAsync(as("ada", "bid", { number: 1, amount: 700 }), { message: "This lot is closed." });
   await t.throwsAsync(as("ada", "pay", 1), { message: /owe nothing/ });
   await Promise.all([as("bob", "pay", 1), as("bob", "pay", 1)]);
-  t.is(await resultOf(objects, "payment", "hall/1"), "paid");
+  t.is(await runsOf(objects).result("payment", "hall/1"), "paid");
 
   for (const [number, outcome] of [
     [2, "declined"],
@@ -34,7 +34,7 @@ test("the highest bid wins when the time is up, and is charged once, declined, o
     await objects.advance(30_000);
     if (outcome === "declined") await as("bob", "pay", number);
     else await objects.advance(60_000);
-    await resultOf(objects, "payment", `hall/${number}`);
+    await runsOf(objects).result("payment", `hall/${number}`);
     t.is(await status(), outcome);
   }
   t.is(await objects.get("account", "bob").balance(), 400);

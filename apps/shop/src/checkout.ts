@@ -24,7 +24,7 @@ export function defineCheckout({ payments, warehouse }: Providers, sales: StoreV
       const cents = prices[product];
       const tell = (text: string) => run.task(sendMail, { to: customer, text });
 
-      // The key is the same in every attempt of a step.
+      // The idempotency key is the same in every attempt of a step.
       const payment = await run.step("charge", ({ idempotencyKey }) =>
         payments.charge(customer, cents, idempotencyKey),
       );
@@ -38,7 +38,7 @@ export function defineCheckout({ payments, warehouse }: Providers, sales: StoreV
         });
       if (!isShipped) {
         await run.step("refund", ({ idempotencyKey }) => payments.refund(payment, idempotencyKey), {
-          retries: 30,
+          attemptsMax: 30,
         });
         await tell(`We cannot deliver order ${run.id}, and have refunded it.`);
         return "refunded";

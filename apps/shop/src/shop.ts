@@ -1,5 +1,5 @@
 // The whole application, for any cluster: a real one, `testCluster`, or a simulated node.
-import { type ClusterHandle, connectTasks, searchRuns, storeView } from "@coterie/cluster";
+import { type ClusterHandle, connectTasks, runsOf, storeView } from "@coterie/cluster";
 import type { z } from "zod";
 import { dayOf, defineCheckout, type order, type Sale } from "./checkout.ts";
 import { exportSales, reportSales, sendMail } from "./jobs.ts";
@@ -13,6 +13,7 @@ export async function startShop(cluster: ClusterHandle, providers: Providers, ro
   const sales = storeView<Sale>(store, "sales/");
   const checkout = defineCheckout(providers, sales);
   const objects = await cluster.objects({ checkout }, { runs: role === "worker" });
+  const runs = runsOf(objects);
 
   if (role === "worker") {
     await connectTasks(objects, tasks);
@@ -46,16 +47,16 @@ export async function startShop(cluster: ClusterHandle, providers: Providers, ro
     placeOrder: (id: string, input: z.input<typeof order>) =>
       objects.get("checkout", id).start(input, { tags: [input.customer] }),
     async findOrder(id: string) {
-      const run = await objects.get("checkout", id).inspect();
-      return run && { id, state: run.result ?? run.status };
+      const run = await runs.get("checkout", id);
+      return run && { id, status: run.output ?? run.status };
     },
     async ordersOf(customer: string) {
-      return (await searchRuns(objects, { tags: [customer] })).runs.map(({ id }) => id);
+      return (await runs.search({ tags: [customer] })).runs.map(({ id }) => id);
     },
     startExport: () => tasks.add(exportSales, null),
     async findExport(id: number) {
-      const task = await tasks.get(exportSales, id);
-      return task && { state: task.state, rows: task.progress, csv: task.output };
+      const job = await tasks.get(exportSales, id);
+      return job && { status: job.status, rows: job.progress, csv: job.output };
     },
   };
 }

@@ -21,13 +21,13 @@ test("an order is shipped once, and appears in the export and in the nightly rep
   t.is(await put({ customer, product: "tea" }), 201);
   t.is(await put({ customer, product: "tea" }), 200);
   await cluster.advance(0);
-  t.deepEqual((await http.inject("/orders/o1")).json(), { id: "o1", state: "shipped" });
+  t.deepEqual((await http.inject("/orders/o1")).json(), { id: "o1", status: "shipped" });
   t.deepEqual((await http.inject(`/orders?customer=${customer}`)).json(), ["o1"]);
 
   const { id } = (await http.inject({ method: "POST", url: "/exports" })).json();
   await cluster.advance(day);
   const csv = `order,customer,cents\no1,${customer},450`;
-  t.deepEqual((await http.inject(`/exports/${id}`)).json(), { state: "done", rows: 1, csv });
+  t.deepEqual((await http.inject(`/exports/${id}`)).json(), { status: "completed", rows: 1, csv });
   const mails = ["Order o1 is on its way.", "Sales on 2030-01-01: 450 cents"];
   t.deepEqual(effects(), { charges: [450], refunds: [], parcels: ["tea"], mails });
 });
@@ -43,7 +43,7 @@ test("an order is refunded if the warehouse stays down", async (t) => {
   t.like(effects(), { charges: [2_900], refunds: [] });
   await cluster.advance(hour);
   t.like(effects(), { charges: [2_900], refunds: [2_900] });
-  t.is((await shop.findOrder("o1"))?.state, "refunded");
+  t.is((await shop.findOrder("o1"))?.status, "refunded");
 });
 
 async function sellAndRefund(simulation: Simulation, change = (providers: Providers) => providers) {
@@ -61,7 +61,7 @@ async function sellAndRefund(simulation: Simulation, change = (providers: Provid
 
   const mails = ["Order o1 is on its way.", "We cannot deliver order o2, and have refunded it."];
   assert.deepEqual(effects(), { charges: [450, 99_900], refunds: [99_900], parcels: ["tea"], mails });
-  assert.equal((await app.call((shop) => shop.findOrder("o2")))?.state, "refunded");
+  assert.equal((await app.call((shop) => shop.findOrder("o2")))?.status, "refunded");
 }
 
 test("no crash or partition loses or repeats a payment, a refund, a parcel or a mail", async (t) => {

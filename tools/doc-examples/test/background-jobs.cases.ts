@@ -6,7 +6,7 @@ import { openGuide, stopsCleanly } from "./guide.ts";
 async function openApp(t: ExecutionContext) {
   const guide = await openGuide(t, "docs/guides/background-jobs.md", ["3000"]);
   const url = guide.local("http://127.0.0.1:3000");
-  const status = async (id: number) => (await fetch(`${url}/jobs/${id}`)).text();
+  const read = async (id: number) => (await fetch(`${url}/jobs/${id}`)).text();
   return {
     guide,
     url,
@@ -20,21 +20,21 @@ async function openApp(t: ExecutionContext) {
       const headers = { "content-type": "application/json" };
       return (await fetch(`${url}/emails`, { method: "POST", headers, body: JSON.stringify({ to }) })).text();
     },
-    reaches: (id: number, state: string) =>
-      guide.until(async () => [await status(id)].find((text) => text.includes(`"state":"${state}"`))),
+    reaches: (id: number, status: string) =>
+      guide.until(async () => [await read(id)].find((text) => text.includes(`"status":"${status}"`))),
   };
 }
 
-test("background jobs: Express retries a job, reports its state, and keeps a failed job", async (t) => {
+test("background jobs: Express retries a job, reports its status, and keeps a failed job", async (t) => {
   const { guide, url, start, add, reaches } = await openApp(t);
   const [log, responses] = guide.blocks.filter(({ language }) => language === "text");
   const app = await start("app.mjs");
   t.is(await add("ada@example.com"), '{"id":1}');
-  t.true(responses!.code.includes(await reaches(1, "done")));
+  t.true(responses!.code.includes(await reaches(1, "completed")));
   await app.prints(log!.code);
 
   const { id } = JSON.parse(await add("ada"));
-  const failed = { state: "failed", attempts: 1, error: "ada is not an email address" };
+  const failed = { status: "failed", attempts: 1, error: "ada is not an email address" };
   t.deepEqual(JSON.parse(await reaches(id, "failed")), failed);
   t.regex(await (await fetch(`${url}/coterie?panel=Failed+jobs`)).text(), /ada is not an email address/);
   for (const unknown of ["999", "0", "x"]) t.is((await fetch(`${url}/jobs/${unknown}`)).status, 404);
@@ -47,7 +47,7 @@ test("background jobs: a CommonJS app adds a job, whose retries continue after a
   t.is(await add("ada@example.com"), '{"id":1}');
   await stopsCleanly(t, first);
   await start("app.cjs");
-  t.deepEqual(JSON.parse(await reaches(1, "done")).result, { sentTo: "ada@example.com" });
+  t.deepEqual(JSON.parse(await reaches(1, "completed")).output, { sentTo: "ada@example.com" });
   t.is((await fetch(`${url}/coterie`)).status, 200);
 });
 

@@ -42,9 +42,14 @@ test.serial("jobs and tokens use a gateway, and a job whose answer is lost is ad
   const tagged = await coterie("jobs", "add", "echo", "7", "--delay", "1h", "--tags", "a,b");
   t.is(await coterie("jobs", "cancel", "echo", tagged), "cancelled");
   t.is(await coterie("jobs", "list", "echo", "--tags", "b"), `${tagged} cancelled`);
+  for (const flag of ["--status=completed", "--state=done"])
+    t.is(await coterie("jobs", "list", "echo", flag), `${id - 1} completed`);
+  await t.throwsAsync(coterie("jobs", "list", "echo", "--status=failed", "--state=done"), {
+    message: /disagree/,
+  });
   t.regex(
     await coterie("jobs", "get", "echo", `${id - 1}`, "--details"),
-    /input: \{"a":1\}\nattempt 1 on .*: done/,
+    /input: \{"a":1\}\nattempt 1 on .*: completed/,
   );
   await t.throwsAsync(coterie("jobs", "add", "echo", "text"), { message: /not JSON/ });
   process.env.COTERIE_TOKEN = await coterie("tokens", "create", "admin", "--scope", "all", "--ttl", "2h");

@@ -89,7 +89,7 @@ test.serial("failed jobs and runs are retried, deleted and cancelled", async (t)
   t.regex(await ask("jobs pause mial"), /^failed.*no queue/);
   t.regex(await ask(`jobs retry mail ${ids[2]}`), /^failed.*no failed job/);
   t.is(await ask(`jobs retry mail ${ids[0]}`), "retried 1");
-  t.is(await ask("jobs purge mail --state failed"), "deleted 1");
+  t.is(await ask("jobs purge mail --status failed"), "deleted 1");
   t.is(await ask("jobs retry other --all"), "retried 2");
   t.is(await ask("jobs move other mail"), "moved 2");
   t.regex(await ask("jobs counts"), /mail +│ 3 .* yes/);

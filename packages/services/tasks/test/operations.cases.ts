@@ -187,5 +187,5 @@ test("a warning about an unknown option names the call of tasks, and all its opt
     process.on("warning", ({ message }) => message.includes('"timeoutMs"') && resolve(message)),
   );
   await run(async ({ tasks }) => void (await tasks.work("mail", () => {}, { timeoutMs: 100 })));
-  t.regex(await warned, /^work has no option "timeoutMs".*configure\(name, \{ holdMsMax \}\)/);
+  t.regex(await warned, /^work has no option "timeoutMs".*set holdMsMax/);
 });

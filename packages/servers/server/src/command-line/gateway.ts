@@ -1,12 +1,16 @@
 import type { Command } from "commander";
 import { duration, whole } from "./arguments.ts";
+import { stateOption } from "./job-status.ts";
 import { gatewayCommand } from "./options.ts";
 import { commandName } from "./terminal.ts";
 import { queueCommands, runCommands } from "./work.ts";
 
 const withWait = (command: Command): Command =>
   command
-    .option("--wait", "wait until the job has ended, and print its output; exit with 1 unless it is done")
+    .option(
+      "--wait",
+      "wait until the job has ended, and print its output; exit with 1 unless it has completed",
+    )
     .option("--timeout <duration>", "like --wait, but give up after this time, such as 30s", duration);
 
 const jobs = (): Promise<typeof import("../commands/jobs.ts")> => import("../commands/jobs.ts");
@@ -25,16 +29,17 @@ export function gatewayCommands(program: Command): void {
     .option("--tags <list>", "tags by which the job can be found, separated by commas")
     .addHelpText("after", () => `\nExample:\n\n  ${commandName()} jobs add mail '{"to":"ada"}'`)
     .action(async (name, input, options) => (await jobs()).addJob(name, input, options));
-  withWait(gatewayCommand(ofJobs, "get <name>", "print a job's state and output"))
+  withWait(gatewayCommand(ofJobs, "get <name>", "print a job's status and output"))
     .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
     .option("--details", "also print the job's input, and its attempts with their errors")
     .action(async (name, id, options) => (await jobs()).getJob(name, id, options));
-  gatewayCommand(ofJobs, "list <name>", "print the newest jobs with their states")
-    .option("--state <state>", "only waiting, delayed, running, done, failed or cancelled jobs")
+  gatewayCommand(ofJobs, "list <name>", "print the newest jobs with their statuses")
+    .option("--status <status>", "only waiting, delayed, running, completed, failed or cancelled jobs")
+    .addOption(stateOption())
     .option("--tags <list>", "only jobs with all of these tags, separated by commas")
     .option("--limit <count>", "the maximum number of jobs; default: 100", whole(1, 1_000))
     .action(async (name, options) => (await jobs()).listJobs(name, options));
-  gatewayCommand(ofJobs, "cancel <name>", "cancel a job, even if it is running, and print its state")
+  gatewayCommand(ofJobs, "cancel <name>", "cancel a job, even if it is running, and print its status")
     .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
     .action(async (name, id, options) => (await jobs()).cancelJob(name, id, options));
 

@@ -3,6 +3,7 @@ import { changeQueue, configureQueue, countJobs, listSchedules, removeSchedule }
 import { changeRuns, getRun, listRuns } from "../commands/runs.ts";
 import { SettingsError } from "../errors.ts";
 import { duration, pairs, whole } from "./arguments.ts";
+import { stateOption, wantedState } from "./job-status.ts";
 import { gatewayCommand } from "./options.ts";
 
 const positive = whole(1, Number.MAX_SAFE_INTEGER);
@@ -27,11 +28,17 @@ export function queueCommands(jobs: Command): void {
     });
   gatewayCommand(jobs, "purge <name>", "delete all failed or all waiting jobs with this name, for good")
     .addOption(
-      new Option("--state <state>", "waiting includes delayed jobs")
-        .choices(["failed", "waiting"])
-        .makeOptionMandatory(),
+      new Option("--status <status>", "required; waiting includes delayed jobs").choices([
+        "failed",
+        "waiting",
+      ]),
     )
-    .action((name, options) => changeQueue(name, "purge", options, { only: options.state }));
+    .addOption(stateOption().choices(["failed", "waiting"]))
+    .action((name, options) => {
+      const only = wantedState(options);
+      if (only === undefined) throw new SettingsError("Give --status failed or --status waiting.");
+      return changeQueue(name, "purge", options, { only });
+    });
   gatewayCommand(jobs, "move <name> <to>", "move all waiting jobs to another queue").action(
     (name, to, options) => changeQueue(name, "move", options, { to }),
   );

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { buffer } from "node:stream/consumers";
 import { askGateway, type GatewayOptions } from "../client/gateway.ts";
+import { type StatusOptions, statusOf, wantedState } from "../command-line/job-status.ts";
 import { note, say, sayResult } from "../command-line/terminal.ts";
 
 interface Job {
@@ -38,8 +39,7 @@ interface GetOptions extends WaitOptions {
   readonly details?: boolean;
 }
 
-interface ListOptions extends GatewayOptions {
-  readonly state?: string;
+interface ListOptions extends GatewayOptions, StatusOptions {
   readonly tags?: string;
   readonly limit?: number;
 }
@@ -57,7 +57,7 @@ const read = (name: string, id: number, waitMs: number, options: GetOptions): Pr
     query: { waitMs, details: options.details ? "true" : undefined },
   });
 
-const stateOf = ({ state, error }: Job): string => (error ? `${state}: ${error}` : state);
+const summaryOf = ({ state, error }: Job): string => statusOf(state) + (error ? `: ${error}` : "");
 
 export async function addJob(name: string, input: string | undefined, options: AddOptions): Promise<void> {
   // With a key, the request can be sent again after a failure.
@@ -77,7 +77,7 @@ export async function getJob(name: string, id: number, options: GetOptions): Pro
   const job = await read(name, id, 0, options);
   if (waits(options)) return awaitEnd(job, options);
   const output = job.state === "done" ? [JSON.stringify(job.output)] : [];
-  sayResult(options.json, job, [stateOf(job), ...output, ...detailsOf(job)].join("\n"));
+  sayResult(options.json, job, [summaryOf(job), ...output, ...detailsOf(job)].join("\n"));
 }
 
 function detailsOf({ details, progress }: Job): string[] {
@@ -86,26 +86,26 @@ function detailsOf({ details, progress }: Job): string[] {
   if (progress !== undefined) lines.push(`progress: ${JSON.stringify(progress)}`);
   for (const { attempt, worker, outcome, startedAt, error, stack = error } of details.attempts) {
     const time = startedAt === null ? "" : ` at ${new Date(startedAt).toISOString()}`;
-    lines.push(`attempt ${attempt} on ${worker}${time}: ${outcome}`);
+    lines.push(`attempt ${attempt} on ${worker}${time}: ${statusOf(outcome)}`);
     if (stack !== undefined) lines.push(stack.replace(/^/gm, "  "));
   }
   return lines;
 }
 
 export async function listJobs(name: string, options: ListOptions): Promise<void> {
-  const query = { state: options.state, tags: options.tags, limit: options.limit };
+  const query = { state: wantedState(options), tags: options.tags, limit: options.limit };
   type Page = { readonly jobs: readonly Job[]; readonly next?: string };
   const page = await askGateway<Page>(options, { method: "GET", path: ["jobs", name], query });
   if (options.json) return say(JSON.stringify(page));
-  for (const job of page.jobs) say(`${job.id} ${stateOf(job).split("\n")[0]}`);
+  for (const job of page.jobs) say(`${job.id} ${summaryOf(job).split("\n")[0]}`);
   if (page.jobs.length === 0) note(`no job with the name ${name} matches`);
-  if (page.next !== undefined) note("there are older jobs: raise --limit, or pass --state or --tags");
+  if (page.next !== undefined) note("there are older jobs: raise --limit, or pass --status or --tags");
 }
 
 export async function cancelJob(name: string, id: number, options: GatewayOptions): Promise<void> {
   const request = { method: "DELETE", path: ["jobs", name, id], query: { waitMs: 3_000 } };
   const job = await askGateway<Job>(options, request);
-  sayResult(options.json, job, stateOf(job));
+  sayResult(options.json, job, summaryOf(job));
   if (job.state === "running") note(`job ${id} ends as cancelled once its handler has ended`);
   else if (job.state !== "cancelled") process.exitCode = 1;
 }
@@ -123,7 +123,7 @@ async function awaitEnd(first: Job, options: WaitOptions): Promise<void> {
   const isComplete = job.state === "done" && job.error === undefined;
   if (options.json || isComplete) say(JSON.stringify(options.json ? job : job.output));
   if (isComplete) return;
-  const state = hasEnded(job) ? `has ended as ${job.state}` : `is still ${job.state}`;
+  const state = hasEnded(job) ? `has ended as ${statusOf(job.state)}` : `is still ${job.state}`;
   note(`job ${id} ${state}${job.error ? `: ${job.error}` : ""}`);
   process.exitCode = 1;
 }

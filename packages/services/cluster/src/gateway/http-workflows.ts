@@ -110,7 +110,8 @@ export class HttpWorkflows {
         () => {},
       );
     }
-    return json(plain(await this.#inspect(request)));
+    const run = await this.#inspect(request);
+    return json(plain({ ...run, output: run.result }));
   }
 
   async #inspect(request: ApiRequest): Promise<RunInfo> {
