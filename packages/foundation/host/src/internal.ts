@@ -1,4 +1,5 @@
 // For Coterie's own packages. Any release may change these exports.
 
 export * from "@coterie/node-kit/internal";
+export { backoffOf } from "./backoff.ts";
 export { PartStack } from "./part-stack.ts";

@@ -24,6 +24,8 @@ export interface Put {
   readonly keep?: true;
   /** Replaces the queue's `keepMs`. Ignored before the upgrade to version 7. */
   readonly keepMs?: number;
+  /** Replaces the queue's `rememberMs`. Ignored before the upgrade to version 10. */
+  readonly rememberMs?: number;
 }
 
 /** A message that is forwarded to another cluster. */

@@ -1,3 +1,4 @@
+import { backoffOf } from "@coterie/host/internal";
 import { type Body, bodyOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
@@ -61,8 +62,7 @@ function refuse(state: State, held: Message, reason: string, retryAfterMs: numbe
   totals.refused++;
   state.observer?.onAttemptEnded(message, "failed");
   const failures = message.failures + 1;
-  // The back-off doubles with each failure.
-  const delayMs = retryAfterMs ?? Math.min(settings.backoffMs * 2 ** (failures - 1), settings.backoffMsMax);
+  const delayMs = retryAfterMs ?? backoffOf(settings, message.failures, `${message.id} ${message.attempt}`);
   if (failures >= attemptsMaxOf(message, settings) || delayMs === Number.POSITIVE_INFINITY)
     return state.bury(message, reason, error);
   const failed = { ...cleared, failures, error, ...state.after(delayMs) };

@@ -120,6 +120,8 @@ export interface Message {
   /** The log time of the current delivery; 0: none. */
   readonly heldSince: number;
   readonly losses: Losses | null;
+  /** Since version 10: the id of the put, once the message no longer holds it; "": none. */
+  readonly formerId: string;
   // Earlier releases do not record the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
@@ -179,6 +181,7 @@ export const usual: Omit<Message, "id" | "queue" | "body"> = {
   life: null,
   heldSince: 0,
   losses: null,
+  formerId: "",
 };
 
 export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];
@@ -191,6 +194,19 @@ export function placeOf({ session, isBehind, availableAt, isSuspect, children }:
   if (isBehind) return "behind";
   if (availableAt !== 0) return "delayed";
   return isSuspect ? "suspect" : "ready";
+}
+
+/** The id with which the message was put; "": none. */
+export function customIdOf({ putId, formerId }: Partial<Pick<Message, "putId" | "formerId">>): string {
+  return putId || formerId || "";
+}
+
+/** The fields of a message that leaves its id to later puts. */
+export function givingUpId(
+  { isVersion10 }: { readonly isVersion10: boolean },
+  message: Message,
+): Pick<Message, "putId" | "formerId"> | undefined {
+  return isVersion10 ? { putId: "", formerId: customIdOf(message) } : undefined;
 }
 
 export function isExpired({ expiresAt }: Message, time: number): boolean {
@@ -249,6 +265,7 @@ const plain: Pick<Message, "priority" | "key" | "availableAt"> = { priority: 0, 
 /** Flows, ids, limits and the history do not reach into other clusters. */
 export const unrelated = {
   putId: "",
+  formerId: "",
   isAside: false,
   agesFrom: 0,
   parent: 0,

@@ -8,7 +8,14 @@ import { fresh, type State } from "./state.ts";
 export function moveMessage(state: State, first: Message, firstQueue: string): void {
   for (let [message, queue] = [first, firstQueue]; ; ) {
     const parent = message.death?.queue === queue ? parentOf(state, message) : undefined;
-    state.add(message, { ...message, ...fresh, queue, death: null, ...(parent && { parent }) });
+    state.add(message, {
+      ...message,
+      ...fresh,
+      ...idIn(state, message, queue),
+      queue,
+      death: null,
+      ...(parent && { parent }),
+    });
     if (parent === undefined) return;
     waitAgain(state, state.messages.get(parent)!, message.id);
     const next = state.messages.get(parent)!;
@@ -17,6 +24,13 @@ export function moveMessage(state: State, first: Message, firstQueue: string): v
     [message, queue] = [next, home.name];
     state.collections.makeRoom();
   }
+}
+
+/** A dead letter that returns to its queue takes its id back, unless another message holds it. */
+function idIn(state: State, message: Message, queue: string): Pick<Message, "putId" | "formerId"> {
+  const id = message.death?.queue === queue ? message.formerId : "";
+  const isFree = id !== "" && state.queues.get(queue)!.holderOf(id) === undefined;
+  return isFree ? { putId: id, formerId: "" } : { putId: "", formerId: id };
 }
 
 /** The number of a dead letter's parent, if that is still queued. A dead letter from another cluster names a message there. */

@@ -1,11 +1,12 @@
 import { reserveStartOf } from "@coterie/state-machine";
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
+import { type CancelId, cancelById, cancelMessage } from "./custom-ids.ts";
 import { release } from "./dispatch.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
 import type { Report } from "./history/recorder.ts";
 import { closeSession } from "./leases.ts";
-import { cancelledReason, type Message } from "./message.ts";
+import type { Message } from "./message.ts";
 import { moveMessage } from "./moves.ts";
 import type { Queue } from "./queue.ts";
 import { usesReserve } from "./reserve.ts";
@@ -54,6 +55,7 @@ type Version3 = { readonly version: 3 } & (
 export type Addition =
   | Version3
   | Report
+  | CancelId
   /** After a restore or a recovery: continues the ids beyond `to`, and ends all sessions. Repeating it has no effect. */
   | { readonly type: "jump"; readonly version: 8; readonly to: number }
   /** Deletes a message. A held message stays until its delivery ends, and its consumer is told. */
@@ -84,6 +86,7 @@ const additions = new Set<string>([
   "shorten-delays",
   "set-aside",
   "cancel-message",
+  "cancel-id",
   "report",
   "forget-ids",
   "skip-downtime",
@@ -109,6 +112,8 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       return { values: [] };
     case "cancel-message":
       return cancel(state, command.queue, command.id);
+    case "cancel-id":
+      return cancelById(state, command);
     case "jump":
       return jump(state, command.to);
     case "report":
@@ -172,11 +177,7 @@ function cancel(state: State, queue: string, id: number): Result {
   if (!state.queues.has(queue)) return { refused: "no-queue", queue };
   const message = state.messages.get(id);
   if (message?.queue !== queue) return { values: [] };
-  if (message.session === 0) state.delete(message, cancelledReason);
-  else if (!message.isCancelled) {
-    state.change(message, { ...message, isCancelled: true });
-    state.cancelled.push(message);
-  }
+  cancelMessage(state, message);
   return { values: [id] };
 }
 

@@ -7,6 +7,8 @@ export const idBytes = (id: string): number => id.length + 64;
 /** The parts of the state that the ids of a queue use. */
 export interface IdsGroup extends Quota {
   readonly collections: Collections;
+  readonly time: number;
+  readonly isVersion10: boolean;
   /** The sum over all queues. */
   idBytes: number;
 }
@@ -53,6 +55,13 @@ export class PutIds {
   /** The number of the message that was put with this id; undefined if the id is unknown. */
   get(id: string): number | undefined {
     return this.recent.ids.get(id) ?? this.older.ids.get(id);
+  }
+
+  /** Like `get`, but skips a generation that only waits to be discarded. */
+  getWithin(id: string, forMs: number): number | undefined {
+    const ageMs = this.#group.time - this.since;
+    if (ageMs < forMs) return this.get(id);
+    return ageMs < 2 * forMs ? this.recent.ids.get(id) : undefined;
   }
 
   shapeOf(root: number): string | undefined {

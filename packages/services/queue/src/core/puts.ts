@@ -3,12 +3,13 @@ import type { Steps } from "./collections.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { tagBytesOf } from "./history/life.ts";
 import { limits } from "./limits.ts";
-import { type Message, unrelated } from "./message.ts";
+import { givingUpId, type Message, unrelated } from "./message.ts";
 import { moveMessage } from "./moves.ts";
 import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
 import { bytesMaxOf, replyReserveOf } from "./quota.ts";
 import { fitsOwnReserve, fitsQueueReserve, fitsSharedReserve, usesReserve } from "./reserve.ts";
+import { withoutRepeated } from "./settings.ts";
 import { fresh, type State } from "./state.ts";
 
 /** Puts all messages or none. Returns their numbers. If an id was used before, returns the number of the earlier message. */
@@ -87,7 +88,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
   if (known !== undefined && !put.replace) return known;
   const replaced = known === undefined ? undefined : toReplace(state, queue, known);
   const number = replaced?.id ?? ++state.lastId;
-  if (id !== undefined) queue.ids.add(id, number, state.time, queue.settings.rememberMs, fields?.shape);
+  if (id !== undefined) queue.remember(id, number, put.rememberMs, fields?.shape);
   if (replaced === undefined) queue.totals.put++;
   const lifeMs = ttlMs ?? queue.settings.ttlMs;
   state.add(replaced, {
@@ -118,7 +119,7 @@ function toReplace(state: State, queue: Queue, number: number): Message | undefi
   const message = state.messages.get(number);
   if (message?.queue !== queue.name) return undefined;
   if (message.session === 0 && message.children === null) return message;
-  state.change(message, { ...message, putId: "" });
+  state.change(message, { ...message, putId: "", ...givingUpId(state, message) });
   return undefined;
 }
 
@@ -134,7 +135,7 @@ export function openQueue(
     if (forwards !== queue.settings.forwards && isUsed) return { refused: "in-use" };
     state.changeQueue(queue, {
       ...queue.settings,
-      ...settings,
+      ...(state.isVersion10 ? withoutRepeated(settings, queue.settings) : settings),
       ...(forwards !== undefined && { forwards }),
       ...(!queue.ages && Number.isFinite(settings.ageingMs) && { ageingSince: state.time }),
     });

@@ -19,6 +19,8 @@ import { type QueueSettings, unlimited } from "./settings.ts";
 import { Suspects } from "./suspects.ts";
 import { type Tree, tree } from "./tree.ts";
 
+type Memory = readonly [PutIds, forMs: number];
+
 /** Totals since the queue was created. */
 export interface Totals {
   put: number;
@@ -71,6 +73,8 @@ export class Queue {
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
   readonly keys: Sorted<string, number>;
   readonly ids: PutIds;
+  readonly #group: IdsGroup;
+  #ownIds: PutIds | undefined;
   readonly keyLimits: KeyLimits;
   /** Before version 5: the only session that tries the suspects; 0: none. */
   judge = 0;
@@ -85,6 +89,7 @@ export class Queue {
   constructor(name: string, settings: QueueSettings, group: IdsGroup) {
     const { collections } = group;
     this.name = name;
+    this.#group = group;
     this.#collections = collections;
     this.places = newPlaces(collections, name);
     this.#putIds = collections.names(`putIds ${name}`);
@@ -117,9 +122,18 @@ export class Queue {
     this.#line = order && this.#collections.index(`aged ${this.name}`, order);
   }
 
+  /** The ids that are remembered for `ownRememberMs`. */
+  get ownIds(): PutIds | undefined {
+    if (this.#settings.ownRememberMs !== undefined)
+      this.#ownIds ??= new PutIds(this.name, this.#group, "own");
+    return this.#ownIds;
+  }
+
   /** What the queue remembers, each with the time for which it does. */
-  get memories(): Readonly<Record<"ids" | "deliveries", readonly [PutIds, forMs: number]>> {
+  get memories(): Readonly<Record<"ids" | "deliveries", Memory> & { ownIds?: Memory }> {
+    const { ownIds } = this;
     return {
+      ...(ownIds && { ownIds: [ownIds, this.#settings.ownRememberMs!] }),
       ids: [this.ids, this.#settings.rememberMs],
       deliveries: [this.keyLimits.deliveries, keyRateWindowOf(this.#settings)],
     };
@@ -171,7 +185,28 @@ export class Queue {
 
   /** The number of the message that was put with this id; undefined if the id is unknown. */
   numberOf(id: string | undefined): number | undefined {
-    return id === undefined ? undefined : (this.#putIds.get(id) ?? this.ids.get(id));
+    if (id === undefined) return undefined;
+    if (!this.#group.isVersion10) return this.holderOf(id) ?? this.ids.get(id);
+    const { rememberMs, ownRememberMs } = this.#settings;
+    return (
+      this.holderOf(id) ?? this.ids.getWithin(id, rememberMs) ?? this.ownIds?.getWithin(id, ownRememberMs!)
+    );
+  }
+
+  /** The number of the queued message that holds this id. */
+  holderOf(id: string): number | undefined {
+    return this.#putIds.get(id);
+  }
+
+  /** Remembers the id of a put beyond the end of its message. `wantedMs` is the put's own `rememberMs`. */
+  remember(id: string, number: number, wantedMs: number | undefined, shape: string | undefined): void {
+    const { time, isVersion10 } = this.#group;
+    const { rememberMs, ownRememberMs = 0 } = this.#settings;
+    const forMs = isVersion10 ? (wantedMs ?? rememberMs) : rememberMs;
+    if (isVersion10 && forMs === 0) return;
+    if (forMs <= rememberMs) return this.ids.add(id, number, time, rememberMs, shape);
+    if (forMs > ownRememberMs) this.settings = { ...this.#settings, ownRememberMs: forMs };
+    this.ownIds!.add(id, number, time, Math.max(forMs, ownRememberMs), shape);
   }
 
   /** Must be called when a message comes to this queue. */

@@ -32,6 +32,12 @@ export interface QueueSettings {
   readonly failureQueue?: string | null | undefined;
   readonly keepMs?: number | undefined;
   readonly keepMax?: number | undefined;
+  // Commands depend on the following settings only since version 10.
+  readonly jitter?: number | undefined;
+  /** The longest `rememberMs` with which a put has exceeded that of the queue. */
+  readonly ownRememberMs?: number | undefined;
+  /** The settings that a job's definition has brought last. */
+  readonly declared?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The settings of version 7, with the values that apply if a queue does not have them. */
@@ -56,4 +62,16 @@ export const unlimited: Readonly<Record<"concurrencyMax" | "rateMax" | "rateWind
 /** Whether the settings limit deliveries over all consumers. */
 export function hasLimits({ concurrencyMax, rateMax }: QueueSettings): boolean {
   return Number.isFinite(concurrencyMax) || Number.isFinite(rateMax);
+}
+
+/** Omits the settings that a definition brings unchanged, so that a starting worker keeps what was set by hand since. */
+export function withoutRepeated(
+  given: Partial<QueueSettings>,
+  current: QueueSettings,
+): Partial<QueueSettings> {
+  const isRepeated = (name: string, value: unknown): boolean =>
+    [given, current].every(
+      ({ declared }) => declared && JSON.stringify(declared[name]) === JSON.stringify(value),
+    );
+  return Object.fromEntries(Object.entries(given).filter(([name, value]) => !isRepeated(name, value)));
 }

@@ -21,7 +21,8 @@ export function shapeOf(flow: Flow): string {
 /** Whether the numbers from `first` on belong to a flow with the shape of this one. */
 export function isSameFlow(state: State, flow: Flow, first: number): boolean {
   const root = state.messages.get(first);
-  const { ids } = state.queues.get(flow[0]!.queue) ?? {};
+  const home = state.queues.get(flow[0]!.queue);
+  const ids = home?.ownIds?.get(flow[0]!.id!) === first ? home.ownIds : home?.ids;
   if (first > state.shapesAfter) {
     const isKnown = root !== undefined || ids?.get(flow[0]!.id!) === first;
     if (isKnown) return (root?.shape || ids?.shapeOf(first) || "") === shapeOf(flow);

@@ -44,6 +44,7 @@ interface StoredQueue {
   readonly totals: Totals;
   readonly judge: number;
   readonly idsSince: number;
+  readonly ownIdsSince?: number;
   readonly isPaused?: true;
   readonly rate?: readonly RateEntry[];
   readonly keyLimits?: { readonly since: number; readonly keylessTurn: number };
@@ -56,7 +57,7 @@ interface StoredSession extends Omit<Session, "consumers" | "held" | "watched"> 
 interface StoredIds {
   readonly idsOf: string;
   /** Absent for the ids of puts. */
-  readonly kind?: "deliveries";
+  readonly kind?: "deliveries" | "ownIds";
   readonly generation: "recent" | "older";
   readonly ids: readonly (readonly [id: string, message: number, shape?: string])[];
 }
@@ -106,13 +107,24 @@ export function headsOf(state: State): StoredRecord[] {
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];
-  for (const { name, settings, totals, judge, ids, isPaused, rate, keyLimits } of state.queues.values()) {
+  for (const {
+    name,
+    settings,
+    totals,
+    judge,
+    ids,
+    ownIds,
+    isPaused,
+    rate,
+    keyLimits,
+  } of state.queues.values()) {
     const stored = {
       queue: name,
       settings,
       totals: { ...totals },
       judge,
       idsSince: ids.since,
+      ...(ownIds && { ownIdsSince: ownIds.since }),
       ...(hasKeyLimits(settings) && {
         keyLimits: { since: keyLimits.deliveries.since, keylessTurn: keyLimits.keylessTurn },
       }),
@@ -131,9 +143,9 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const view = state.collections.view();
   const ids: Iterable<StoredIds>[] = [];
   for (const queue of state.queues.values())
-    for (const kind of ["ids", "deliveries"] as const)
+    for (const kind of Object.keys(queue.memories) as (keyof typeof queue.memories)[])
       for (const generation of ["older", "recent"] as const) {
-        const { ids: numbers, shapes } = queue.memories[kind][0][generation];
+        const { ids: numbers, shapes } = queue.memories[kind]![0][generation];
         const owner = { idsOf: queue.name, generation, ...(kind !== "ids" && { kind }) };
         if (numbers.size > 0) ids.push(storedIds(owner, view.entriesOf(numbers), view.lookupOf(shapes)));
       }
@@ -220,7 +232,7 @@ export function take(state: State, record: StoredRecord): void {
   else if ("received" in record)
     for (const [origin, upTo] of record.received) state.received.set(origin, upTo);
   else if ("idsOf" in record) {
-    const [ids] = state.queues.get(record.idsOf)!.memories[record.kind ?? "ids"];
+    const [ids] = state.queues.get(record.idsOf)!.memories[record.kind ?? "ids"]!;
     for (const [id, message, shape] of record.ids) ids.set(ids[record.generation], id, message, shape);
   } else if ("session" in record) takeSession(state, record.session);
   else if ("blobs" in record)
@@ -234,6 +246,7 @@ export function take(state: State, record: StoredRecord): void {
     queue.isPaused = record.isPaused ?? false;
     queue.rate.entries = record.rate ?? [];
     queue.ids.since = record.idsSince;
+    if (queue.ownIds) queue.ownIds.since = record.ownIdsSince ?? 0;
     queue.keyLimits.deliveries.since = record.keyLimits?.since ?? 0;
     queue.keyLimits.keylessTurn = record.keyLimits?.keylessTurn ?? 0;
     Object.assign(queue.totals, record.totals);

@@ -10,6 +10,7 @@ import {
   asIncoming,
   asOutgoing,
   cancelledReason,
+  givingUpId,
   isExpired,
   type Message,
   type Outcome,
@@ -366,7 +367,17 @@ export class State {
     const queue = settings.deadLetters;
     const { ttlMs } = this.queue(queue, forDeadLetters(settings)).settings;
     const expiresAt = this.reserveStart !== undefined && Number.isFinite(ttlMs) ? this.time + ttlMs : 0;
-    this.add(message, { ...message, ...fresh, queue, expiresAt, death, error, life, parent: 0 });
+    this.add(message, {
+      ...message,
+      ...fresh,
+      ...givingUpId(this, message),
+      queue,
+      expiresAt,
+      death,
+      error,
+      life,
+      parent: 0,
+    });
   }
 
   #copyFailed(
@@ -421,7 +432,12 @@ export const fresh: Pick<
 /** The first settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */
 function forDeadLetters(settings: QueueSettings): QueueSettings {
   const inherited = Object.entries(settings).filter(
-    ([name]) => !(name in unlimited || name in version7Settings || name === "ageingSince"),
+    ([name]) =>
+      !(
+        name in unlimited ||
+        name in version7Settings ||
+        ["ageingSince", "declared", "ownRememberMs"].includes(name)
+      ),
   );
   return {
     ...(Object.fromEntries(inherited) as unknown as QueueSettings),

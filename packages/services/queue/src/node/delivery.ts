@@ -4,7 +4,7 @@ import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import type { Death, Message, Outcome } from "../core/message.ts";
+import { customIdOf, type Death, type Message, type Outcome } from "../core/message.ts";
 import { DeliveryCancelledError, DeliveryLostError } from "../errors.ts";
 import { checkDelay, checkRejection, type RejectOptions, type RequeueOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
@@ -34,6 +34,8 @@ export interface ChildOutcome {
 export interface Delivery<Body = unknown> {
   /** The message's id, which is the same for every attempt. Messages that are put later have higher ids. */
   readonly id: number;
+  /** The option `id` of the put. */
+  readonly customId?: string;
   readonly queue: string;
   readonly body: Body;
   /** The number of the delivery, starting at 1. Requeued deliveries count too, so it can exceed `attemptsMax`. */
@@ -97,6 +99,7 @@ export type Delivered = Omit<
   | "wasLost"
   | "onward"
   | "putId"
+  | "formerId"
   | "isAside"
   | "shiftedAt"
   | "agesFrom"
@@ -115,6 +118,7 @@ export type Delivered = Omit<
   readonly life?: object | null;
   /** The gateways of earlier releases do not send it. */
   readonly putAt?: number;
+  readonly putId?: string;
 };
 
 const bodies = values<unknown>();
@@ -122,6 +126,7 @@ const bodies = values<unknown>();
 /** The message's fields are own properties, so that they appear when the object is printed, copied or written as JSON. */
 export class HeldMessage<Body> implements Delivery<Body> {
   readonly id: number;
+  declare readonly customId?: string;
   readonly queue: string;
   readonly body!: Body;
   readonly attempt: number;
@@ -165,6 +170,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     handlers?: Handlers,
   ) {
     this.id = message.id;
+    if (customIdOf(message)) this.customId = customIdOf(message);
     this.queue = message.queue;
     this.attempt = message.attempt;
     this.key = message.key || undefined;

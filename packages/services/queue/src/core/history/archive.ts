@@ -1,7 +1,7 @@
 import type { Collections, Steps } from "../collections.ts";
 import type { QueueSettings } from "../settings.ts";
 import { Blobs, kinds } from "./blobs.ts";
-import { addBlock, appendRecord, Block, type Ended } from "./blocks.ts";
+import { addBlock, appendRecord, Block, type Ended, type Extras } from "./blocks.ts";
 import { type EndState, endStates, historyLimits, keepMsOf, tagBytesOf } from "./life.ts";
 import { Postings, terms } from "./postings.ts";
 import { deleteStream } from "./streams.ts";
@@ -108,10 +108,9 @@ export class Archive {
       this.postings.add(terms.blocks(queue), 0, lane.block);
       block = this.blobs.all.get(lane.block)!;
     }
-    const tags = ended.extras?.tags;
     appendRecord(this.blobs, lane.block, block, ended);
-    this.#index(queue, ended.state, ended.id, tags, lane.block);
-    this.blobs.bytes += recordIndexBytes + tagBytesOf(tags);
+    this.#index(queue, ended.state, ended.id, ended.extras, lane.block);
+    this.blobs.bytes += indexBytesOf(ended.extras);
     lane.from = Math.max(lane.from, ++lane.count - keepMax);
     if (lane.from >= lane.oldestEnd) this.#lookAt(lane);
   }
@@ -127,18 +126,12 @@ export class Archive {
     this.#nextDue = Math.min(this.#nextDue, lane.dueAt);
   }
 
-  #index(
-    queue: string,
-    state: EndState,
-    id: number,
-    tags: readonly string[] | undefined,
-    block: number,
-  ): void {
+  #index(queue: string, state: EndState, id: number, extras: Extras | undefined, block: number): void {
     if (this.#terms.queue !== queue || this.#terms.state !== state)
       this.#terms = { queue, state, inQueue: terms.state(state, queue) };
     this.postings.add(terms.state(state), id, block);
     this.postings.add(this.#terms.inQueue, id, block);
-    if (tags) for (const tag of tags) this.postings.add(terms.tag(tag), id, block);
+    if (extras) for (const term of termsOf(queue, extras)) this.postings.add(term, id, block);
   }
 
   /** Adds a blob of a snapshot. The head has counted it. */
@@ -148,7 +141,7 @@ export class Archive {
     const block = new Block(blob);
     this.postings.add(terms.blocks(block.queue), 0, number);
     for (const [i, id] of block.ids.entries())
-      this.#index(block.queue, block.stateOf(i), id, block.extrasOf(i)?.tags, number);
+      this.#index(block.queue, block.stateOf(i), id, block.extrasOf(i), number);
   }
 
   /** Must be called when a queue has got other settings, or was removed. */
@@ -235,12 +228,20 @@ export class Archive {
       lane.dueAt = never;
     }
     for (const [i, id] of ids.entries()) {
-      const { tags, stream } = block.extrasOf(i) ?? {};
-      this.blobs.bytes -= recordIndexBytes + tagBytesOf(tags);
-      if (!tags && !stream) continue;
-      for (const tag of tags ?? []) this.postings.delete(terms.tag(tag), id, number);
-      deleteStream(this.blobs, stream);
+      const extras = block.extrasOf(i);
+      this.blobs.bytes -= indexBytesOf(extras);
+      if (!extras) continue;
+      for (const term of termsOf(queue, extras)) this.postings.delete(term, id, number);
+      deleteStream(this.blobs, extras.stream);
       yield;
     }
   }
+}
+
+function termsOf(queue: string, { tags = [], customId }: Extras): string[] {
+  return [...tags.map(terms.tag), ...(customId ? [terms.endedId(queue, customId)] : [])];
+}
+
+function indexBytesOf(extras: Extras | undefined): number {
+  return recordIndexBytes + tagBytesOf(extras?.tags) + (extras?.customId ? tagBytesOf([extras.customId]) : 0);
 }

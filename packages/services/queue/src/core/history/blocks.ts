@@ -7,6 +7,8 @@ import { type EndState, endStates, type StoredAttempt, type Stream } from "./lif
 
 /** What only some records have. Blocks contain these field names. */
 export interface Extras {
+  /** Since version 10: the id of the put. */
+  readonly customId?: string;
   readonly tags?: readonly string[];
   readonly priority?: number;
   readonly parent?: number;

@@ -1,5 +1,5 @@
 import type { Body } from "../body.ts";
-import { type Message, type Place, placeOf } from "../message.ts";
+import { customIdOf, type Message, type Place, placeOf } from "../message.ts";
 import type { State } from "../state.ts";
 import type { Located } from "./archive.ts";
 import type { Extras } from "./blocks.ts";
@@ -91,6 +91,7 @@ export function queuedLife({ history }: State, message: Message): FoundLife {
     keptUntil: never,
     reason: isDead ? death!.reason : message.reason,
     error,
+    ...(customIdOf(message) && { customId: customIdOf(message) }),
     ...(life?.tags && { tags: life.tags }),
     ...(progress && { progress: new Uint8Array(progress) }),
   };

@@ -9,6 +9,9 @@ const bitOf = (id: number): number => 1 << (id % width);
 export const terms = {
   state: (state: string, queue = ""): string => `${state[0]}${queue}`,
   tag: (tag: string): string => `#${tag}`,
+  /** The messages that were put with this id, and no longer hold it. A dead letter counts as ended. */
+  unfinishedId: (queue: string, id: string): string => `~${queue.length} ${queue}${id}`,
+  endedId: (queue: string, id: string): string => `@${queue.length} ${queue}${id}`,
   /** Lists the blocks of a queue, all under the id 0. */
   blocks: (queue: string): string => `=${queue}`,
 };

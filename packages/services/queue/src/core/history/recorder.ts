@@ -3,7 +3,7 @@ import type { Body } from "../body.ts";
 import type { Sorted } from "../collections.ts";
 import type { Put, Result } from "../commands.ts";
 import { limits } from "../limits.ts";
-import type { Message } from "../message.ts";
+import { customIdOf, type Message } from "../message.ts";
 import type { Queue } from "../queue.ts";
 import type { Session } from "../sessions.ts";
 import { Archive, type ArchiveGroup } from "./archive.ts";
@@ -47,6 +47,7 @@ export interface HistoryClock {
 export interface RecordedState extends ArchiveGroup {
   readonly wall: number;
   readonly isVersion7: boolean;
+  readonly isVersion10: boolean;
   readonly jumpedTo: number;
   readonly sessions: ReadonlyMap<number, Session>;
   readonly messages: Sorted<number, Message>;
@@ -59,7 +60,7 @@ const attemptLists = values<readonly StoredAttempt[]>();
 
 /**
  * Records the lives of messages, from the `upgrade` to version 7 on. Only the tags of queued messages count towards the
- * quota. Apart from that, no result of a command and no delivery depends on the history.
+ * quota. Apart from that and the index of former ids, no result of a command and no delivery depends on the history.
  */
 export class Recorder {
   readonly archive: Archive;
@@ -104,8 +105,10 @@ export class Recorder {
   /** Must be called whenever the record of a message is replaced. */
   onChange(before: Message | undefined, after: Message | undefined): void {
     if (before !== undefined && before.queue !== after?.queue) this.changed.push(before.id);
-    if (before?.life?.tags === after?.life?.tags) return;
     const { postings } = this.archive;
+    if (before?.formerId) postings.delete(formerIdTermOf(before), before.id, 0);
+    if (after?.formerId) postings.add(formerIdTermOf(after), after.id, 0);
+    if (before?.life?.tags === after?.life?.tags) return;
     for (const tag of before?.life?.tags ?? []) postings.delete(terms.tag(tag), before!.id, 0);
     for (const tag of after?.life?.tags ?? []) postings.add(terms.tag(tag), after!.id, 0);
   }
@@ -190,6 +193,7 @@ export class Recorder {
     if (queue === undefined || (keepMs ?? queueMs) === 0)
       return deleteStream(this.archive.blobs, life?.stream);
     const isDone = state === "done";
+    const customId = this.#state.isVersion10 && customIdOf(message);
     this.archive.add(homeOf(message), queue.settings, {
       id: message.id,
       state,
@@ -203,7 +207,7 @@ export class Recorder {
       result: isDone ? result : ("" as Body),
       worker: isDone ? this.workerOf(message) : "",
       key: message.key,
-      extras,
+      extras: customId ? { ...extras, customId } : extras,
     });
   }
 
@@ -231,6 +235,10 @@ export class Recorder {
       ...(stream && { stream }),
     };
   }
+}
+
+function formerIdTermOf(message: Message): string {
+  return terms[isDeadLetter(message) ? "endedId" : "unfinishedId"](homeOf(message), message.formerId);
 }
 
 /** Gives a life the tags and the `keepMs` of a put. */

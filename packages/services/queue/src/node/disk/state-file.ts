@@ -23,7 +23,7 @@ export const format = 1;
 export const fileErrors: FileErrors = { Corrupt: QueueCorruptError, Option: OptionError };
 
 /** What a snapshot would count while it is read. */
-type Counts = readonly [bytes: number, ...ids: IdCounts, keyDeliveries?: IdCounts];
+type Counts = readonly [bytes: number, ...ids: IdCounts, keyDeliveries?: IdCounts, ownIds?: IdCounts];
 type IdCounts = readonly [recentAt: 0 | 1, firstBytes: number, secondBytes: number];
 
 const countsOf = ({ recentAt, generations: [first, second] }: PutIds): IdCounts => [
@@ -85,10 +85,11 @@ export class StateFile implements OpenState {
     for (const record of heads) take(state, record);
     Object.assign(state, { bytes, suspects });
     for (const [i, queue] of [...state.queues.values()].entries()) {
-      const [bytes, recentAt, firstBytes, secondBytes, keyDeliveries] = counts[i]!;
+      const [bytes, recentAt, firstBytes, secondBytes, keyDeliveries, ownIds] = counts[i]!;
       queue.bytes = bytes;
       setCounts(state, queue.ids, [recentAt, firstBytes, secondBytes]);
       if (keyDeliveries) setCounts(state, queue.keyLimits.deliveries, keyDeliveries);
+      if (ownIds) setCounts(state, queue.ownIds!, ownIds);
     }
     resume(state);
     for (const { name, value } of [...this.#parts.scan()].flat())
@@ -113,10 +114,11 @@ export class StateFile implements OpenState {
       this.#parts.set(recordKind + Buffer.from(name).toString("latin1"), value);
     const counts = Array.from(
       state.queues.values(),
-      ({ bytes, ids, settings, keyLimits }): Counts =>
-        hasKeyLimits(settings)
-          ? [bytes, ...countsOf(ids), countsOf(keyLimits.deliveries)]
-          : [bytes, ...countsOf(ids)],
+      ({ bytes, ids, ownIds, settings, keyLimits }): Counts => {
+        const counts = [bytes, ...countsOf(ids)] as const;
+        if (ownIds) return [...counts, countsOf(keyLimits.deliveries), countsOf(ownIds)];
+        return hasKeyLimits(settings) ? [...counts, countsOf(keyLimits.deliveries)] : counts;
+      },
     );
     const { bytes, suspects } = state;
     const collections = this.collections.flush();
