@@ -1,4 +1,5 @@
 import { messagesOf, TimeoutError } from "@coterie/host";
+import { backoffOf } from "@coterie/host/internal";
 import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import { NonRetryableError, WorkflowUsageError } from "./errors.ts";
@@ -136,7 +137,7 @@ export class Attempts {
     noteError(this.#run, step, thrown);
     backOff(
       step,
-      this.#now + Math.min(options.backoffMs * 2 ** Math.min(failures, 60), options.backoffMsMax),
+      this.#now + backoffOf(options, Math.min(failures, 60), `${jobKeyOf(this.#run, step)} ${step.attempts}`),
     );
     return undefined;
   }

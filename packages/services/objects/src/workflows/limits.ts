@@ -78,6 +78,7 @@ export const stepTable: OptionTable<Omit<StepOptions, "retries" | "timeoutMs">> 
   attemptsMax: { default: 4, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   backoffMs: { default: 1_000, min: 0, max: durationMsMax },
   backoffMsMax: { default: 3_600_000, min: 0, max: durationMsMax },
+  jitter: { default: 0, min: 0, max: 1 },
   holdMsMax: { default: 600_000, max: Number.POSITIVE_INFINITY },
   cleanup: { default: false },
 };

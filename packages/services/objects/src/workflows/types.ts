@@ -36,6 +36,8 @@ export interface StepOptions {
   readonly backoffMs?: number;
   /** The longest delay before a retry. Default: an hour. */
   readonly backoffMsMax?: number;
+  /** The largest share by which each of these delays is shortened at random, from 0 to 1. Default: 0. */
+  readonly jitter?: number;
   /** The time limit of one attempt. Default: ten minutes. */
   readonly holdMsMax?: number;
   /** @deprecated Use `holdMsMax`. */
