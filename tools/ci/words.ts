@@ -1,10 +1,11 @@
 // Rejects words that hide who acts, in source, tests and documents. Name the actor instead: the caller, the leader, a client.
+// It also keeps the older names of jobs and workflows out of the manual.
 // Changelogs, generated code, golden files and data are not checked.
 //
 //   node tools/ci/words.ts                  checks everything
 //   node tools/ci/words.ts packages/protocols/raft    checks one folder
 import { readFileSync } from "node:fs";
-import { relative } from "node:path";
+import { relative, sep } from "node:path";
 import { root } from "../launch/projects.mjs";
 import { documentPaths, pathsToCheck, sourceFiles } from "./source-files.ts";
 
@@ -23,12 +24,34 @@ export function findWords(text: string): { readonly line: number; readonly word:
   });
 }
 
+const manual = /^(?:README|(?:docs|apps|packages\/(?:coterie|services|servers\/server))\/.*)\.md$/;
+const olderNames = [
+  /\b(?:resultOf|streamOf|searchRuns|listRuns|tasks\.(?:inspect|list))\b|\)\.inspect\(/g,
+  /\bretries: \d|`retries`|\.step\(.*\btimeoutMs\b|\.step\(.*\(\{[^}]*\bkey\b[^}]*\}\) =>|\.work\(.*, \{.*\bonFailure\b/g,
+  /\bstate"?: ?"done"|\bjob\??\.state\b|--state\b(?!-)/g,
+  /(?:`|\btype )(?:Cluster|Tasks?|TaskInfo|TaskRecord|Run|RunInfo|StepContext)\b(?=[`<,]| \})/g,
+  // Prose says "job". Amazon ECS has tasks of its own.
+  /(?<!ECS.*)\b(?:an?|the|each|every|its|this|that|one|of|failed|finished|running|waiting) tasks?\b(?![.(]\w)/gi,
+];
+
+/** Finds the older names in a page of the manual, except below the heading "Older names". */
+export function findOlderNames(page: string): ReturnType<typeof findWords> {
+  let isExempt = false;
+  return page.split("\n").flatMap((content, i) => {
+    if (content.startsWith("## ")) isExempt = content === "## Older names";
+    const found = isExempt ? [] : olderNames.flatMap((name) => content.match(name) ?? []);
+    return found.map((word) => ({ line: i + 1, word }));
+  });
+}
+
 if (import.meta.main) {
   let count = 0;
   for (const path of pathsToCheck([...documentPaths, "tools"]))
     for (const file of sourceFiles(path, checked)) {
       if (file === import.meta.filename) continue;
-      for (const { line, word } of findWords(readFileSync(file, "utf8"))) {
+      const text = readFileSync(file, "utf8");
+      const older = manual.test(relative(root, file).replaceAll(sep, "/")) ? findOlderNames(text) : [];
+      for (const { line, word } of [...findWords(text), ...older]) {
         console.error(`words: ${relative(root, file)}:${line}: ${word}`);
         count++;
       }

@@ -1,5 +1,5 @@
 import test from "ava";
-import { findWords } from "../words.ts";
+import { findOlderNames, findWords } from "../words.ts";
 
 test("words are found in any case, in names, and with their line", (t) => {
   // In two parts, because the check reads this file, too.
@@ -8,6 +8,23 @@ test("words are found in any case, in names, and with their line", (t) => {
   t.deepEqual(
     findWords(text).map(({ line }) => line),
     [2, 3, 3, 3],
+  );
+});
+
+test("the manual may have the older names only in their table", (t) => {
+  const older = [
+    "`resultOf`",
+    "{ retries: 3 }",
+    'run.step("a", ({ key }) => 1)',
+    "job?.state",
+    "`Tasks`",
+    "Each task",
+  ];
+  const current = ["It retries a job", "const tasks = run.task(mail)", "`TasksHandle`", "queues.inspect(1)"];
+  const page = ["## Older names", ...older, "## Next", ...current, ...older];
+  t.deepEqual(
+    findOlderNames(page.join("\n")).map(({ line }) => page[line - 1]),
+    older,
   );
 });
 

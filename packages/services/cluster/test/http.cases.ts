@@ -64,7 +64,7 @@ test("HTTP: a job is added once, and keeps its output, its error or its cancella
     return input === "large" ? "x".repeat(300_000) : new Map([[1n, Uint8Array.of(1)]]);
   };
   await tasks.work("a/b", handler, { onError() {} });
-  const done = { name: "a/b", id, state: "done", output: [["1", "AQ=="]] };
+  const done = { name: "a/b", id, status: "completed", state: "done", output: [["1", "AQ=="]] };
   t.deepEqual((await ask(`GET /jobs/a%2Fb/${id}?waitMs=60000`)).value, done);
   t.deepEqual((await ask("POST /jobs/a%2Fb", { n: 2 }, { "idempotency-key": '"one"' })).value, done);
   t.deepEqual(inputs, [{ n: 1 }]);
@@ -104,12 +104,13 @@ test("HTTP: jobs have tags and details, and can be listed and cancelled while th
   await started.promise;
   const idsOf = async (query) => (await ask(`GET /jobs/a?${query}`)).value.jobs.map((job) => job.id);
   t.deepEqual(await idsOf("tags=y&state=running"), [id]);
+  for (const query of ["status=completed", "state=done"]) t.is((await idsOf(query)).length, 3);
   const { next } = (await ask("GET /jobs/a?tags=x&limit=2")).value;
   t.deepEqual(await idsOf(`tags=x&after=${next}`), [done.id]);
   t.is((await ask(`DELETE /jobs/other/${id}`)).status, 404);
   t.is((await ask(`DELETE /jobs/a/${id}?waitMs=60000`)).value.state, "cancelled");
   t.is((await ask(`DELETE /jobs/a/${done.id}`)).value.state, "done");
-  for (const query of ["state=held", "since=x", "tags=,", "details=1"])
+  for (const query of ["state=held", "state=done&status=failed", "since=x", "tags=,", "details=1"])
     t.is((await ask(`GET /jobs/a?${query}`)).status, 400, query);
 });
 

@@ -42,7 +42,7 @@ test("a job that awaits another job ends after a crash of the only node", async 
 
 test("a simulation fails if a fault leaves work stuck, and names only that work", async (t) => {
   const { message } = await t.throwsAsync(simulateCluster(forgetsWorker, { nodes: 1 }), { code });
-  t.regex(message, /Work is stuck, .*\nThe queue mail has no consumer.*\n\n/);
+  t.regex(message, /Work is stuck, .*\nThe queue mail has no worker.*\n\n/);
 });
 
 test("a simulation has virtual time and chance, and the code of a crashed node stops", async (t) => {

@@ -1,4 +1,5 @@
 import type { Refusal, Result } from "./core/commands.ts";
+import { capitalized, type Noun } from "./node/nouns.ts";
 
 /**
  * The queue does not exist, or was removed.
@@ -50,7 +51,7 @@ export class QueueFullError extends Error {
       group: "The group is",
       "dead-letters": `The dead-letter queue of ${queue} is`,
     }[what];
-    super(`${full} full: its limit is ${limit} bytes. The message was not added: ${advice}.`);
+    super(`${full} full: its limit is ${limit} bytes. Nothing was added: ${advice}.`);
   }
 }
 
@@ -145,12 +146,19 @@ export class DeliveryLostError extends Error {
   override readonly name = "DeliveryLostError";
   /** Whether an earlier acknowledgement may have been applied. */
   readonly mayCommit: boolean;
-  constructor(queue: string, id: number, attempt: number, mayCommit: boolean, isOverdue = false) {
+  constructor(
+    queue: string,
+    id: number,
+    attempt: number,
+    mayCommit: boolean,
+    isOverdue = false,
+    noun: Noun = "message",
+  ) {
     const cause = isOverdue
       ? "it exceeded the queue's time limit, holdMsMax, and counts as a failure"
-      : "this process did not renew its lease in time, held the message for too long, or was interrupted";
+      : `this process did not renew its lease in time, held the ${noun} for too long, or was interrupted`;
     super(
-      `Attempt ${attempt} at message ${id} of ${queue} has ended: ${cause}. The message may have been redelivered.`,
+      `Attempt ${attempt} at ${noun} ${id} of ${queue} has ended: ${cause}. The ${noun} may have been redelivered.`,
     );
     this.mayCommit = mayCommit;
   }
@@ -165,8 +173,8 @@ export class DeliveryLostError extends Error {
 export class DeliveryCancelledError extends Error {
   readonly code = "QUEUE_DELIVERY_CANCELLED";
   override readonly name = "DeliveryCancelledError";
-  constructor(queue: string, id: number) {
-    super(`Message ${id} of ${queue} was cancelled.`);
+  constructor(queue: string, id: number, noun: Noun = "message") {
+    super(`${capitalized(noun)} ${id} of ${queue} was cancelled.`);
   }
 }
 

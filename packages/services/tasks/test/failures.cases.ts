@@ -89,7 +89,7 @@ testOnNodes("many failures of one name give one warning a minute", async (t) => 
   t.is(warnings.length, 1);
   await world.runFor(100_000);
   t.is(warnings.length, 2);
-  t.regex(warnings[1], /So have 3 earlier messages. The reason: no disk$/);
+  t.regex(warnings[1], /So have 3 earlier jobs. The reason: no disk$/);
 });
 
 test("tasks without a worker are reported, but not paused tasks, slow tasks or plain messages", async (t) => {

@@ -94,7 +94,7 @@ test("search finds tasks of add, batches and schedules, newest first", async (t)
   t.deepEqual(await inputs({ state: "running" }), [null]);
   t.is((await inputs({ name: "tick" }))[0], 4);
   t.deepEqual(await inputs({ tags: ["a"], after: (await search({ tags: ["a"], limit: 2 })).next }), [1]);
-  await t.throwsAsync(search({ state: "completed" }), { message: /state must be one of/ });
+  await t.throwsAsync(search({ status: "done" }), { message: /status must be one of/ });
 });
 
 test("a reader sees the restart of a retry, resumes behind a cursor, and costs few commits", async (t) => {

@@ -40,7 +40,7 @@ export const parameters: Readonly<
     0,
     60_000,
     0,
-    "How long to wait for the end. After that, or after 54 seconds, the answer has the current state.",
+    "How long to wait for the end. After that, or after 54 seconds, the answer has the current status.",
   ),
   delayMs: bounded(0, 3_650 * dayMs, 0, "How long the job waits before it may start."),
   keepMs: bounded(1_000, 30 * dayMs, dayMs, "How long the job is kept after its end."),
@@ -50,11 +50,15 @@ export const parameters: Readonly<
 
 export const jobStates = ["waiting", "delayed", "running", "done", "failed", "cancelled"] as const;
 
+export const jobStatuses = ["waiting", "delayed", "running", "completed", "failed", "cancelled"] as const;
+
 export const runStatuses = ["running", "blocked", "completed", "failed", "cancelled"] as const;
 
 const all = {
   ...parameters,
-  status: named("query", "Lists only runs with this status.", { enum: runStatuses }),
+  status: named("query", "Lists only the jobs or runs with this status.", {
+    enum: [...new Set([...jobStatuses, ...runStatuses])],
+  }),
   prefix: named("query", "The beginning of the keys."),
   holding: named("query", "From the answer that has granted the lock."),
   allVoters: named("query", "Also waits until the other voters are up.", flag),
@@ -70,7 +74,7 @@ const all = {
     "Jobs with the same key run one at a time, in order. Runs with the same key share its limits.",
   ),
   tags: named("query", "Tags of up to 100 characters, separated by commas: nine for a job, ten for a run."),
-  state: named("query", "Lists only jobs in this state.", { enum: jobStates }),
+  state: { ...named("query", "Use status.", { enum: jobStates }), deprecated: true },
   since: named(
     "query",
     "Lists only jobs that were added at this time or later, in milliseconds since 1970.",
@@ -108,10 +112,11 @@ const schemas = {
   Error: object(["error"], {
     error: object(["code", "message"], { code: text, message: text, mayHaveHappened: flag }),
   }),
-  Job: object(["name", "id", "state"], {
+  Job: object(["name", "id", "status", "state"], {
     name: text,
     id: { ...integer, description: "The job's number." },
-    state: { enum: jobStates },
+    status: { enum: jobStatuses },
+    state: { enum: jobStates, deprecated: true },
     attempts: integer,
     output: { description: "What the handler has returned." },
     error: { ...text, description: "Why the latest attempt has failed, or why the output was not kept." },
@@ -140,7 +145,8 @@ const schemas = {
   Run: object(["id", "status"], {
     id: text,
     status: text,
-    result: {},
+    output: {},
+    result: { deprecated: true },
     error: {},
     steps: {},
     waitingFor: {},
@@ -228,7 +234,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     get: operation(
       "searchJobs",
       "Lists the jobs that have all given tags, newest first.",
-      ["state", "tags", "since", "until", "after", "limit", "details"],
+      ["status", "state", "tags", "since", "until", "after", "limit", "details"],
       {
         200: json(
           "A page. The last page has no next.",
@@ -238,7 +244,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     ),
   },
   "/jobs/{name}/{number}": {
-    get: operation("getJob", "Reads a job's state and result.", ["waitMs", "details"], {
+    get: operation("getJob", "Reads a job's status and output.", ["waitMs", "details"], {
       200: json("The job.", schema("Job")),
     }),
     delete: operation("cancelJob", "Cancels a job, unless it has ended.", ["waitMs"], {
@@ -273,7 +279,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
       },
       json("The run's input."),
     ),
-    get: operation("getWorkflow", "Reads a run's state and result.", ["waitMs"], {
+    get: operation("getWorkflow", "Reads a run's status and output.", ["waitMs"], {
       200: json("The run.", schema("Run")),
     }),
   },

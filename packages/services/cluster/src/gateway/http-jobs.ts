@@ -14,7 +14,7 @@ import {
 import { continuing, traceIdIn } from "@coterie/service-blocks/internal";
 import type { TasksHandle } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
-import { jobStates } from "./http-description.ts";
+import { type jobStates, jobStatuses } from "./http-description.ts";
 import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "./http-receipts.ts";
 import { streamPart } from "./http-streams.ts";
 import { idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./http-values.ts";
@@ -24,6 +24,8 @@ import { addingService } from "./token-scopes.ts";
 interface Job {
   readonly name: string;
   readonly id: number;
+  readonly status: (typeof jobStatuses)[number];
+  /** The older name of `status`. */
   readonly state: (typeof jobStates)[number];
   readonly attempts?: number | undefined;
   readonly output?: unknown;
@@ -41,18 +43,23 @@ const keyLengthMax = 255;
 const keyPrefix = "http-id:";
 const tagsMax = 9;
 
-const states: Readonly<Record<LifeState, Job["state"]>> = {
+const statuses: Readonly<Record<LifeState, Job["status"]>> = {
   waiting: "waiting",
   delayed: "delayed",
   held: "running",
-  done: "done",
+  done: "completed",
   failed: "failed",
   expired: "failed",
   cancelled: "cancelled",
 };
 
+const withStatus = (status: Job["status"]): Pick<Job, "status" | "state"> => ({
+  status,
+  state: status === "completed" ? "done" : status,
+});
+
 const hasEnded = (job: Job | undefined): boolean =>
-  !["waiting", "delayed", "running"].includes(job?.state ?? "");
+  !["waiting", "delayed", "running"].includes(job?.status ?? "");
 
 /** Adds, reads and cancels jobs. */
 export class HttpJobs {
@@ -74,7 +81,7 @@ export class HttpJobs {
     const waitMs = numberOf(request, "waitMs");
     const id = await this.#add(request);
     const added = await this.#read(id, waitMs, request).catch((error: unknown) => {
-      const message = `Job ${id} was added, but its state is unknown. ${errorText(error)}`;
+      const message = `Job ${id} was added, but its status is unknown. ${errorText(error)}`;
       const { status, code } = problemOf(error, true);
       throw new Problem(status, code, message, { mayHaveHappened: true, id });
     });
@@ -123,7 +130,9 @@ export class HttpJobs {
     const tasks = (await this.#cluster.tasks(wait)) as TasksHandle;
     await tasks.cancel(job.id, { ...wait, running: true });
     // The queue may keep no ended jobs.
-    return json((await this.#read(job.id, waitMs, request)) ?? { name, id: job.id, state: "cancelled" });
+    return json(
+      (await this.#read(job.id, waitMs, request)) ?? { name, id: job.id, ...withStatus("cancelled") },
+    );
   }
 
   async stream(access: Access, request: ApiRequest): Promise<ApiAnswer> {
@@ -138,10 +147,14 @@ export class HttpJobs {
   async search(access: Access, request: ApiRequest): Promise<ApiAnswer> {
     const { name, query, wait } = request;
     access.demand("queues", "read", name);
-    const state = (Object.keys(states) as LifeState[]).filter(
-      (one) => (query.state ?? states[one]) === states[one],
+    const older = query.state === "done" ? "completed" : query.state;
+    const status = query.status ?? older;
+    if (status !== (older ?? status))
+      throw malformed("status replaces state, and the two disagree. Remove state.");
+    const state = (Object.keys(statuses) as LifeState[]).filter(
+      (one) => (status ?? statuses[one]) === statuses[one],
     );
-    if (state.length === 0) throw malformed(`state must be one of ${jobStates.join(", ")}.`);
+    if (state.length === 0) throw malformed(`status must be one of ${jobStatuses.join(", ")}.`);
     const filter = {
       queue: name,
       state,
@@ -201,7 +214,7 @@ function jobOf(life: MessageLife, hasDetails: boolean): Job {
   return {
     name,
     id,
-    state: states[state],
+    ...withStatus(statuses[state]),
     attempts: state === "done" || state === "cancelled" ? undefined : life.attempt,
     output: state === "done" ? (plain(life.result) ?? null) : undefined,
     error: state === "cancelled" ? undefined : reason,
@@ -226,10 +239,10 @@ function detailsOf({ body, putAt, endedAt, attempts }: MessageLife): object {
 }
 
 function jobOfOutcome(name: string, { id, isDone, result, reason, cause }: ChildOutcome): Job {
-  if (isDone) return { name, id, state: "done", output: plain(result) ?? null, error: reason };
+  if (isDone) return { name, id, ...withStatus("completed"), output: plain(result) ?? null, error: reason };
   return (reason === "deleted" || reason === "cancelled") && !cause
-    ? { name, id, state: "cancelled" }
-    : { name, id, state: "failed", error: reason };
+    ? { name, id, ...withStatus("cancelled") }
+    : { name, id, ...withStatus("failed"), error: reason };
 }
 
 const idOf = ({ moreNames }: ApiRequest): number =>

@@ -23,7 +23,7 @@ function adviceFor({ kind, key, blocker, isOutgoing }: LongWait): string {
 export function waitProblem(wait: LongWait): WorkProblem {
   const { kind, queue: name, count, key, waitMs } = wait;
   if (kind === "no-worker") {
-    const text = `The queue ${name} has no consumer, and ${counted(count, "message waits", "messages wait")}. Start a worker for exactly this name, or move or purge the messages.`;
+    const text = `The queue ${name} has no worker, and ${counted(count, "job waits", "jobs wait")}. Start a worker for exactly this name, or move or purge the jobs.`;
     return { kind, name, count, text };
   }
   const jobs =

@@ -1,4 +1,4 @@
-import { endsWithin, OptionError, type Wait } from "@coterie/host";
+import { endsWithin, OptionError, type Wait, warnOfSetting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { Found } from "../core/commands.ts";
 import {
@@ -101,6 +101,12 @@ export abstract class BaseQueues implements Queues {
     if (settings.deadLetters && this.catalog.isElsewhere(settings.deadLetters))
       await this.open(settings.deadLetters, wait);
     if (!this.catalog.has(name, settings)) await this.#change(name, settings, wait);
+    const keyConcurrencyMax =
+      settings.keyConcurrencyMax ?? this.parts.inbox.settingsOf(name)?.keyConcurrencyMax;
+    if (Number.isFinite(settings.keyRateMax) && keyConcurrencyMax === undefined)
+      warnOfSetting(
+        `${name} got keyRateMax without keyConcurrencyMax. By default, the jobs of one key run one at a time, whatever their rate. Also pass keyConcurrencyMax: 1 to keep their order, or Infinity to limit only the rate.`,
+      );
     return new NamedQueue<Body>(name, this.parts);
   }
 

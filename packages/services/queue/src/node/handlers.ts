@@ -1,4 +1,5 @@
 import type { Cancel, Host } from "@coterie/host";
+import { nounOf } from "./nouns.ts";
 
 /** How long a handler may take to stop after its attempt has ended. */
 const graceMs = 5_000;
@@ -9,6 +10,7 @@ const warnEveryMs = 60_000;
 interface Attempt {
   readonly id: number;
   readonly queue: string;
+  readonly body?: unknown;
 }
 
 interface Running {
@@ -93,12 +95,13 @@ export class Handlers {
     });
   }
 
-  #warn({ id, queue }: Attempt, consequence: string): void {
+  #warn(attempt: Attempt, consequence: string): void {
+    const { id, queue } = attempt;
     const now = this.#host.clock.now();
     if (now < this.#warnedAt + warnEveryMs) return;
     this.#warnedAt = now;
     this.#host.warn?.(
-      `The handler of ${queue} still runs, although its attempt at message ${id} has ended. ${consequence} Pass the handler's signal to everything that it awaits.`,
+      `The handler of ${queue} still runs, although its attempt at ${nounOf(attempt)} ${id} has ended. ${consequence} Pass the handler's signal to everything that it awaits.`,
       { queue, id },
     );
   }

@@ -311,7 +311,7 @@ function lackOf(result: Result, { name, messages, usesReserve }: Call): Lack | u
 function advise(error: Error & { readonly mayCommit?: boolean }, timeoutMs: number): never {
   if (error.name !== "TimeoutError" || !error.mayCommit) throw error;
   const { message, stack } = error;
-  error.message = `The put was not confirmed within ${Math.round(timeoutMs)} ms: is a majority of the voters up? The message may have been added. If you put messages with an \`id\`, you can safely put them again.`;
+  error.message = `The put was not confirmed within ${Math.round(timeoutMs)} ms: is a majority of the voters up? It may have taken effect. With the option \`id\`, you can safely repeat the call.`;
   if (stack !== undefined) error.stack = stack.replace(message, () => error.message);
   throw error;
 }

@@ -9,6 +9,7 @@ import type { QueuesLog } from "../options.ts";
 import type { Inbox } from "./inbox.ts";
 import type { Inspector } from "./inspector.ts";
 import { shownReason } from "./lost-attempts.ts";
+import { capitalized, nounOfStored } from "./nouns.ts";
 
 const checkMs = 5_000;
 /** Failures within this time share a warning. */
@@ -20,7 +21,7 @@ const retryMs = 60_000;
 /** The failures of one queue since its last warning. */
 interface Failures {
   count: number;
-  latest: { readonly id: number; readonly reason: string };
+  latest: { readonly id: number; readonly reason: string } & Pick<Message, "body">;
   /** Whether a failure is known to be new. A node that starts applies old commands again. */
   isNew: boolean;
   wasReported?: true;
@@ -62,9 +63,9 @@ export class Watchdog {
   }
 
   /** Must be called when a message has failed permanently. */
-  onDied({ id, queue }: Message, reason: string): void {
+  onDied({ id, queue, body }: Message, reason: string): void {
     if (this.#isClosed) return;
-    const latest = { id, reason };
+    const latest = { id, reason, body };
     const failures = this.#failures.get(queue) ?? {
       count: 0,
       latest,
@@ -82,10 +83,11 @@ export class Watchdog {
     const { count, latest, isNew } = failures;
     const dead = this.#isClosed ? undefined : ifAvailable(() => this.#machine.state.messages.get(latest.id));
     if (count === 0 || !(isNew || dead?.death)) return void this.#failures.delete(queue);
-    const others = count > 1 ? ` So have ${count - 1} earlier messages.` : "";
+    const noun = nounOfStored(latest.body);
+    const others = count > 1 ? ` So have ${count - 1} earlier ${noun}s.` : "";
     const where = dead?.death ? ` It is now in ${dead.queue}, from where you can retry it.` : "";
     this.#host.warn?.(
-      `Message ${latest.id} of ${queue} has failed permanently.${where}${others} The reason: ${shownReason(latest.reason)}`,
+      `${capitalized(noun)} ${latest.id} of ${queue} has failed permanently.${where}${others} The reason: ${shownReason(latest.reason)}`,
       { queue, id: latest.id },
     );
     Object.assign(failures, {

@@ -22,6 +22,7 @@ import type { QueueParts } from "../named-queue.ts";
 import { causeOf } from "../stored-error.ts";
 import type { Catalog } from "../views.ts";
 import type { Attempt, History, LivesPage, MessageLife, SearchOptions, StreamOptions } from "./types.ts";
+import { capitalized, nounOfStored } from "../nouns.ts";
 
 /**
  * Resolves when the message may have ended, or its stream may have more than `length` events, or the wait is over. A stale read
@@ -72,9 +73,12 @@ export class HistoryReader implements History {
     let found = await this.#patiently({ type: "life", id }, { signal }, deadline);
     while (found && !(endStates as readonly LifeState[]).includes(found.state)) {
       if (clock.now() >= deadline)
-        throw new TimeoutError(`Message ${id} has not ended within ${timeoutMs} ms. It is ${found.state}.`, {
-          mayCommit: false,
-        });
+        throw new TimeoutError(
+          `${capitalized(nounOfStored(found.body))} ${id} has not ended within ${timeoutMs} ms. It is ${found.state === "held" ? "running" : found.state}.`,
+          {
+            mayCommit: false,
+          },
+        );
       await this.#awaitNews(id, never, { signal, timeoutMs: Math.max(0, deadline - clock.now()) });
       if (clock.now() < deadline)
         found = await this.#patiently({ type: "life", id }, { signal, consistency: "stale" }, deadline);
@@ -164,7 +168,7 @@ export class HistoryReader implements History {
       return yield* this.#events(id, { prefix: "", from: 0 }, signal);
     }
     if (from > found.length || (prefix && !found.jumps))
-      throw new OptionError(`after is not a cursor of the stream of message ${id}.`);
+      throw new OptionError(`after is not a cursor of stream ${id}.`);
     while (found !== null) {
       for (const event of found.events) {
         signal.throwIfAborted();
