@@ -2437,7 +2437,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/queue':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../queue
       '@coterie/service-blocks':
         specifier: workspace:*

@@ -3,6 +3,7 @@ import { decode } from "./frames.ts";
 
 /** Each feature has the paths of the methods, fields and values that need it. A released line never changes. */
 export const features = {
+  "consumer-pools": ["queues.propose/command/type=consume/pool"],
   "store-fullness": ["store.fullness"],
   // Running work marks its writes by itself. A node without a reserve must take them as ordinary writes.
   "quota-reserve": [],

@@ -93,7 +93,9 @@ export {
   WorkflowUsageError,
 } from "@coterie/objects/workflows";
 export {
+  type ConcurrencyLimit,
   type Consumer,
+  createConcurrencyLimit,
   type Delivery,
   DeliveryCancelledError,
   DeliveryLostError,
@@ -142,6 +144,7 @@ export {
 export {
   type AnyTaskDefinition,
   type CancelOptions as CancelTaskOptions,
+  type CompletedTask,
   type DefinedTask,
   type DefineTaskOptions,
   defineTask,

@@ -1,7 +1,19 @@
 // The handler that task-threads.test.ts runs in worker threads.
+import { spawn } from "node:child_process";
 import { threadId } from "node:worker_threads";
 
-export default async function handle({ input, attempt, progress, write, postpone }) {
+export default async function handle(job) {
+  const { input, attempt, progress, write, postpone } = job;
+  if (input === "child") {
+    const child = spawn(process.execPath, ["-e", "setTimeout(() => {}, 30_000)"], { signal: job.signal });
+    progress(child.pid);
+    await new Promise((resolve) => child.on("error", () => {}).on("close", resolve));
+  }
+  if (input === "deaf") for (progress(job.signal.aborted); ; );
+  if (input === "declined") {
+    const { NonRetryableError } = await import("@coterie/service-blocks/internal");
+    throw Object.assign(new NonRetryableError("No"), { name: "Declined", code: 402 });
+  }
   if (input?.file) {
     await write(input.file);
     return { input, base64: input.file.toString("base64") };

@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { defineTask, openCluster } from "../src/index.ts";
+import { createConcurrencyLimit, defineTask, openCluster } from "../src/index.ts";
 import handle from "./task-thread-handler.ts";
 
 const url = new URL("./task-thread-handler.ts", import.meta.url);
@@ -77,6 +77,36 @@ for (const role of ["node", "client"]) {
       t.is(await reasonOf(task), await reasonOf(`direct ${role}`));
     }
   });
+
+  test.serial(
+    `a thread's signal ends its child process at a cancellation and at close: ${role}`,
+    async (t) => {
+      const pids = [];
+      {
+        const concurrencyLimit = createConcurrencyLimit(1);
+        const { promise: completed, resolve: onCompleted } = Promise.withResolvers();
+        await using own = await setUp("children", {}, { concurrencyLimit, onCompleted });
+        const { tasks, task } = own;
+        const begin = (input) =>
+          new Promise((onProgress) => tasks.run(task, input, { onProgress }).catch(() => {}));
+        pids.push(await begin("child"));
+        const [{ id }] = (await tasks.list(task, { state: "running" })).tasks;
+        await tasks.cancel(id, { running: true });
+        pids.push(await begin("child"));
+        concurrencyLimit.concurrency = 2;
+        await tasks.run(task, null);
+        t.like(await completed, { input: null });
+        if (role === "node") {
+          await t.throwsAsync(tasks.result(await tasks.add(task, "declined")));
+          t.like(own.errors, [{ name: "Declined" }]);
+          t.is(own.errors.length, 1);
+          await begin("deaf");
+        }
+      }
+      await allExited();
+      for (const pid of pids) t.throws(() => process.kill(pid, 0), { code: "ESRCH" });
+    },
+  );
 
   test.serial(`a thread that crashes fails only its attempt: ${role}`, async (t) => {
     await using own = await setUp("crashes");

@@ -2,3 +2,4 @@ import "./simulate-cluster.cases.ts";
 import "./test-cluster.cases.ts";
 import "./work-problems.cases.ts";
 import "./middleware.cases.ts";
+import "./workers.cases.ts";

@@ -47,3 +47,4 @@ export type {
   RejectOptions,
   RequeueOptions,
 } from "./options.ts";
+export { type ConcurrencyLimit, createConcurrencyLimit } from "./node/concurrency-limit.ts";

@@ -13,6 +13,7 @@ import type * as kit from "@coterie/service-blocks/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import { historyLimits } from "./core/history/life.ts";
 import type { MessageState } from "./core/inspection.ts";
+import type { ConcurrencyLimit } from "./node/concurrency-limit.ts";
 import { limits } from "./core/limits.ts";
 import { type QueueSettings, unlimited, version7Settings } from "./core/settings.ts";
 import { lostAttemptsMaxDefault } from "./node/lost-attempts.ts";
@@ -413,6 +414,8 @@ export function checkRejection(options: RejectOptions & Wait): void {
 export interface NotifyOptions<Message> {
   /** How many messages the consumer processes at a time. Default: 1. */
   readonly concurrency?: number;
+  /** A limit that can change, and that consumers can share. It replaces `concurrency` and `prefetch`. Default: none. */
+  readonly concurrencyLimit?: ConcurrencyLimit | undefined;
   /** How many messages the consumer may hold, including those that wait on its node. Default: `concurrency`. */
   readonly prefetch?: number;
   /** Called with each error of the handler, before the message is rejected. Default: the process prints a warning. */
@@ -421,7 +424,9 @@ export interface NotifyOptions<Message> {
   readonly retryAfterMs?: (error: unknown, message: Message) => number | undefined;
 }
 
-export const notifyTable: OptionTable<Omit<NotifyOptions<never>, "onError" | "retryAfterMs">> = {
+export const notifyTable: OptionTable<
+  Omit<NotifyOptions<never>, "onError" | "retryAfterMs" | "concurrencyLimit">
+> = {
   concurrency: { default: 1, min: 1, max: limits.prefetchMax, whole: true },
   prefetch: { default: 1, min: 1, max: limits.prefetchMax, whole: true },
 };

@@ -71,6 +71,8 @@ export class Assigner implements Disposable {
     options: WorkOptions,
   ): Consumer {
     const task = queue.name;
+    if (options.concurrencyLimit !== undefined)
+      throw new OptionError("concurrencyLimit does not work with the option assign. Use concurrency.");
     this.#policyOf(task);
     const number = this.#nextNumber();
     const onError = options.onError ?? this.#warnOfErrors(task);

@@ -1,23 +1,30 @@
 import { Worker } from "node:worker_threads";
 import {
+  describeError,
   type ErrorInfo,
+  endsWithin,
   errorText,
   type Host,
   OptionError,
   rebuildError,
+  systemClock,
   within,
   withoutContext,
 } from "@coterie/host";
-import { activeTracer } from "@coterie/service-blocks/internal";
+import { activeTracer, NonRetryableError } from "@coterie/service-blocks/internal";
 import type { TaskContext } from "./attempts.ts";
 import { packForThread, packingSource, unpackFromThread } from "./thread-values.ts";
 
 /** A thread that computes may report progress faster than this process can receive it. */
 const progressMs = 50;
+/** How long a handler may clean up after its signal was aborted. It is less than the time after which a handler loses its slot. */
+const graceMs = 3_000;
+/** How long a closing worker waits for that, because the process may exit next. */
+const closingMs = 250;
 
 // The program is text, so that bundlers need no entry file for it. `postMessage` would drop an error's name and code.
 const program = `
-  const { parentPort, workerData: url } = process.getBuiltinModule("node:worker_threads");
+  const { parentPort, workerData: { url, hasReadSignal } } = process.getBuiltinModule("node:worker_threads");
   const { pack, unpack } = ${packingSource};
   const post = (type, value) => parentPort.postMessage({ type, packed: pack(value) });
   const isPlain = ([, value]) => ["string", "number", "boolean"].includes(typeof value);
@@ -28,6 +35,7 @@ const program = `
     const inner = (error) => describe(error, depth + 1);
     return {
       name: String(name), message: String(message), code: fields.code, stack: stack && String(stack), fields,
+      isFinal: Symbol.for("coterie.objects.NonRetryableError") in thrown,
       cause: cause != null && depth < 4 ? inner(cause) : undefined,
       errors: thrown instanceof AggregateError && depth < 2 ? errors.slice(0, 8).map(inner) : undefined,
     };
@@ -43,7 +51,9 @@ const program = `
     once();
   };
   const writes = [];
+  let stopping;
   const run = async (handler, task) => {
+    const { signal } = (stopping = new AbortController());
     let isOver = false, latest, timer, nextAt = 0;
     const report = () => {
       clearTimeout(timer);
@@ -55,7 +65,10 @@ const program = `
     try {
       const output = await handler({
         ...task,
-        signal: new AbortController().signal,
+        get signal() {
+          if (!isOver) Atomics.store(hasReadSignal, 0, 1);
+          return signal;
+        },
         progress(value) {
           if (isOver) return;
           latest = { value };
@@ -64,6 +77,7 @@ const program = `
         },
         write(chunk) {
           if (isOver) return Promise.resolve(process.emitWarning(late("write")));
+          if (signal.aborted) return Promise.resolve();
           post("write", chunk);
           return new Promise((resolve) => writes.push(resolve));
         },
@@ -85,14 +99,25 @@ const program = `
     // TypeScript compiles a default export to this form of CommonJS.
     const handler = module.default?.__esModule ? module.default.default : module.default;
     if (typeof handler !== "function") throw new Error("Its default export is not a function.");
-    parentPort.on("message", (sent) => (sent === "written" ? writes.shift()() : inTrace(sent.trace, () => run(handler, unpack(sent.task)))));
+    parentPort.on("message", (sent) => {
+      if (sent === "written") writes.shift()?.();
+      else if (sent.abort) {
+        // The thread now exits by itself once its child processes and other work have ended.
+        parentPort.unref();
+        stopping.abort(Object.assign(new Error(), sent.abort));
+        for (const resolve of writes.splice(0)) resolve();
+      } else inTrace(sent.trace, () => run(handler, unpack(sent.task)));
+    });
     post("output");
   }).catch((error) => post("error", describe(error)));`;
 
 type Report =
   | { readonly type: "output" | "progress" | "write"; readonly value: unknown }
   | { readonly type: "postpone"; readonly value: number | Date }
-  | { readonly type: "error"; readonly value: ErrorInfo & { readonly fields: object } };
+  | {
+      readonly type: "error";
+      readonly value: ErrorInfo & { readonly fields: object; readonly isFinal?: boolean };
+    };
 
 /** One thread, which loads the module and then runs one attempt at a time. */
 class HandlerThread {
@@ -103,11 +128,17 @@ class HandlerThread {
   #call: PromiseWithResolvers<unknown> | undefined = Promise.withResolvers();
   #task: TaskContext | undefined;
   #ended: Promise<unknown> | undefined;
+  /** Shared memory, because a message might arrive only after the handler has started a child process. */
+  readonly #hasReadSignal: Int32Array = new Int32Array(new SharedArrayBuffer(4));
+  #stopping: { readonly reason: unknown; readonly done: Promise<void> } | undefined;
 
   constructor(url: string, name: string, onEnd: (unreported: unknown) => void) {
     this.loaded = this.#call!.promise;
     this.#onEnd = onEnd;
-    this.#worker = withoutContext(() => new Worker(program, { eval: true, workerData: url, name }));
+    this.#worker = withoutContext(
+      () =>
+        new Worker(program, { eval: true, workerData: { url, hasReadSignal: this.#hasReadSignal }, name }),
+    );
     this.#worker.on("message", ({ type, packed }) =>
       this.#receive({ type, value: unpackFromThread(packed) }),
     );
@@ -120,11 +151,12 @@ class HandlerThread {
   }
 
   get hasEnded(): boolean {
-    return this.#ended !== undefined;
+    return this.#ended !== undefined || this.#stopping !== undefined;
   }
 
   run(task: TaskContext): Promise<unknown> {
     const { signal: _, progress: _progress, write: _write, postpone: _postpone, ...data } = task;
+    Atomics.store(this.#hasReadSignal, 0, 0);
     this.#worker.postMessage({ task: packForThread(data), trace: activeTracer()?.activeContext });
     this.#task = task;
     this.#call = Promise.withResolvers();
@@ -134,20 +166,25 @@ class HandlerThread {
   #receive(report: Report): void {
     const call = this.#call;
     if (call === undefined) return;
+    if (this.#stopping) {
+      if (report.type === "output" || report.type === "error") call.reject(this.#stopping.reason);
+      return;
+    }
     try {
       if (report.type === "progress") return this.#task!.progress(report.value);
       if (report.type === "write")
         return void this.#task!.write(report.value).then(
           () => this.#worker.postMessage("written"),
-          (error: unknown) => this.end(error),
+          (error: unknown) => this.stop(error),
         );
     } catch (error) {
-      return void this.end(error);
+      return void this.stop(error);
     }
     if (report.type === "postpone") return this.#postpone(report.value);
     [this.#call, this.#task] = [undefined, undefined];
-    if (report.type === "error") call.reject(Object.assign(rebuildError(report.value), report.value.fields));
-    else call.resolve(report.value);
+    if (report.type !== "error") return call.resolve(report.value);
+    const error = Object.assign(rebuildError(report.value), report.value.fields);
+    call.reject(report.value.isFinal ? Object.setPrototypeOf(error, NonRetryableError.prototype) : error);
   }
 
   /** `postpone` always throws. The thread has thrown an error of its own, and ends the attempt. */
@@ -159,12 +196,24 @@ class HandlerThread {
     }
   }
 
+  /** Aborts the handler's signal, and terminates the thread after the grace period. A handler that has not read its signal gets none. */
+  async stop(reason: unknown): Promise<void> {
+    if (this.hasEnded) return this.#stopping?.done;
+    if (this.#task === undefined || Atomics.load(this.#hasReadSignal, 0) === 0) return void this.end(reason);
+    this.#worker.postMessage({ abort: describeError(reason) });
+    const exited = new Promise((resolve) => this.#worker.once("exit", resolve));
+    // A thread runs in real time, also on the clock of a test.
+    const done = endsWithin(systemClock(), exited, { timeoutMs: graceMs }).then(() => void this.end(reason));
+    this.#stopping = { reason, done };
+    return done;
+  }
+
   /** Terminates the thread. The current call rejects with the reason once the thread has stopped. */
   async end(reason: unknown): Promise<void> {
     if (this.#ended === undefined) {
       const call = this.#call;
       this.#call = undefined;
-      this.#ended = this.#worker.terminate().finally(() => call?.reject(reason));
+      this.#ended = this.#worker.terminate().finally(() => call?.reject(this.#stopping?.reason ?? reason));
       this.#onEnd(call ? undefined : reason);
     }
     await this.#ended;
@@ -175,7 +224,7 @@ class HandlerThread {
  * Runs the default export of a module in worker threads. Each running attempt has a thread, so the worker's `concurrency` limits
  * their number. A thread is used again unless it has crashed or was terminated.
  */
-export class HandlerThreads implements Disposable {
+export class HandlerThreads {
   readonly #host: Host;
   readonly #name: string;
   readonly #url: string;
@@ -225,7 +274,7 @@ export class HandlerThreads implements Disposable {
     const [idle] = this.#idle;
     const thread = idle ?? this.#add();
     this.#idle.delete(thread);
-    const end = (): void => void thread.end(signal.reason);
+    const end = (): void => void thread.stop(signal.reason);
     signal.addEventListener("abort", end);
     try {
       await thread.loaded.catch((cause) =>
@@ -239,9 +288,11 @@ export class HandlerThreads implements Disposable {
     }
   };
 
-  /** Does not wait for the threads, because native code may delay their end without a limit. */
-  [Symbol.dispose](): void {
+  /** Waits only briefly for the threads, because native code may delay their end without a limit. */
+  async close(): Promise<void> {
     this.#idle.clear();
-    for (const thread of this.#all) void thread.end(new Error(`The worker of ${this.#name} has stopped.`));
+    const reason = new Error(`The worker of ${this.#name} has stopped.`);
+    const stopped = Promise.all([...this.#all].map((thread) => thread.stop(reason)));
+    await endsWithin(systemClock(), stopped, { timeoutMs: closingMs });
   }
 }

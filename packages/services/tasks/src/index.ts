@@ -1,4 +1,9 @@
-export { type ErrorInfo, FlowConflictError } from "@coterie/queue";
+export {
+  type ConcurrencyLimit,
+  createConcurrencyLimit,
+  type ErrorInfo,
+  FlowConflictError,
+} from "@coterie/queue";
 export {
   eventStream,
   InvalidInputError,
@@ -26,6 +31,7 @@ export type { AddedTask, ChildResult } from "./flows.ts";
 export { createTasks } from "./node-tasks.ts";
 export type {
   BalancerOptions,
+  CompletedTask,
   FailedTask,
   FailedTaskContext,
   ScheduleOptions,

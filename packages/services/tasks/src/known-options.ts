@@ -36,6 +36,8 @@ const task = {
 
 const work: Names<TaskWorkOptions> = {
   concurrency: true,
+  concurrencyLimit: true,
+  onCompleted: true,
   prefetch: true,
   retryAfterMs: true,
   onError: true,

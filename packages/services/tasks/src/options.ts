@@ -52,8 +52,20 @@ export interface FailedTaskContext<Input = unknown> extends FailedTask<Input> {
   readonly idempotencyKey: string;
 }
 
+/** A completed job, as `onCompleted` gets it. A release may add members. */
+export interface CompletedTask<Input = unknown, Output = unknown> {
+  readonly id: number;
+  readonly name: string;
+  /** The value that was added. */
+  readonly input: Input;
+  readonly output: Output;
+  readonly attempt: number;
+}
+
 /** Options of a worker, with its hook. */
-export interface TaskWorkOptions<Input = unknown> extends WorkOptions {
+export interface TaskWorkOptions<Input = unknown, Output = unknown> extends WorkOptions {
+  /** Called at most once for each job of this worker, when the cluster has recorded it as completed. Default: none. */
+  readonly onCompleted?: ((job: CompletedTask<Input, Output>) => unknown) | undefined;
   /** @deprecated Pass it to `defineTask`. */
   readonly onFailure?: ((task: FailedTaskContext<Input>) => unknown) | undefined;
 }

@@ -4,6 +4,7 @@ import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from
 import { eitherName, type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
 import type { Assigner } from "./assigner.ts";
 import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
+import { reportCompletion } from "./completion-hook.ts";
 import {
   type AnyTaskDefinition,
   checkInput,
@@ -102,7 +103,7 @@ export class QueuedTasks implements TasksHandle {
   async work(
     task: Named,
     handler: ((task: TaskContext<never>) => unknown) | URL,
-    options: TaskWorkOptions<never> = {},
+    options: TaskWorkOptions<never, never> = {},
   ): Promise<Consumer> {
     const start = (): Promise<Consumer> => this.#startWorker(task, handler, options);
     const first = await start();
@@ -112,16 +113,23 @@ export class QueuedTasks implements TasksHandle {
   async #startWorker(
     task: Named,
     handler: ((task: TaskContext<never>) => unknown) | URL,
-    options: TaskWorkOptions<never>,
+    options: TaskWorkOptions<never, never>,
   ): Promise<Consumer> {
     const name = nameOf(task);
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
-    const { startTimeoutMs: timeoutMs, onFailure: olderHook, ...own } = knownOptions("work", options);
+    const {
+      startTimeoutMs: timeoutMs,
+      onFailure: olderHook,
+      onCompleted,
+      ...own
+    } = knownOptions("work", options);
     const hook = isDefinition(task) ? task.onFailure : undefined;
     const onFailure = eitherName("onFailure of defineTask", hook, "onFailure of work", olderHook);
     if (onFailure !== undefined && typeof onFailure !== "function")
       throw new OptionError(`onFailure must be a function, not ${String(onFailure)}.`);
+    if (onCompleted !== undefined && typeof onCompleted !== "function")
+      throw new OptionError(`onCompleted must be a function, not ${String(onCompleted)}.`);
     const threads = typeof handler === "function" ? undefined : new HandlerThreads(this.#host, name, handler);
     try {
       if (threads) await threads.start(timeoutMs);
@@ -136,19 +144,23 @@ export class QueuedTasks implements TasksHandle {
       if (this.#isClosing) throw stopped();
       const attempts = new Attempts(this.#host, task, this.#replies, traceOption(options) === false);
       const run = typeof handler === "function" ? handler : threads!.run;
-      const handle = ownHandler((message: Delivery<TaskMessage<never>>) => attempts.run(run, message));
+      const handle = ownHandler((message: Delivery<TaskMessage<never>>) => {
+        const output = attempts.run(run, message);
+        if (onCompleted) reportCompletion(attempts, message, output, onCompleted);
+        return output;
+      });
       const { weight: _, ...others } = own;
       const consumers = [this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others)];
       if (failures)
         consumers.push(consumeFailures(this.#host, failures, onFailure, own.concurrency ?? 1, attempts.warn));
-      const worker: Consumer = new TaskWorker(this.#host, consumers, attempts, () => {
-        threads?.[Symbol.dispose]();
+      const worker: Consumer = new TaskWorker(this.#host, consumers, attempts, async () => {
+        if (threads) await threads.close();
         this.#consumers.delete(worker);
       });
       this.#consumers.add(worker);
       return worker;
     } catch (error) {
-      threads?.[Symbol.dispose]();
+      void threads?.close();
       throw error;
     }
   }

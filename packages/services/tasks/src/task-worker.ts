@@ -13,9 +13,9 @@ export class TaskWorker implements Consumer {
   /** The consumer of the tasks, and perhaps that of their failures. */
   readonly #consumers: readonly Consumer[];
   readonly #attempts: Attempts;
-  readonly #onClosed: () => void;
+  readonly #onClosed: () => Promise<void>;
 
-  constructor(host: Host, consumers: readonly Consumer[], attempts: Attempts, onClosed: () => void) {
+  constructor(host: Host, consumers: readonly Consumer[], attempts: Attempts, onClosed: () => Promise<void>) {
     this.closed = Promise.all(consumers.map(({ closed }) => closed)).then(
       () => {},
       (error) => {
@@ -40,7 +40,7 @@ export class TaskWorker implements Consumer {
     const ended = Promise.all(this.#consumers.map((consumer) => consumer.close(wait)));
     if (wait.timeoutMs === undefined && wait.signal === undefined) await this.#abortLongTasks(ended);
     await ended;
-    this.#onClosed();
+    await this.#onClosed();
   };
 
   async #abortLongTasks(ended: Promise<unknown>): Promise<void> {

@@ -49,7 +49,10 @@ export interface TasksHandle extends Tasks {
     handler:
       | Either<Definition, HandlerOf<Definition>, (task: TaskContext<Input>) => Output | Promise<Output>>
       | URL,
-    options?: TaskWorkOptions<Either<Definition, TaskInput<Definition>, NoInfer<Input>>>,
+    options?: TaskWorkOptions<
+      Either<Definition, TaskInput<Definition>, NoInfer<Input>>,
+      Either<Definition, TaskOutput<Definition>, NoInfer<Output>>
+    >,
   ): Promise<Consumer>;
   /** Adds a task, and resolves with its id once it is stored. Throws `InvalidInputError`, and like a queue's `put`. */
   add<Input, Check = NoFaults, Definition extends AnyTaskDefinition = AnyTaskDefinition>(

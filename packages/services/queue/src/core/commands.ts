@@ -1,5 +1,6 @@
 import type { Death, Message } from "./message.ts";
 import type { Totals } from "./queue.ts";
+import type { Pool } from "./sessions.ts";
 import type { QueueSettings } from "./settings.ts";
 
 /** A message to put. The queue's settings apply to omitted fields. */
@@ -48,6 +49,8 @@ export interface Wanted {
   readonly wants: number;
   /** Whether the consumer waits if no message is available now. */
   readonly mayWait: boolean;
+  /** In version 10: a limit that the consumer shares with others. A repeated `consume` changes it. */
+  readonly pool?: Pool | undefined;
 }
 
 /** How a delivery ended. The message's id and the attempt identify the delivery. */
@@ -92,7 +95,12 @@ export type Command =
       readonly at?: number;
     }
   | { readonly type: "renew" | "close"; readonly session: number; readonly supports?: number }
-  | ({ readonly type: "consume"; readonly session: number; readonly consumer: number } & Wanted)
+  | ({
+      readonly type: "consume";
+      readonly session: number;
+      readonly consumer: number;
+      readonly version?: 10;
+    } & Wanted)
   | { readonly type: "cancel"; readonly session: number; readonly consumer: number }
   | {
       readonly type: "settle";
@@ -128,7 +136,14 @@ export type Refusal =
     };
 
 /** The meaning of `values` depends on the command: a session id, message ids, or a number of messages. */
-export type Result = { readonly refused?: undefined; readonly values: readonly number[] } | Refusal;
+export type Result =
+  | {
+      readonly refused?: undefined;
+      readonly values: readonly number[];
+      /** Since version 10, for `settle`: the positions of the acknowledgements whose messages were cancelled. */
+      readonly cancelled?: readonly number[];
+    }
+  | Refusal;
 
 export type Query =
   | { readonly type: "queue"; readonly queue: string }

@@ -2,7 +2,7 @@ import { backoffOf } from "@coterie/host/internal";
 import { type Body, bodyOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
-import { addConsumer, dispatch, removeConsumer, settled } from "./dispatch.ts";
+import { addConsumer, dispatch, removeConsumer, settled, updatePool } from "./dispatch.ts";
 import { limits } from "./limits.ts";
 import { attemptsMaxOf, isExpired, type Message } from "./message.ts";
 import type { Session } from "./sessions.ts";
@@ -11,17 +11,27 @@ import type { State } from "./state.ts";
 /** A consumer that was able to reject or postpone a message did not crash because of it. */
 const cleared = { isSuspect: false, wasLost: false, losses: null } as const;
 
-/** Adds a consumer. Repeating the command has no effect. Returns the ids of the messages that were delivered immediately. */
+/** Adds a consumer. Repeating the command only updates its pool. Returns the ids of the messages that were delivered immediately. */
 export function* consume(
   state: State,
   session: Session,
-  { consumer: number, queue, prefetch, wants, mayWait }: CommandOf<"consume">,
+  { consumer: number, queue, prefetch, wants, mayWait, pool }: CommandOf<"consume">,
 ): Steps<Result> {
+  if (pool) updatePool(state, session, pool);
   if (session.consumers.has(number)) return { values: [] };
   if (session.consumers.size >= limits.consumersMax)
     return { refused: "full", what: "consumers", limit: limits.consumersMax };
   const turn = ++state.turn;
-  const consumer = { session: session.id, number, queue, prefetch, wants, holds: 0, turn };
+  const consumer = {
+    session: session.id,
+    number,
+    queue,
+    prefetch,
+    wants,
+    holds: 0,
+    turn,
+    ...(pool && { pool }),
+  };
   addConsumer(state, session, consumer);
   yield* dispatch(state);
   if (!mayWait && session.consumers.has(number)) removeConsumer(state, session, consumer);
@@ -35,14 +45,16 @@ export function* consume(
  */
 export function settle(state: State, session: Session, { endings, tellsLate }: CommandOf<"settle">): Result {
   const late: number[] = [];
+  const cancelled: number[] = [];
   for (const [i, ending] of endings.entries()) {
     const message = state.messages.get(ending.id);
     if (message?.session === session.id && message.attempt === ending.attempt) {
+      if (state.isVersion10 && message.isCancelled && ending.how === "acknowledged") cancelled.push(i);
       end(state, message, ending);
       settled(state, session, message);
     } else if (tellsLate && message && ending.how === "acknowledged") late.push(i);
   }
-  return { values: late };
+  return { values: late, ...(cancelled.length > 0 && { cancelled }) };
 }
 
 function end(state: State, message: Message, ending: Ending): void {

@@ -5,17 +5,38 @@ import { hasKeyLimits, sharesKeys } from "./key-limits.ts";
 import { limits } from "./limits.ts";
 import { isExpired, type Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
-import type { Consumer, Session } from "./sessions.ts";
+import type { Consumer, Pool, Session } from "./sessions.ts";
 import type { State } from "./state.ts";
 import { nextTrial, watch } from "./suspects.ts";
 
 /** Updates the queue's `takers`, the consumers that can get a message, after a change to this consumer. */
 function updateTaker(state: State, consumer: Consumer, session: Session): void {
+  if (consumer.pool) updatePool(state, session, consumer.pool);
+  else setTaker(state, consumer, session, true);
+}
+
+/** A free slot goes to the consumer that has waited longest for a message, so no queue starves. */
+export function updatePool(state: State, session: Session, given: Pool): void {
+  const members = [...session.consumers.values()].filter(({ pool }) => pool?.number === given.number);
+  const pool = members.find((one) => one.pool!.revision > given.revision)?.pool ?? given;
+  const hasSlot = members.reduce((sum, { holds }) => sum + holds, 0) < pool.slots;
+  for (const member of members.sort((a, b) => a.turn - b.turn)) {
+    member.pool = pool;
+    setTaker(state, member, session, hasSlot);
+  }
+}
+
+function setTaker(state: State, consumer: Consumer, session: Session, hasSlot: boolean): void {
   const queue = state.queues.get(consumer.queue)!;
-  const canTake = consumer.wants > 0 && consumer.holds < consumer.prefetch && session.judges === null;
+  const canTake =
+    hasSlot && consumer.wants > 0 && consumer.holds < consumer.prefetch && session.judges === null;
   state.limited.onChange(queue);
   if (!canTake) queue.takers.delete(consumer);
-  else if (queue.takers.set(consumer, undefined)) state.touched.add(queue);
+  else if (queue.takers.set(consumer, undefined)) {
+    // Queues deliver in the order of this set.
+    if (consumer.pool) state.touched.delete(queue);
+    state.touched.add(queue);
+  }
 }
 
 function updateTakers(state: State, session: Session): void {
@@ -199,4 +220,5 @@ export function removeConsumer(state: State, session: Session, consumer: Consume
   // A judge that no longer consumes this queue will not take its suspect.
   if (state.hasManyJudges && session.judges === queue.name) state.touched.add(queue);
   session.consumers.delete(consumer.number);
+  if (consumer.pool) updatePool(state, session, consumer.pool);
 }

@@ -1,3 +1,12 @@
+/** Since version 10: consumers of one session that share a limit. Each of them has a copy. */
+export interface Pool {
+  readonly number: number;
+  /** How many messages the consumers may hold together. */
+  readonly slots: number;
+  /** Counts the changes of `slots`, whose commands may arrive in any order. */
+  readonly revision: number;
+}
+
 /** A consumer of a queue. Snapshots contain the field names of consumers and sessions. */
 export interface Consumer {
   readonly session: number;
@@ -9,6 +18,7 @@ export interface Consumer {
   /** How many more messages the consumer wants; may be Infinity. */
   wants: number;
   holds: number;
+  pool?: Pool;
   /** The number of the consumer's latest delivery. The consumer with the lowest number gets the next message. */
   turn: number;
 }

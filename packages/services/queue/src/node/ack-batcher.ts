@@ -50,7 +50,7 @@ export class AckBatcher {
   readonly #timeoutMs: number;
   readonly #sessions: Pick<Sessions, "session" | "end">;
   readonly #upgradeTo7: InboxView["upgradeTo7"];
-  readonly #callers: Waiting<void>;
+  readonly #callers: Waiting<"cancelled" | undefined>;
   readonly #waiting: Ack[] = [];
   #inFlight: Promise<void> | undefined;
   #cancelFlush: Cancel | undefined;
@@ -78,14 +78,14 @@ export class AckBatcher {
     this.#callers = new Waiting(clock);
   }
 
-  /** Resolves once the group has applied the ending. Throws `DeliveryLostError`, `TimeoutError`, or the signal's reason. */
+  /** Resolves once the group has applied the ending, and tells if a cancellation came first. Throws `DeliveryLostError`, `TimeoutError`, or the signal's reason. */
   async settle(
     session: number,
     queue: string,
     ending: Ending,
     wait: Wait = {},
     isLazy = false,
-  ): Promise<void> {
+  ): Promise<"cancelled" | undefined> {
     if (this.#closed) throw this.#closed();
     const number = ++this.#last;
     const timedOut = (_: number, timeoutMs: number): Error =>
@@ -170,6 +170,7 @@ export class AckBatcher {
       const result = await this.#log.propose({ type: "settle", session, endings, tellsLate: true, at }, wait);
       if (result.refused === undefined) {
         for (const i of result.values) this.#lose({ ...batch[i]!, wasSent: false });
+        for (const i of result.cancelled ?? []) this.#callers.answer(batch[i]!.number, "cancelled");
         for (const { number } of batch) this.#callers.answer(number, undefined);
       } else {
         for (const ack of batch) this.#lose(ack);

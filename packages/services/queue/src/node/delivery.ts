@@ -160,6 +160,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #isLost = false;
   #ending: Ending | undefined;
   #settled: Promise<void> | undefined;
+  #onAcknowledged: (() => void) | undefined;
 
   /** `settling` is called as soon as the holder settles the message. `hasRoom` tells whether the consumer can get more messages without that. */
   constructor(
@@ -313,18 +314,26 @@ export class HeldMessage<Body> implements Delivery<Body> {
     if (this.#isOverdue || (this.#isInterrupted && ending.how === "acknowledged"))
       return Promise.reject(this.#error());
     this.#settled ??= this.#send(this.#ending, wait).then(
-      () => {
+      (answer) => {
         // The group skips the ending of a delivery that it has ended before.
         if (this.#isOverdue) throw this.#error();
+        if (this.#ending!.how === "acknowledged" && answer !== "cancelled" && !this.#isCancelled)
+          this.#onAcknowledged?.();
       },
       (error) => this.#fail(error),
     );
     return this.#settled;
   }
 
-  #send(ending: Ending, wait: (Wait & { readonly lazy?: boolean }) | undefined): Promise<void> {
+  #send(
+    ending: Ending,
+    wait: (Wait & { readonly lazy?: boolean }) | undefined,
+  ): Promise<"cancelled" | undefined> {
     const isLazy = wait?.lazy === true && this.key === undefined && this.#parent === 0 && this.#hasRoom();
-    const send = (): Promise<void> => this.#acks.settle(this.#session, this.queue, ending, wait, isLazy);
+    // An acknowledgement may still count after its time limit.
+    const patience = this.#onAcknowledged ? { timeoutMs: Number.POSITIVE_INFINITY, ...wait } : wait;
+    const send = (): Promise<"cancelled" | undefined> =>
+      this.#acks.settle(this.#session, this.queue, ending, patience, isLazy);
     return this.#reports?.isBusy ? this.#reports.sent.then(send) : send();
   }
 
@@ -332,6 +341,10 @@ export class HeldMessage<Body> implements Delivery<Body> {
     if (error instanceof DeliveryLostError) this.lose();
     else this.#settled = undefined;
     throw error;
+  }
+
+  onAcknowledged(listener: () => void): void {
+    this.#onAcknowledged = listener;
   }
 
   lose(): void {
@@ -370,6 +383,11 @@ export class HeldMessage<Body> implements Delivery<Body> {
 /** For workers outside this package: resolves when the handler's `work` no longer takes a slot. `work` must not reject. */
 export function occupySlot<Body>(message: Delivery<Body>, work: Promise<void>): Promise<void> {
   return message instanceof HeldMessage ? message.occupy(work) : work;
+}
+
+/** Calls the listener once the group has counted the acknowledgement of this delivery. The listener must not throw. */
+export function onAcknowledged<Body>(message: Delivery<Body>, listener: () => void): void {
+  (message as HeldMessage<Body>).onAcknowledged(listener);
 }
 
 export function childOutcomeOf({ id, isDone, result, reason, error }: Outcome): ChildOutcome {

@@ -10,6 +10,7 @@ import { type Delivered, HeldMessage } from "./delivery.ts";
 import { Handlers } from "./handlers.ts";
 import { lostAttemptsMaxDefault, lostReason } from "./lost-attempts.ts";
 import type { InboxView } from "./views.ts";
+import { WorkerPools } from "./worker-pool.ts";
 
 /** A consumer on this node: a call that waits for one message, or a handler. */
 export interface Receiver extends Wanted {
@@ -19,6 +20,8 @@ export interface Receiver extends Wanted {
   readonly none?: () => void;
   /** Called if the group has taken a message back from this receiver, because it was held for too long. */
   readonly overdue?: (message: HeldMessage<unknown>) => void;
+  /** Called if the receiver must wait until all nodes support its pool. */
+  readonly unsupported?: () => void;
   /** Called if there will be no more messages. */
   readonly fail: (error: Error) => void;
 }
@@ -41,6 +44,7 @@ export class Inbox {
   readonly #sessions: Sessions;
   readonly #receivers: SessionRequests<Receiver>;
   readonly acks: AckBatcher;
+  readonly pools: WorkerPools = new WorkerPools();
   readonly #handlers: Handlers;
   readonly #held: Map<number, HeldMessage<unknown>> = new Map();
   /** Deliveries with a time limit, until the group has ended them. */
@@ -209,16 +213,33 @@ export class Inbox {
     return number;
   }
 
+  /** Tells the group that the receiver's pool has changed. */
+  announceAgain(number: number): void {
+    const receiver = this.#receivers.get(number);
+    if (this.#receivers.delete(number)) this.#receivers.add(number, receiver!);
+  }
+
   async #announce(session: number, consumer: number, receiver: Receiver): Promise<void> {
     if (this.#failure) return;
-    const { queue, prefetch, wants, mayWait } = receiver;
-    const command = { type: "consume", session, consumer, queue, prefetch, wants, mayWait } as const;
+    const { queue, prefetch, wants, mayWait, pool } = receiver;
+    const command = {
+      type: "consume",
+      session,
+      consumer,
+      queue,
+      prefetch,
+      wants,
+      mayWait,
+      ...(pool && { pool, version: 10 as const }),
+    } as const;
     this.acks.flush();
     let result: Result;
     try {
       result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
     } catch (error) {
       if (isDenial(error)) return this.#fail(consumer, error as Error);
+      if (["MembersBehindError", "UnsupportedError"].includes((error as Error).name))
+        receiver.unsupported?.();
       throw error;
     }
     if (result.refused === "session") this.#sessions.end(session);
@@ -324,7 +345,7 @@ export class Inbox {
     const receiver = this.#receivers.get(number);
     if (receiver === undefined || 2 * (this.#held.size + this.acks.size + 1) > receiver.prefetch)
       return false;
-    return !this.isLimited(receiver.queue);
+    return receiver.pool === undefined && !this.isLimited(receiver.queue);
   }
 
   /** Whether the time of a held message runs, or the message counts against a limit. */

@@ -9,10 +9,12 @@ import {
   type Wait,
 } from "@coterie/host";
 import { type HandlerCall, isOwnHandler, runHandler } from "@coterie/host/internal";
+import { limits } from "../core/limits.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
 import { rejectionOf, warningOf } from "./reason.ts";
+import type { PoolMember, WorkerPool } from "./worker-pool.ts";
 
 /** The longest time for which a message with a time limit waits on this node for a handler to end. */
 const patienceMs = 1_000;
@@ -62,9 +64,21 @@ export class Worker<Body> implements Consumer {
   #isInterrupted = false;
   readonly #interrupted = Promise.withResolvers<void>();
   #warned = "";
+  readonly #pool: WorkerPool | undefined;
+  readonly #member: PoolMember = {
+    running: () => this.#running.size,
+    uncounted: () =>
+      [...this.#running.values()].filter((one) => this.#number === undefined || one.isLost || one.isSettled)
+        .length,
+    announce: () => this.#number !== undefined && this.#inbox.announceAgain(this.#number),
+    start: () => this.#waiting.length > 0 && this.#next(),
+  };
 
   constructor(inbox: Inbox, queue: string, handler: Handler<Body>, options: NotifyOptions<Delivery<Body>>) {
-    const { onError, retryAfterMs, ...numbers } = options;
+    const { onError, retryAfterMs, concurrencyLimit, ...numbers } = options;
+    this.#pool = concurrencyLimit === undefined ? undefined : inbox.pools.of(concurrencyLimit);
+    if (this.#pool && (numbers.concurrency ?? numbers.prefetch) !== undefined)
+      throw new OptionError("concurrencyLimit replaces concurrency and prefetch, so leave them out.");
     if (retryAfterMs !== undefined && typeof retryAfterMs !== "function")
       throw new OptionError(
         `retryAfterMs must be a function that returns a delay, not ${String(retryAfterMs)}.`,
@@ -76,11 +90,12 @@ export class Worker<Body> implements Consumer {
     this.#handler = isOwnHandler(handler)
       ? handler
       : (message) => runHandler(inbox.host, { describe: () => callOf(message) }, () => handler(message));
-    this.#concurrency = concurrency;
+    this.#concurrency = this.#pool ? limits.prefetchMax : concurrency;
     this.#onError = onError;
     this.#retryAfterMs = retryAfterMs;
     this.#queue = queue;
-    this.#prefetch = Math.max(concurrency, prefetch);
+    this.#prefetch = Math.max(this.#concurrency, prefetch);
+    this.#pool?.join(this.#member);
     inbox.consumers.add(this);
     this.#ask();
   }
@@ -94,11 +109,20 @@ export class Worker<Body> implements Consumer {
     if (this.#number !== undefined || this.#cancelled || this.#running.size >= this.#concurrency) return;
     const isSingle = this.#isCrowded;
     const prefetch = this.#inbox.isLimited(this.#queue) ? this.#concurrency : this.#prefetch;
+    const pool = this.#pool;
     this.#number = this.#inbox.add({
       queue: this.#queue,
       prefetch: isSingle ? 1 : prefetch,
       wants: isSingle ? 1 : Number.POSITIVE_INFINITY,
       mayWait: true,
+      get pool() {
+        return pool?.state;
+      },
+      unsupported: () =>
+        this.#warn(
+          "unsupported",
+          `The worker of ${this.#queue} waits until all nodes support concurrencyLimit. Upgrade and start all nodes, or use concurrency.`,
+        ),
       receive: (message) => {
         if (isSingle) this.#number = undefined;
         this.#receive(message as HeldMessage<Body>);
@@ -111,7 +135,7 @@ export class Worker<Body> implements Consumer {
       fail: (error) => {
         if (error instanceof StoppedError) return this.stop();
         this.#cancelled ??= Promise.resolve();
-        if (this.#running.size === 0) this.#inbox.consumers.delete(this);
+        if (this.#running.size === 0) this.#leave();
         this.#ended.reject(error);
       },
     });
@@ -122,10 +146,12 @@ export class Worker<Body> implements Consumer {
     this.#next();
     if (this.#waiting.length === 0) return;
     const holdMsMax = this.#inbox.settingsOf(this.#queue)?.holdMsMax ?? Number.POSITIVE_INFINITY;
-    if (holdMsMax === Number.POSITIVE_INFINITY) return;
+    if (holdMsMax === Number.POSITIVE_INFINITY && !this.#pool) return;
+    this.#pool?.recount();
     // The time of waiting messages runs. They go back to the queue, unless a handler is about to end.
     const { clock } = this.#inbox;
     this.#keep ??= clock.wake(clock.now() + Math.min(patienceMs, holdMsMax / 20), () => {
+      if (this.#pool) return this.#returnWaiting();
       this.#isCrowded = true;
       void this.#cancel();
     });
@@ -134,12 +160,21 @@ export class Worker<Body> implements Consumer {
   /** Removes the receiver, and requeues the messages that have not been started. */
   async #cancel(): Promise<void> {
     const number = this.#number;
-    const waiting = this.#waiting.splice(0);
     this.#number = undefined;
-    this.#stopTimer();
+    this.#pool?.recount();
     const cancelled = number === undefined ? undefined : this.#inbox.cancel(number);
-    for (const message of waiting) message.requeue().catch(() => {});
+    this.#returnWaiting();
     await cancelled;
+  }
+
+  #returnWaiting(): void {
+    this.#stopTimer();
+    for (const message of this.#waiting.splice(0)) message.requeue().catch(() => {});
+  }
+
+  #leave(): void {
+    this.#inbox.consumers.delete(this);
+    this.#pool?.leave(this.#member);
   }
 
   #stopTimer(): void {
@@ -152,10 +187,15 @@ export class Worker<Body> implements Consumer {
   }
 
   #next(): void {
-    while (this.#running.size < this.#concurrency && this.#waiting.length > 0) {
+    while (
+      this.#running.size < this.#concurrency &&
+      this.#waiting.length > 0 &&
+      this.#pool?.hasSlot !== false
+    ) {
       const message = this.#waiting.shift()!;
       const handled = message.occupy(this.#handle(message)).then(() => {
         this.#running.delete(handled);
+        this.#pool?.onFreed();
         this.#next();
       });
       this.#running.set(handled, message);
@@ -215,7 +255,7 @@ export class Worker<Body> implements Consumer {
     // Another call may interrupt the handlers first.
     if (!(await endsWithin(this.#inbox.clock, Promise.race([done, this.#interrupted.promise]), wait)))
       this.#interrupt();
-    this.#inbox.consumers.delete(this);
+    this.#leave();
     this.#ended.resolve();
   }
 
@@ -223,7 +263,7 @@ export class Worker<Body> implements Consumer {
   stop(): void {
     this.#cancelled ??= this.#cancel();
     this.#interrupt();
-    this.#inbox.consumers.delete(this);
+    this.#leave();
     this.#ended.resolve();
   }
 

@@ -104,6 +104,7 @@ export class ClientCommands {
     const isOwn = sessionOf(this.#node.machine.state, sent.session, caller) !== undefined;
     const command = isOwn ? sent : { ...sent, session: noSession };
     if (command.type === "consume") this.#permissions.demand(caller, command.queue, "consume");
+    if (command.type === "consume" && command.pool) return { ...command, version: 10 };
     if (command.type === "renew") return { ...command, supports: this.#node.view.supports };
     if (command.type !== "settle") return command;
     caller.charge(command.endings.length / messagesPerCall);

@@ -159,6 +159,7 @@ export const commandFields: Readonly<Record<string, Fields>> = {
     prefetch: count(limits.prefetchMax),
     wants: oneOf(1, never),
     mayWait: flag,
+    pool: optional(record({ number: whole, slots: whole, revision: whole })),
   },
   cancel: { session: whole, consumer: whole },
   report: {
