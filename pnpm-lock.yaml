@@ -2287,7 +2287,7 @@ importers:
   packages/services/outbox:
     dependencies:
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^

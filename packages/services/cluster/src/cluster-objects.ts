@@ -6,6 +6,9 @@ import { ClusterOptionError } from "./errors.ts";
 
 type Start = (store: Store, definitions: Definitions, options: ClusterObjectsOptions) => Promise<Objects>;
 
+export const haveSameTypes = (a: Definitions, b: Definitions): boolean =>
+  Object.keys({ ...a, ...b }).every((type) => a?.[type] === b?.[type]);
+
 /** The objects of this node or client, which are started once. */
 export class ClusterObjects implements AsyncDisposable {
   /** The option of the objects that are open, if it was given. */
@@ -34,8 +37,7 @@ export class ClusterObjects implements AsyncDisposable {
     });
     this.#opening = opening.catch(() => undefined);
     const objects = await opening;
-    const types = Object.keys({ ...objects.definitions, ...definitions });
-    if (types.some((type) => objects.definitions[type] !== definitions?.[type]))
+    if (!haveSameTypes(objects.definitions, definitions))
       throw new ClusterOptionError(
         "The objects of this node run with other definitions. Pass all definitions in one call: cluster.objects({ room, order }).",
       );

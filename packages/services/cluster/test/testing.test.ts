@@ -3,3 +3,4 @@ import "./test-cluster.cases.ts";
 import "./work-problems.cases.ts";
 import "./middleware.cases.ts";
 import "./workers.cases.ts";
+import "./whole-application.cases.ts";

@@ -10,6 +10,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
+import { hookOf, type Poller } from "@coterie/host/internal";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { Destination, isUnreachable, type Services } from "./destination.ts";
 import { OutboxDeliveryError, OutboxDuplicateError } from "./errors.ts";
@@ -47,6 +48,10 @@ export class TableRelay implements Relay {
   /** Since when each attempt has found the database busy. */
   #busySince: number | undefined;
   #warnedAt: number = Number.NEGATIVE_INFINITY;
+  /** The calls of a test cluster that wait for the next look. */
+  readonly #catchingUp: (() => void)[] = [];
+  #hasNews = false;
+  #isBackingOff = false;
   readonly #counts = {
     polls: 0,
     delivered: 0,
@@ -67,14 +72,36 @@ export class TableRelay implements Relay {
     this.#written = new ChangeWaiter(host.clock);
     this.#pauses = new ChangeWaiter(host.clock);
     const unmeasure = host.measure?.("outbox", () => this.metrics());
+    const poller: Poller = {
+      title: "the outbox's relay",
+      hasNews: () => this.#hasNews,
+      catchUp: () => this.#catchUp(),
+    };
+    const { pollers } = hookOf(host);
+    pollers?.add(poller);
     this.#running = withoutContext(() => this.#run()).finally(() => {
+      pollers?.delete(poller);
+      this.#onCaughtUp();
       unmeasure?.();
       onStopped();
     });
   }
 
   onWritten(): void {
+    this.#hasNews = true;
     this.#written.onChange();
+  }
+
+  async #catchUp(): Promise<void> {
+    this.#hasNews = false;
+    // Only the test's clock can end a back-off.
+    if (this.#isBackingOff) return;
+    this.#written.onChange();
+    await new Promise<void>((resolve) => this.#catchingUp.push(resolve));
+  }
+
+  #onCaughtUp(): void {
+    for (const resolve of this.#catchingUp.splice(0)) resolve();
   }
 
   async #run(): Promise<void> {
@@ -82,6 +109,12 @@ export class TableRelay implements Relay {
     const { pollMs, retryMs } = this.#options;
     const ends = [this.#closing.signal, failed];
     const pause = (ms: number): Promise<void> => this.#pauses.next(ends, clock.now() + ms);
+    const backOff = async (ms: number): Promise<void> => {
+      this.#isBackingOff = true;
+      this.#onCaughtUp();
+      await pause(ms);
+      this.#isBackingOff = false;
+    };
     // The caller may be about to begin a transaction.
     await pause(0);
     for (let pauseMs = pauseMsMin; !ends.some(({ aborted }) => aborted); ) {
@@ -90,14 +123,15 @@ export class TableRelay implements Relay {
         if (await this.#relayBatch()) {
           pauseMs = pauseMsMin;
           // Lets other relays claim the rows first. Otherwise a node without a majority would keep them to itself.
-          if (this.#isCutOff) await pause(retryMs + 2 * pollMs);
+          if (this.#isCutOff) await backOff(retryMs + 2 * pollMs);
           continue;
         }
       } catch (error) {
         this.#counts.databaseErrors++;
         this.#report(error as Error);
-        await pause(retryMs);
+        await backOff(retryMs);
       }
+      if (this.#written.count === seen) this.#onCaughtUp();
       await this.#written.next(ends, clock.now() + Math.min(pauseMs, pollMs), seen);
       if (this.#written.count === seen) pauseMs = Math.min(2 * pauseMs, pollMs);
       else {

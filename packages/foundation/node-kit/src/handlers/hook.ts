@@ -9,9 +9,19 @@ import type { Reloader } from "./reloader.ts";
 /** The work of `withLock` is a part of its caller, so only the test kit sees it. */
 export type WatchedCall = HandlerCall | { readonly kind: "lock"; readonly name: string };
 
+/** Fetches work from outside the cluster with real I/O, which a test's clock must wait for. */
+export interface Poller {
+  readonly title: string;
+  /** Whether this process has added work since the last `catchUp`. */
+  hasNews(): boolean;
+  /** Looks now. Resolves when there is nothing more to fetch, or fetching has failed. */
+  catchUp(): Promise<void>;
+}
+
 /** All that is attached to the handlers of one host. */
 export interface HandlerHook {
   readonly reloader?: Reloader;
+  readonly pollers?: Set<Poller>;
   /** Calls `run`, and settles like it. */
   readonly watch?: (call: WatchedCall, run: () => unknown) => unknown;
   readonly middleware?: MiddlewareChain;

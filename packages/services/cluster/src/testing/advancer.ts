@@ -1,3 +1,4 @@
+import type { Poller } from "@coterie/host/internal";
 import type { Objects } from "@coterie/objects";
 import { inspectObjects } from "@coterie/objects/testing";
 import { ClusterOptionError } from "../errors.ts";
@@ -32,6 +33,7 @@ const realNow = (): number => real.uptime() * 1_000;
 
 /** Moves the clock of a test cluster. The clock stands still while the application's code runs, which may do real I/O. */
 export class Advancer {
+  readonly pollers: Set<Poller> = new Set();
   readonly #parts: AdvancerParts;
   readonly #running: Set<Running> = new Set();
   #method: Running | undefined;
@@ -52,7 +54,7 @@ export class Advancer {
     this.#objects = inspectObjects(objects);
   }
 
-  async watch({ kind, title }: Work, run: () => unknown): Promise<unknown> {
+  async watch({ kind, title }: Pick<Work, "kind" | "title">, run: () => unknown): Promise<unknown> {
     // A test often holds a lock while it moves the clock.
     if (kind === "lock") return run();
     const running = { title, waitedMs: 0 };
@@ -89,6 +91,7 @@ export class Advancer {
       throw new ClusterOptionError("advance was called before its previous call has ended. Await each call.");
     this.#isAdvancing = true;
     try {
+      this.#catchUp([...this.pollers]);
       await this.#moveTo(this.#parts.clock.time + ms, () => false);
     } finally {
       this.#isAdvancing = false;
@@ -150,9 +153,16 @@ export class Advancer {
       if (started !== this.#started) [yields, started] = [0, this.#started];
       if (await clock.fireDue()) continue;
       const awaited = this.#awaited();
+      if (awaited.length === 0 && this.#catchUp([...this.pollers].filter((one) => one.hasNews()))) continue;
       if (awaited.length > 0) await this.#waitFor(awaited);
       else if (!((isLast || started !== first) && yields++ < yieldsMax && (await clock.fireYield()))) return;
     }
+  }
+
+  /** Holds the clock until these pollers have looked. Returns whether there are any. */
+  #catchUp(pollers: readonly Poller[]): boolean {
+    for (const { title, catchUp } of pollers) void this.watch({ kind: "message", title }, catchUp);
+    return pollers.length > 0;
   }
 
   /** The work that holds the clock. */

@@ -1,5 +1,6 @@
-import { createHook } from "node:async_hooks";
+import { createHook, executionAsyncResource } from "node:async_hooks";
 import type { Globals } from "@coterie/simulation";
+import { callersIn, framesOf, isOfLogger } from "./loggers.ts";
 import { replaceMembers } from "./virtual-globals.ts";
 
 const realFetch: unknown = globalThis.fetch;
@@ -21,24 +22,21 @@ export function watchRealIo(
   isWatched: (() => boolean) | undefined,
   report: (what: string, stack: string) => void,
 ): Globals {
-  const found = (what: string): void => {
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = 30;
-    const frames = new Error().stack!.split("\n").slice(1);
-    Error.stackTraceLimit = stackTraceLimit;
-    if (frames.some((frame) => /^\s*at \S*console\./i.test(frame))) return;
-    const own = frames.filter((frame) => !/node:|[\\/]cluster[\\/](src[\\/]testing|dist)[\\/]/.test(frame));
-    report(what, own.slice(0, 4).join("\n"));
+  const found = (what: string, frames: readonly string[]): void =>
+    report(what, callersIn(frames).slice(0, 4).join("\n"));
+  /** What loggers have started. Node's streams continue from there without a frame of the logger. */
+  const logging = new WeakSet<object>();
+  const init = (_id: number, type: string, _trigger: number, resource: object): void => {
+    if (type === "PROMISE" || !isWatched?.()) return;
+    const what = kinds.find(([pattern]) => pattern.test(type))?.[1];
+    if (what === undefined && type !== "TickObject") return;
+    const frames = framesOf(init, 30);
+    if (logging.has(executionAsyncResource()) || isOfLogger(frames)) logging.add(resource);
+    else if (what !== undefined) found(what, frames);
   };
-  const hook = createHook({
-    init(_, type) {
-      if (type === "PROMISE" || !isWatched?.()) return;
-      const what = kinds.find(([pattern]) => pattern.test(type))?.[1];
-      if (what !== undefined) found(what);
-    },
-  });
+  const hook = createHook({ init });
   const fetch = (): Promise<never> => {
-    found("the network, through fetch");
+    found("the network, through fetch", framesOf(fetch, 30));
     return new Promise(() => {});
   };
   let restore = (): void => {};

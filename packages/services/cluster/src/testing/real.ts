@@ -6,10 +6,14 @@ import { ClusterOptionError } from "../errors.ts";
 /** Jest runs each test file with its own global object and its own copy of `process`. */
 const outer = runInThisContext("globalThis") as typeof globalThis;
 
-export const real: Pick<typeof timers, "setTimeout" | "clearTimeout" | "setImmediate" | "clearImmediate"> &
+export const real: Pick<
+  typeof timers,
+  "setTimeout" | "setInterval" | "clearTimeout" | "setImmediate" | "clearImmediate"
+> &
   Pick<typeof globalThis, "queueMicrotask"> &
   Pick<NodeJS.Process, "nextTick" | "uptime"> = {
   setTimeout: timers.setTimeout,
+  setInterval: timers.setInterval,
   clearTimeout: timers.clearTimeout,
   setImmediate: timers.setImmediate,
   clearImmediate: timers.clearImmediate,

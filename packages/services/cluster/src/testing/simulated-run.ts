@@ -14,6 +14,7 @@ import { brief, Story } from "./story.ts";
 import { hasWork, stuckWithinMs, stuckWorkOf } from "./stuck-work.ts";
 import { virtualGlobals } from "./virtual-globals.ts";
 import { type Work, watchWork, watchWrites } from "./watch-work.ts";
+import { withCallers } from "./with-callers.ts";
 
 /** 2020-01-01, as on the simulated hosts. */
 const beganAt = 1_577_836_800_000;
@@ -222,7 +223,9 @@ export class SimulatedRun {
     useMiddleware(host, this.#parts.options.middleware);
     watchWork(host, (work, run) => this.#watch(process, work, run));
     const node = await startCluster(host, membership, { ...services, founders: nodeIds, log: () => {} });
-    const cluster = watchWrites(node, (describe, written) => this.#watchWrite(describe, written));
+    const cluster = watchWrites(withCallers(node), (describe, written) =>
+      this.#watchWrite(describe, written),
+    );
     const app = await contexts.run({ process }, () => this.#startApp!(cluster));
     this.nemesis.onStarted(id);
     return { process, cluster, app };

@@ -1,6 +1,6 @@
 import { createMembership } from "@coterie/gossip";
 import { StoppedError, systemClock, type Wait, warnOfUnknown } from "@coterie/host";
-import { checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
+import { attachToHook, checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
 import { lengthenLeases } from "@coterie/store/internal";
 import type { ClientOptions } from "../client/connect.ts";
 import type { ClusterHandle } from "../cluster.ts";
@@ -13,6 +13,7 @@ import { loneHost } from "./lone-host.ts";
 import { demandRealTimers } from "./real.ts";
 import { TestClock } from "./test-clock.ts";
 import { watchWork } from "./watch-work.ts";
+import { withCallers } from "./with-callers.ts";
 import { watchCalls, withServices } from "./with-services.ts";
 
 /** The options of the services that a test may set. The state is always in memory. */
@@ -86,8 +87,11 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
     ...(documents && { documents }),
   };
   useMiddleware(host, options.middleware);
+  attachToHook(host, { pollers: advancer.pollers });
   watchWork(host, (work, run) => advancer.watch(work, run));
-  const node = await startCluster(host, membership, own, async () => membership[Symbol.asyncDispose]());
+  const node = withCallers(
+    await startCluster(host, membership, own, async () => membership[Symbol.asyncDispose]()),
+  );
   onTime?.(start);
   // The default time limit of `withLock` would follow the long lease.
   const lockTimeoutMs = Math.max(10_000, 2 * (coordination?.leaseMs ?? 10_000));
@@ -124,7 +128,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       // The objects need the long leases too.
       await cluster.store({ signal: given?.signal, timeoutMs: given?.timeoutMs });
       const opened = await node.objects(definitions, given);
-      advancer.follow(opened);
+      if (given?.runs !== false) advancer.follow(opened);
       return opened;
     },
     async close(wait?: Wait) {

@@ -6,6 +6,7 @@ import timerPromises from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Cancel, Random } from "@coterie/host";
 import type { Globals } from "@coterie/simulation";
+import { framesOf, isOfLogger } from "./loggers.ts";
 import { real } from "./real.ts";
 
 /** The time and chance of a run. */
@@ -101,6 +102,15 @@ function promisedTimers(virtual: Virtual): Members {
 /** More than nothing, so that time passes in a loop of immediates. */
 const immediateMs = 0.1;
 
+/** Calls `forLogger` in place of `set` if the caller is a logger. */
+function unlessLogger<Args extends unknown[]>(
+  set: (...args: Args) => Timer,
+  forLogger: (...args: NoInfer<Args>) => unknown,
+): (...args: Args) => unknown {
+  const choose = (...args: Args): unknown => (isOfLogger(framesOf(choose, 1)) ? forLogger : set)(...args);
+  return choose;
+}
+
 function callbackTimers(virtual: Virtual, promised: Members): Members {
   const set =
     (repeats: boolean) =>
@@ -111,9 +121,13 @@ function callbackTimers(virtual: Virtual, promised: Members): Members {
   const clear = (other: (timer: never) => void) => (timer: unknown) =>
     void (timer instanceof Timer ? timer.close() : other(timer as never));
   return {
-    setTimeout: Object.assign(set(false), { [promisify.custom]: promised.setTimeout }),
-    setInterval: set(true),
-    setImmediate: Object.assign(setImmediate, { [promisify.custom]: promised.setImmediate }),
+    setTimeout: Object.assign(unlessLogger(set(false), real.setTimeout), {
+      [promisify.custom]: promised.setTimeout,
+    }),
+    setInterval: unlessLogger(set(true), real.setInterval),
+    setImmediate: Object.assign(unlessLogger(setImmediate, real.setImmediate), {
+      [promisify.custom]: promised.setImmediate,
+    }),
     clearTimeout: clear(real.clearTimeout),
     clearInterval: clear(real.clearTimeout),
     clearImmediate: clear(real.clearImmediate),
