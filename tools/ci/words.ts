@@ -30,8 +30,8 @@ const olderNames = [
   /\bretries: \d|`retries`|\.step\(.*\btimeoutMs\b|\.step\(.*\(\{[^}]*\bkey\b[^}]*\}\) =>|\.work\(.*, \{.*\bonFailure\b/g,
   /\bstate"?: ?"done"|\bjob\??\.state\b|--state\b(?!-)/g,
   /(?:`|\btype )(?:Cluster|Tasks?|TaskInfo|TaskRecord|Run|RunInfo|StepContext)\b(?=[`<,]| \})/g,
-  // Prose says "job". Amazon ECS has tasks of its own.
-  /(?<!ECS.*)\b(?:an?|the|each|every|its|this|that|one|of|failed|finished|running|waiting) tasks?\b(?![.(]\w)/gi,
+  // Prose says "job". Amazon ECS and the transport's pipelines have tasks of their own.
+  /(?<!(?:\bECS|pipeline).*)\b(?:an?|the|each|every|its|this|that|one|of|failed|finished|running|waiting) tasks?\b(?![.(]\w)/gi,
 ];
 
 /** Finds the older names in a page of the manual, except below the heading "Older names". */

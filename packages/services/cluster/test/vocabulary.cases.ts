@@ -57,6 +57,17 @@ test("jobs and runs are read with the same names", async (t) => {
   await t.throwsAsync(tasks.search({ state: "done", status: "failed" }), { name: "OptionError" });
 });
 
+test("get and search know what inspect and list know, also without a history", async (t) => {
+  await using cluster = await testCluster();
+  const tasks = await cluster.tasks();
+  await tasks.configure("part", { keepMs: 0 });
+  const { id } = await tasks.addFlow({ name: "whole", children: [{ name: "part", delayMs: 7_200_000 }] });
+  await cluster.advance(3_600_000);
+  t.like(await tasks.get(id), { status: "waiting", childrenLeft: 1 });
+  const [part] = (await tasks.search({ name: "part", status: "delayed" })).tasks;
+  t.is(Math.round(part.dueInMs / 3_600_000), 1);
+});
+
 test("a worker calls the onFailure of its definition, and warnings speak of the job", async (t) => {
   const [warnings, failed] = [[], []];
   await using cluster = await testCluster({ onWarning: (text) => warnings.push(text) });

@@ -1,5 +1,5 @@
 // The package does not depend on @coterie/tasks, so only this file checks that the types fit.
-import { defineTask, type Tasks } from "@coterie/tasks";
+import { defineTask, type Tasks, type TasksHandle } from "@coterie/tasks";
 import { z } from "zod";
 import type { Objects } from "../src/index.ts";
 import {
@@ -7,11 +7,13 @@ import {
   type Run,
   type RunFunction,
   resultOf,
+  runsOf,
   type StepContext,
   searchRuns,
   streamOf,
   type WorkflowDefinition,
   type WorkflowOptions,
+  type WorkflowRun,
   type WorkflowTasks,
 } from "../src/workflows/index.ts";
 
@@ -45,6 +47,39 @@ const counter = defineWorkflow({
     return count > 9 ? `${text} ${answer}` : run.continueAsNew(count + 1);
   },
 });
+
+const pause = (run: WorkflowRun): Promise<string> => run.waitForEvent("any");
+const order = defineWorkflow({
+  types: {} as { events: { paid: number; closed: undefined } },
+  async run(run, _: string) {
+    await pause(run);
+    // @ts-expect-error There is no such event.
+    await run.waitForEvent("payed");
+    return (await run.waitForEvent("paid")).toFixed();
+  },
+});
+export const asEarlier = (run: WorkflowRun): Run => run;
+export const waitAsEarlier = (run: Run): WorkflowRun["waitForEvent"] => run.waitForEvent;
+
+export async function read(objects: Objects<{ order: typeof order; idle: typeof idle }>): Promise<string> {
+  await objects.get("idle", "1").send("any", 5);
+  await objects.get("order", "1").send("paid", 5);
+  await objects.get("order", "1").send("closed");
+  // @ts-expect-error There is no such event.
+  await objects.get("order", "1").send("payed", 5);
+  // @ts-expect-error The value is a number.
+  await objects.get("order", "1").send("paid", "5");
+  const runs = runsOf(objects);
+  // @ts-expect-error There is no such workflow.
+  runs.stream<string>("odrer", "1");
+  // @ts-expect-error The output is a string.
+  (await runs.get("order", "1"))?.output?.toFixed();
+  return (await runs.result("order", "1")).trim();
+}
+
+const mail = defineTask("mail", { input: z.string(), onFailure: ({ input }) => input.trim() });
+export const work = (tasks: TasksHandle): unknown =>
+  tasks.work({ ...mail, onFailure() {} }, ({ input }) => tasks.add(mail, input.trim()));
 
 /** Programs of earlier releases name these types. */
 const earlier: RunFunction<string, number> = async (run: Run, text) =>

@@ -1,22 +1,22 @@
 import { type ErrorInfo, rebuildError } from "@coterie/host";
 import type { MessageLife } from "@coterie/queue";
 
-/** What is known about a task without an output. */
+/** What is known about a job without an output. */
 export type Outcome = "failed" | "done" | "unknown";
 
 /**
- * The task produced no output: it exhausted its attempts, its output could not be sent, or it was removed from its queue.
+ * The job produced no output: it exhausted its attempts, its output could not be sent, or it was removed from its queue.
  * If the handler has thrown an error, `cause` is a copy of it.
  * - May have happened: check `mayCommit`
- * - What to do: If `isDone` is true, the work is complete and only the output is missing, so do not run the task again.
+ * - What to do: If `isDone` is true, the work is complete and only the output is missing, so do not run the job again.
  *   Otherwise, fix the cause and check what earlier attempts did before you retry.
  */
 export class TaskFailedError extends Error {
   readonly code = "TASK_FAILED";
   override readonly name = "TaskFailedError";
-  /** Whether some of the task's work may have been done. */
+  /** Whether some of the job's work may have been done. */
   readonly mayCommit: boolean;
-  /** Whether all of the task's work was done, and only the output is missing. */
+  /** Whether all of the job's work was done, and only the output is missing. */
   readonly isDone: boolean;
   /** The number of attempts; 0 if it is unknown. */
   readonly attempts: number;
@@ -41,15 +41,15 @@ export class TaskFailedError extends Error {
 }
 
 /**
- * The task was cancelled before it completed.
+ * The job was cancelled before it completed.
  * - May have happened: check `mayCommit`
- * - What to do: If `mayCommit` is true, an attempt had already started, or the task has children, which continue. Check what
- *   they did before you add the task again.
+ * - What to do: If `mayCommit` is true, an attempt had already started, or the job has children, which continue. Check what
+ *   they did before you add the job again.
  */
 export class TaskCancelledError extends Error {
   readonly code = "TASK_CANCELLED";
   override readonly name = "TaskCancelledError";
-  /** Whether some of the task's work may have been done in an earlier attempt, or by its children. */
+  /** Whether some of the job's work may have been done in an earlier attempt, or by its children. */
   readonly mayCommit: boolean;
   constructor(task: string, id: number, attempts: number, hasChildren = false) {
     super(`Task ${id} of ${task} was cancelled.`);
@@ -58,9 +58,9 @@ export class TaskCancelledError extends Error {
 }
 
 /**
- * The cluster knows no such task. The id is wrong or belongs to a task of another name, or the task has ended and is no longer kept.
+ * The cluster knows no such job. The id is wrong or belongs to a job of another name, or the job has ended and is no longer kept.
  * - May have happened: not applicable
- * - What to do: Use the id that `add` has returned. To keep finished tasks longer, raise `keepMs` and `keepMax`.
+ * - What to do: Use the id that `add` has returned. To keep finished jobs longer, raise `keepMs` and `keepMax`.
  */
 export class TaskNotFoundError extends Error {
   readonly code = "TASK_NOT_FOUND";
@@ -75,14 +75,14 @@ export class TaskNotFoundError extends Error {
 /**
  * `postpone` throws this error to end the handler.
  * - May have happened: not applicable
- * - What to do: Nothing. The task is postponed even if the handler catches the error.
+ * - What to do: Nothing. The job is postponed even if the handler catches the error.
  */
 export class TaskPostponedError extends Error {
   readonly code = "TASK_POSTPONED";
   override readonly name = "TaskPostponedError";
 }
 
-/** Why a task that has ended has no output. Undefined if it has one. */
+/** Why a job that has ended has no output. Undefined if it has one. */
 export function errorOf({ queue, id, state, reason, attempt, cause }: MessageLife): Error | undefined {
   if (state === "cancelled") return new TaskCancelledError(queue, id, attempt);
   if (state !== "done")

@@ -47,6 +47,10 @@ export interface TaskRecord<Input = unknown, Output = unknown> {
 /** All that the cluster knows about a job. A release may add members. */
 export interface FoundTask<Input = unknown, Output = unknown> extends TaskRecord<Input, Output> {
   readonly status: TaskStatus;
+  /** For a delayed job: the remaining delay. */
+  readonly dueInMs?: number;
+  /** For a queued job with children: how many it still waits for. */
+  readonly childrenLeft?: number;
 }
 
 /** Options of `search`. A task must match all of them. */
@@ -210,6 +214,8 @@ function recordOf(life: MessageLife): FoundTask {
     key,
     priority,
     parent,
+    ...(life.dueInMs !== undefined && { dueInMs: life.dueInMs }),
+    ...(life.childrenLeft !== undefined && { childrenLeft: life.childrenLeft }),
     addedAt: life.putAt,
     endedAt,
     ...traceIdIn((life.body as TaskMessage<unknown>).trace),

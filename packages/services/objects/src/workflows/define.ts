@@ -22,12 +22,12 @@ import {
   tellParent,
   ticketOf,
 } from "./state.ts";
-import type { RunStatus, WorkflowFunction, WorkflowLike, WorkflowSettings } from "./types.ts";
+import type { AnyEvents, RunStatus, WorkflowFunction, WorkflowLike, WorkflowSettings } from "./types.ts";
 import { type Workflow, workflowOf } from "./workflow.ts";
 
-export type WorkflowDefinition<Input, Result> = ObjectDefinition<
+export type WorkflowDefinition<Input, Result, Events = AnyEvents> = ObjectDefinition<
   StoredRun,
-  RunControls<Input, Result>,
+  RunControls<Input, Result, Events>,
   HistoryItem,
   RunStatus,
   Record<never, never>
@@ -35,13 +35,19 @@ export type WorkflowDefinition<Input, Result> = ObjectDefinition<
   WorkflowLike<Input, Result>;
 
 /** Defines a workflow. Register it like a type of object: each run is an object, whose name is the id of the run. */
-export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFaults, Given = Input>(
-  definition: WorkflowSettings<Input, Given> & { readonly run: WorkflowFunction<Input, Result> } & Storable<
-      { input: Input; result: Result },
-      Check,
-      unknown
-    >,
-): WorkflowDefinition<NoInfer<Given>, Result> {
+export function defineWorkflow<
+  Input = undefined,
+  Result = unknown,
+  Check = NoFaults,
+  Given = Input,
+  Events = AnyEvents,
+>(
+  definition: WorkflowSettings<Input, Given> & {
+    /** Only for TypeScript, which then checks `send` and `waitForEvent`: `types: {} as { events: { paid: number } }`. */
+    readonly types?: { readonly events: Events };
+    readonly run: WorkflowFunction<Input, Result, Events>;
+  } & Storable<{ input: Input; result: Result }, Check, unknown>,
+): WorkflowDefinition<NoInfer<Given>, Result, NoInfer<Events>> {
   const workflow = workflowOf(definition as never);
   const onAlarm = (object: RunObject): unknown =>
     isLimiter(object) ? onLimiterAlarm(object, workflow) : object.state.run && advance(object, workflow);

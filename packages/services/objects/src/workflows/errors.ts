@@ -78,7 +78,7 @@ export class WorkflowNotFoundError extends Error {
 }
 
 /**
- * The workflow's code no longer matches the history of a run, so the run is blocked. `inspect` reports this error.
+ * The workflow's code no longer matches the history of a run, so the run is blocked. `runs.get` reports this error.
  * - May have happened: not applicable
  * - What to do: Restore the workflow code that the run started with, and register your changes as a new `version`.
  */
@@ -92,7 +92,7 @@ export class WorkflowChangedError extends Error {
 }
 
 /**
- * Too many attempts of a step were lost with their node, so the run is blocked. `inspect` reports this error.
+ * Too many attempts of a step were lost with their node, so the run is blocked. `runs.get` reports this error.
  * - May have happened: yes
  * - What to do: Find out why the step crashes or blocks its process. Deploy a fix and call the run's `resume`, or cancel the run.
  */

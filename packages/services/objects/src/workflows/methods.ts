@@ -17,7 +17,7 @@ import {
   type Start,
 } from "./state.ts";
 import { describeStep } from "./steps.ts";
-import type { InputArguments, RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
+import type { AnyEvents, InputArguments, RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
 
 /** The methods of a run's object. */
 export type WorkflowMethods<Input, Result> = {
@@ -39,8 +39,21 @@ export type WorkflowMethods<Input, Result> = {
   ): Promise<RunInfo<Result> | null>;
 };
 
+type EventArguments<Events> = unknown extends Events
+  ? [name: string, value?: unknown]
+  : {
+      [Name in keyof Events]-?: undefined extends Events[Name]
+        ? [name: Name, value?: Events[Name]]
+        : [name: Name, value: Events[Name]];
+    }[keyof Events];
+
 /** All methods of a run's object. */
-export type RunControls<Input, Result> = Omit<WorkflowMethods<Input, Result>, "start"> & {
+export type RunControls<Input, Result, Events = AnyEvents> = Omit<
+  WorkflowMethods<Input, Result>,
+  "start" | "send"
+> & {
+  /** Stores an event until the run waits for it. Returns false if the run has ended. */
+  send(object: RunObject, ...args: EventArguments<Events>): Promise<boolean>;
   /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
   start(object: RunObject, ...args: InputArguments<Input, StartOptions>): Promise<boolean>;
   /** Continues a failed or blocked run from its failed step, or from the step `from`. Returns false for any other run. */

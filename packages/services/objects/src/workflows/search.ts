@@ -78,10 +78,10 @@ export async function searchRuns<
   Types extends Definitions,
   Type extends keyof Types & string = keyof Types & string,
 >(objects: Objects<Types>, options: SearchRunsOptions<Type> = {}): Promise<RunPage<Type>> {
-  checkWait("searchRuns", options, ["status", ...Object.keys(searchTable)]);
+  checkWait("search", options, ["status", ...Object.keys(searchTable)]);
   const { signal, timeoutMs, status, ...given } = options;
   const { type, tags, since, until, after, limit } = chooseOptions<typeof given & {}>(
-    "searchRuns",
+    "search",
     given,
     searchTable as never,
   );
@@ -95,7 +95,7 @@ export async function searchRuns<
   if (Object.hasOwn(definitions, type) && !hooksOf(definitions[type]!))
     throw new OptionError(`The type ${type} is not a workflow.`);
   if (after !== "" && !isCursor(after))
-    throw new OptionError("after must be the next of an earlier page of searchRuns.");
+    throw new OptionError("after must be the next of an earlier page of search.");
   const filter = { statuses: statusesOf(status), tags, since: Number(since), until: Number(until) };
   const search = new Search(objects as Objects, filter, { signal, timeoutMs });
   return search.page(types, after, limit) as Promise<RunPage<Type>>;

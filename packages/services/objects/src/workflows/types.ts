@@ -68,7 +68,7 @@ export interface Run {
   /** The wall clock at the start of the run, or when its latest step ended. It is the same in every replay. */
   readonly now: number;
   readonly isCancelled: boolean;
-  /** Runs `work` at least once, and records one result. Throws `StepFailedError` after the last retry. */
+  /** Runs `work` at least once, and records one output. Throws `StepFailedError` after the last retry. */
   step<Result, Check = NoFaults>(
     name: string,
     work: ((step: StepContext) => Result | Promise<Result>) & Storable<Awaited<Result>, Check, unknown>,
@@ -77,7 +77,7 @@ export interface Run {
   sleep(name: string, durationMs: number, options?: Pick<WaitOptions, "signal">): Promise<void>;
   /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
   waitForEvent<Value = unknown>(name: string, options?: WaitOptions): Promise<Value>;
-  /** Runs the workflow that is registered as `type`, and resolves with its result. Throws `StepFailedError`. */
+  /** Runs the workflow that is registered as `type`, and resolves with its output. Throws `StepFailedError`. */
   child<Result = unknown, Input = unknown, Check = NoFaults>(
     name: string,
     type: string,
@@ -115,21 +115,30 @@ export type InputArguments<Input, Options> = undefined extends Input
   ? [input?: Input, options?: Options]
   : [input: Input, options?: Options];
 
+/** The events of a workflow that does not declare them. */
+// biome-ignore lint/suspicious/noExplicitAny: only with this type does every run fit `WorkflowRun`.
+export type AnyEvents = any;
+
 /** What `defineWorkflow` passes to a workflow's function, which may await only the promises of these calls. A release may add members. */
-export interface WorkflowRun<Input = never> extends Run {
-  /** Runs `work` at least once, and records one result. Throws `StepFailedError` after the last retry. */
+export interface WorkflowRun<Input = never, Events = AnyEvents> extends Omit<Run, "waitForEvent"> {
+  /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
+  waitForEvent<Value = unknown, Name extends keyof Events & string = keyof Events & string>(
+    name: Name,
+    options?: WaitOptions,
+  ): Promise<unknown extends Events ? Value : Events[Name]>;
+  /** Runs `work` at least once, and records one output. Throws `StepFailedError` after the last retry. */
   step<Result, Check = NoFaults>(
     name: string,
     work: ((step: WorkflowStep) => Result | Promise<Result>) & Storable<Awaited<Result>, Check, unknown>,
     options?: StepOptions,
   ): Promise<Result>;
-  /** Runs a workflow whose definition this process has registered, and resolves with its result. Throws `StepFailedError`. */
+  /** Runs a workflow whose definition this process has registered, and resolves with its output. Throws `StepFailedError`. */
   child<ChildInput, Result>(
     name: string,
     workflow: WorkflowLike<ChildInput, Result>,
     ...args: NoInfer<InputArguments<ChildInput, ChildStartOptions>>
   ): Promise<Result>;
-  /** Runs the workflow that is registered as `type`, and resolves with its result. Throws `StepFailedError`. */
+  /** Runs the workflow that is registered as `type`, and resolves with its output. Throws `StepFailedError`. */
   child<Result = unknown, ChildInput = unknown, Check = NoFaults>(
     name: string,
     type: string,
@@ -153,8 +162,8 @@ export interface WorkflowRun<Input = never> extends Run {
   continueAsNew(...input: undefined extends Input ? [input?: Input] : [input: Input]): Promise<never>;
 }
 
-export type WorkflowFunction<Input, Result> = (
-  run: WorkflowRun<NoInfer<Input>>,
+export type WorkflowFunction<Input, Result, Events = AnyEvents> = (
+  run: WorkflowRun<NoInfer<Input>, Events>,
   input: Input,
 ) => Promise<Result>;
 

@@ -9,11 +9,11 @@ export interface Workflow extends Omit<Chosen<WorkflowChoices>, "earlier"> {
 
 /** Throws `OptionError`. */
 export function workflowOf(
-  definition: WorkflowSettings & { readonly run: WorkflowFunction<never, unknown> },
+  definition: WorkflowSettings & { readonly types?: unknown; readonly run: WorkflowFunction<never, unknown> },
 ): Workflow {
   if (typeof definition?.run !== "function")
     throw new OptionError("defineWorkflow needs a function: defineWorkflow({ async run(run, input) {} }).");
-  const { run, ...given } = definition;
+  const { run, types: _, ...given } = definition;
   const { earlier, ...options } = chooseOptions<WorkflowChoices>(
     "defineWorkflow",
     given as WorkflowChoices,

@@ -20,6 +20,9 @@ export interface FoundLife extends Omit<Extras, "stream"> {
   /** Wall-clock times; 0: unknown. */
   readonly putAt: number;
   readonly endedAt: number;
+  /** The log time at which a delayed message is due. */
+  readonly dueAt?: number;
+  readonly childrenLeft?: number;
   /** The log time from which the message counts as deleted. */
   readonly keptUntil: number;
 }
@@ -92,6 +95,8 @@ export function queuedLife({ history }: State, message: Message): FoundLife {
     reason: isDead ? death!.reason : message.reason,
     error,
     ...(customIdOf(message) && { customId: customIdOf(message) }),
+    ...(state === "delayed" && { dueAt: message.availableAt }),
+    ...(message.children && { childrenLeft: message.children.left }),
     ...(life?.tags && { tags: life.tags }),
     ...(progress && { progress: new Uint8Array(progress) }),
   };

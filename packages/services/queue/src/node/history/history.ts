@@ -59,7 +59,7 @@ export class HistoryReader implements History {
   async get<Body, Result>(id: number, read: ReadOptions = {}): Promise<MessageLife<Body, Result> | null> {
     checkId(id);
     const found = await this.#ask({ type: "life", id }, read);
-    return found && this.#isKept(found) ? lifeOf(found) : null;
+    return found && this.#isKept(found) ? lifeOf(found, this.#parts) : null;
   }
 
   async waitFor<Body, Result>(id: number, wait: Wait = {}): Promise<MessageLife<Body, Result> | null> {
@@ -83,7 +83,7 @@ export class HistoryReader implements History {
       if (clock.now() < deadline)
         found = await this.#patiently({ type: "life", id }, { signal, consistency: "stale" }, deadline);
     }
-    return found && this.#isKept(found) ? lifeOf(found) : null;
+    return found && this.#isKept(found) ? lifeOf(found, this.#parts) : null;
   }
 
   /** A caller that waits for a message also waits for a group without a majority, or for a gateway. */
@@ -136,7 +136,7 @@ export class HistoryReader implements History {
       for (const found of messages) bytes += sizeOf(found);
       const isFull = all.length === query.limit || bytes >= limits.pageBytes;
       if (next === undefined || isFull || clock.now() >= deadline)
-        return { messages: all.map(lifeOf<Body, Result>), next: next?.toString() };
+        return { messages: all.map((one) => lifeOf<Body, Result>(one, this.#parts)), next: next?.toString() };
       below = next;
       // Lets the event loop turn.
       await new Promise<void>((resolve) => clock.wake(clock.now() + 1, resolve));
@@ -251,7 +251,7 @@ function attemptOf({ startedAt, endedAt, reason, error, ...rest }: StoredAttempt
   return { ...rest, ...times, reason: reason && shownReason(reason), ...causeOf(error) };
 }
 
-function lifeOf<Body, Result>(found: FoundLife): MessageLife<Body, Result> {
+function lifeOf<Body, Result>(found: FoundLife, { inspector }: QueueParts): MessageLife<Body, Result> {
   const { id, queue, state, tags = [], priority = 0, attempt, progress, result, reason } = found;
   return {
     id,
@@ -269,6 +269,8 @@ function lifeOf<Body, Result>(found: FoundLife): MessageLife<Body, Result> {
     progress: progress && codec.decode(progress),
     result: result === "" ? undefined : (codec.decode(bytesOf(result)) as Result),
     reason: reason ? shownReason(reason) : undefined,
+    ...(found.dueAt !== undefined && { dueInMs: Math.max(0, Math.round(found.dueAt - inspector.logTime)) }),
+    ...(found.childrenLeft !== undefined && { childrenLeft: found.childrenLeft }),
     ...causeOf(found.error),
   };
 }

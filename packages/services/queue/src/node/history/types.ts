@@ -29,6 +29,10 @@ export interface MessageLife<Body = unknown, Result = unknown> {
   readonly priority: number;
   /** The id of the message that waits for this message, or did so. */
   readonly parent: number | undefined;
+  /** For a queued message with children: how many it still waits for. */
+  readonly childrenLeft?: number;
+  /** For a delayed message: the remaining delay. */
+  readonly dueInMs?: number;
   readonly putAt: Date | undefined;
   readonly endedAt: Date | undefined;
   /** How often the message was delivered. */
