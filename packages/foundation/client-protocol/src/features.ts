@@ -9,6 +9,15 @@ export const features = {
   "quota-reserve": [],
   // The node has version 10 of the queues' commands. Its group may still use an earlier one.
   "queues-10": [],
+  "custom-ids": [
+    "queues.propose/command/type=cancel-id",
+    "queues.propose/command/messages/rememberMs",
+    "queues.propose/command/message/rememberMs",
+    "queues.propose/command/flows/rememberMs",
+    "queues.read/query/type=life-of-id",
+  ],
+  "declared-settings": ["queues.propose/command/settings/declared", "queues.lookUp/settings/declared"],
+  jitter: ["queues.propose/command/settings/jitter", "queues.lookUp/settings/jitter"],
 } as const;
 
 export type Feature = keyof typeof features;

@@ -116,6 +116,18 @@ test("workflows: retries back off, survive a restart, and end with the last erro
   t.is(Math.round((endedAt! - startedAt) / 1_000), 55);
 });
 
+test("workflows: jitter spreads the retries of steps", async (t) => {
+  const fail = () => Promise.reject(new Error("down"));
+  const { inspect } = await started(t, (run: Run) =>
+    Promise.all(
+      Array.from({ length: 20 }, () => run.step("call", fail, { backoffMs: 100_000, jitter: 0.5 })),
+    ),
+  );
+  const { waitingFor, startedAt } = await inspect();
+  const seconds = waitingFor.map(({ until }) => Math.floor((until! - startedAt) / 1_000));
+  t.true(seconds.every((one) => one >= 50 && one <= 100) && new Set(seconds).size > 8);
+});
+
 test("workflows: an attempt that times out is aborted, and its late result is ignored", async (t) => {
   const work = ({ attempt, signal }: StepContext) =>
     attempt > 1

@@ -125,6 +125,8 @@ export interface QueueOptions {
   readonly backoffMs?: number;
   /** The maximum delay before a redelivery. Default: 3,600,000. */
   readonly backoffMsMax?: number;
+  /** The largest share by which each back-off is shortened at random, from 0 to 1. Default: 0. */
+  readonly jitter?: number;
   /** How long a consumer can hold a message before the attempt counts as failed. Default: no limit. */
   readonly holdMsMax?: number;
   /** How long a message can wait before it expires, unless it was put with its own `ttlMs`. Default: no limit. */
@@ -136,7 +138,7 @@ export interface QueueOptions {
   readonly bytesMax?: number;
   /** The dead-letter queue, which is `NAME.dead` by default. Set this to `null` to delete failed messages instead. */
   readonly deadLetters?: string | null;
-  /** The minimum time for which a put's `id` is remembered, even after the message has left the queue. Default: 600,000. */
+  /** The minimum time for which a put's `id` is remembered. With 0, the id is free as soon as its message has ended. Default: 600,000. */
   readonly rememberMs?: number;
   /**
    * The subjects that the queue subscribes to. `*` matches one dot-separated word, and `#` matches any number of words.
@@ -178,11 +180,12 @@ export const queueTable: OptionTable<QueueOptions> = {
   lostAttemptsMax: { default: lostAttemptsMaxDefault, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   backoffMs: { default: 1_000, min: 0 },
   backoffMsMax: { default: 3_600_000, min: 0 },
+  jitter: { default: 0, min: 0, max: 1 },
   holdMsMax: { default: Number.POSITIVE_INFINITY },
   ttlMs: { default: Number.POSITIVE_INFINITY },
   bytesMax: { default: limits.queueBytesMax },
   deadLetters: { is: [(value) => value === null || isName(value), `be ${name}, or null`] },
-  rememberMs: { default: 600_000 },
+  rememberMs: { default: 600_000, min: 0 },
   subjects: { default: [], is: [areSubjects, `be a list of at most ${limits.subjectsMax} subjects`] },
   concurrencyMax: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   rateMax: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
@@ -202,21 +205,25 @@ export const queueTable: OptionTable<QueueOptions> = {
   keepMax: { default: historyLimits.keepMax, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
 };
 
+/** `@coterie/tasks` names the options that come from a job's definition. */
+export type DeclaredOptions = QueueOptions & { readonly declared?: QueueOptions | undefined };
+
 /** The given options, and the complete options of a new queue. Throws `OptionError`. */
 export function chooseQueueOptions(
   queue: string,
-  given: QueueOptions,
+  { declared, ...given }: DeclaredOptions,
 ): { readonly settings: QueueOptions; readonly defaults: QueueSettings } {
-  const deadLetters = given?.deadLetters === undefined ? `${queue}.dead` : given.deadLetters;
+  const deadLetters = given.deadLetters === undefined ? `${queue}.dead` : given.deadLetters;
   const chosen = Object.entries(chooseOptions("open", { ...given, deadLetters }, queueTable));
-  const settings = Object.fromEntries(
+  const settings: Record<string, unknown> = Object.fromEntries(
     chosen.filter(([name]) => given[name as keyof QueueOptions] !== undefined),
   );
+  if (declared) settings.declared = chooseQueueOptions(queue, declared).settings;
   if (given.failureQueue === queue)
     throw new OptionError(`The failureQueue of ${queue} must be another queue.`);
-  // Without the settings of versions 3 and 7, members of earlier releases can apply the command.
+  // Without the settings of versions 3, 7 and 10, members of earlier releases can apply the command.
   const defaults = Object.fromEntries(
-    chosen.filter(([name]) => !(name in unlimited || name in version7Settings)),
+    chosen.filter(([name]) => !(name in unlimited || name in version7Settings || name === "jitter")),
   );
   return { settings, defaults: defaults as unknown as QueueSettings };
 }
@@ -237,6 +244,8 @@ export interface PutOptions extends Wait {
   readonly ttlMs?: number | undefined;
   /** Makes the put idempotent: a message with the same id is added only once. Default: none. */
   readonly id?: string | undefined;
+  /** The minimum time for which this `id` is remembered; 0 frees it when the message ends. Default: the queue's `rememberMs`. */
+  readonly rememberMs?: number | undefined;
   /** Replaces the waiting message with the same `id`. If that message is held or has ended, adds a new one. Default: false. */
   readonly replace?: boolean | undefined;
   /** The number of failures after which this message is dead-lettered. Default: the queue's `attemptsMax`. */
@@ -273,6 +282,7 @@ const putNames = [
   "keyOrder",
   "ttlMs",
   "id",
+  "rememberMs",
   "replace",
   "attemptsMax",
   "tags",
@@ -307,7 +317,7 @@ export function checkPut(options: PutOptions): void {
   checkTimeout(options.timeoutMs ?? 0);
   const { key, priority = 0, delayMs = 0, ttlMs, id, whenFull = "wait" } = options;
   if (key !== undefined && !isName(key)) throw new OptionError(`key must be ${name}, not ${String(key)}.`);
-  if (id !== undefined && !isName(id)) throw new OptionError(`id must be ${name}, not ${String(id)}.`);
+  if (id !== undefined) checkCustomId(id);
   if (!Number.isSafeInteger(priority))
     throw new OptionError(`priority must be a whole number, not ${shown(priority)}.`);
   checkDelay(delayMs);
@@ -319,11 +329,13 @@ export function checkPut(options: PutOptions): void {
     throw new OptionError("replace needs an id, which names the message to replace.");
   if (!isAttemptsMax(attemptsMax))
     throw new OptionError(`attemptsMax must be a whole number from 1, not ${shown(attemptsMax)}.`);
-  const { tags, keep = false, keepMs = 0 } = options;
+  const { tags, keep = false, keepMs = 0, rememberMs = 0 } = options;
   if (tags !== undefined) checkTags(tags);
   if (typeof keep !== "boolean") throw new OptionError(`keep must be true or false, not ${shown(keep)}.`);
   if (!(typeof keepMs === "number" && keepMs >= 0))
     throw new OptionError(`keepMs must be a number from 0 on, not ${shown(keepMs)}.`);
+  if (!(Number.isFinite(rememberMs) && rememberMs >= 0))
+    throw new OptionError(`rememberMs must be a number from 0 on, not ${shown(rememberMs)}.`);
   if (options.at !== undefined) {
     if (!(isDate(options.at) && Number.isFinite(options.at.getTime())))
       throw new OptionError(`at must be a valid Date, not ${String(options.at)}.`);
@@ -355,6 +367,10 @@ export function checkKeyOrder(keyOrder: unknown = "put"): void {
 
 export function checkName(queue: unknown): void {
   if (!isName(queue)) throw new OptionError(`A queue's name must be ${name}, not ${String(queue)}.`);
+}
+
+export function checkCustomId(id: unknown): void {
+  if (!isName(id)) throw new OptionError(`id must be ${name}, not ${String(id)}.`);
 }
 
 export function checkId(id: number): void {

@@ -40,6 +40,8 @@ export interface Task<Input = unknown> {
 
 /** A task, as the library passes it to a handler. A release may add members. */
 export interface TaskContext<Input = unknown> extends Task<Input> {
+  /** The option `id` with which the job was added. */
+  readonly customId?: string;
   /** The job's name, for a handler that serves several names. */
   readonly name: string;
   /** How many earlier attempts have failed. `attemptsMax` limits this number. */
@@ -199,6 +201,7 @@ export class Attempts {
         dueAt = clock.now() + delayOf(due, clock.wall());
         throw new TaskPostponedError(`Task ${id} of ${message.queue} was postponed.`);
       },
+      ...(message.customId && { customId: message.customId }),
       ...(scheduledAt && { scheduledAt }),
     };
     let output: unknown;

@@ -65,9 +65,9 @@ export class TaskCancelledError extends Error {
 export class TaskNotFoundError extends Error {
   readonly code = "TASK_NOT_FOUND";
   override readonly name = "TaskNotFoundError";
-  constructor(id: number, task?: string) {
+  constructor(id: number | string, task?: string) {
     super(
-      `There is no task ${id}${task === undefined ? "" : ` of ${task}`}. If it has ended, it is no longer kept: see keepMs and keepMax.`,
+      `There is no task ${typeof id === "string" ? `with the id ${JSON.stringify(id)}` : id}${task === undefined ? "" : ` of ${task}`}. If it has ended, it is no longer kept: see keepMs and keepMax.`,
     );
   }
 }

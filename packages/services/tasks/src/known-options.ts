@@ -21,7 +21,7 @@ const message = {
 } as const;
 const addAll = { whenFull: true, ...wait } as const;
 
-const add: Names<PutOptions> = { id: true, replace: true, ...message, ...addAll };
+const add: Names<PutOptions> = { id: true, rememberMs: true, replace: true, ...message, ...addAll };
 
 const task = {
   name: true,
@@ -30,6 +30,7 @@ const task = {
   children: true,
   onChildFailure: true,
   id: true,
+  rememberMs: true,
   replace: true,
   ...message,
 };
@@ -51,6 +52,7 @@ const queue: Names<QueueOptions> = {
   lostAttemptsMax: true,
   backoffMs: true,
   backoffMsMax: true,
+  jitter: true,
   holdMsMax: true,
   ttlMs: true,
   bytesMax: true,

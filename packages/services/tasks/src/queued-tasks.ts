@@ -44,6 +44,7 @@ import {
 } from "./stored-tasks.ts";
 import {
   type Lookup,
+  lookupOf,
   type SearchTasksOptions,
   type StreamOptions,
   TaskHistory,
@@ -211,7 +212,14 @@ export class QueuedTasks implements TasksHandle {
   async configure(task: Named, options: QueueOptions & Wait = {}): Promise<void> {
     checkOptions("configure", options, "{ concurrencyMax: 5 }");
     warnOfLoneTimeout(task, options);
-    await this.#queues.open(nameOf(task), { ...queueOptionsOf(task), ...knownOptions("configure", options) });
+    const { signal, timeoutMs, ...given } = knownOptions("configure", options);
+    const time = new Deadline(this.#host.clock, { signal, timeoutMs });
+    const defined = queueOptionsOf(task);
+    await this.#queues.open(nameOf(task), { ...defined, ...given, signal, timeoutMs });
+    if (!defined.declared) return;
+    // The queue has skipped the values that equal the definition's, even if the caller wants them back.
+    const wanted = Object.keys(given).length > 0 ? given : defined.declared;
+    await this.#queues.open(nameOf(task), { ...wanted, ...time.left });
   }
 
   every(task: Named, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
@@ -280,8 +288,9 @@ export class QueuedTasks implements TasksHandle {
     return this.#history.stream(args) as AsyncIterable<StreamEvent<Chunk>>;
   }
 
-  cancel(id: number, options: CancelOptions = {}): Promise<boolean> {
-    return this.#stored.cancel(id, options);
+  async cancel(...args: Lookup<CancelOptions>): Promise<boolean> {
+    const { name, id, options } = lookupOf("cancel", args);
+    return this.#stored.cancel(id, options, name);
   }
 
   reschedule(id: number, due: Date | number, wait: Wait = {}): Promise<boolean> {
@@ -334,8 +343,10 @@ export class QueuedTasks implements TasksHandle {
   }
 }
 
-function queueOptionsOf(task: Named): QueueOptions {
-  return isDefinition(task) ? task.queueOptions : {};
+/** The queue applies a `declared` option only if it is new or has changed. */
+function queueOptionsOf(task: Named): QueueOptions & { readonly declared?: QueueOptions } {
+  const declared = isDefinition(task) ? task.queueOptions : {};
+  return Object.keys(declared).length > 0 ? { ...declared, declared } : {};
 }
 
 function stopped(): StoppedError {

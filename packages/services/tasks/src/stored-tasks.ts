@@ -9,7 +9,6 @@ import type {
   Queues,
 } from "@coterie/queue";
 import { type TraceContext, traceIdIn } from "@coterie/service-blocks/internal";
-import { knownOptions } from "./known-options.ts";
 import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";
 import { ignoreMissing } from "./queue-tail.ts";
@@ -142,14 +141,16 @@ export class StoredTasks {
     return message && taskOf(message);
   }
 
-  async cancel(id: number, options: CancelOptions): Promise<boolean> {
-    checkOptions("cancel", options, "{ running: true }");
-    const { running = false, ...wait } = knownOptions("cancel", options);
+  /** A string is the option `id`, and needs the name. */
+  async cancel(id: number | string, options: CancelOptions, name?: string): Promise<boolean> {
+    const { running = false, ...wait } = options;
     if (typeof running !== "boolean")
       throw new OptionError(`running must be true or false, not ${String(running)}.`);
     const time = new Deadline(this.#clock, wait);
+    if (typeof id === "string") return this.#cancelByCustomId(name!, id, running, time);
     for (;;) {
       const message = await this.#find(id, time.left);
+      if (message && name !== undefined && taskOf(message).name !== name) return false;
       if (message === null || (message.state === "held" && !running)) return false;
       const queue = this.#queues.existing(message.queue);
       // If nothing was deleted, the task has started or moved in the meantime.
@@ -169,6 +170,16 @@ export class StoredTasks {
         await endsWithin(this.#clock, this.#replies.sendCancelled(replyTo, done), time.left);
       return true;
     }
+  }
+
+  async #cancelByCustomId(name: string, id: string, held: boolean, time: Deadline): Promise<boolean> {
+    const cancelled = await this.#queues.existing(name).cancelByCustomId!(id, { held, ...time.left }).catch(
+      ignoreMissing,
+    );
+    if (cancelled?.length) return true;
+    // A failed job is in another queue.
+    const life = await this.#queues.history!.find!(name, id, time.left);
+    return life?.state === "failed" && this.cancel(life.id, { running: held, ...time.left });
   }
 
   async reschedule(id: number, due: Date | number, wait: Wait): Promise<boolean> {

@@ -19,6 +19,8 @@ export type TaskAttempt = Attempt;
 /** @deprecated Use `FoundTask`, which also has `status`. */
 export interface TaskRecord<Input = unknown, Output = unknown> {
   readonly id: number;
+  /** The option `id` with which the job was added. */
+  readonly customId?: string;
   readonly name: string;
   /** @deprecated Use `status`, which says "completed" for "done". */
   readonly state: TaskRecordState;
@@ -93,7 +95,7 @@ export interface StreamOptions extends Pick<Wait, "signal"> {
 /** The arguments of a call that takes an id, perhaps after a name or definition. */
 export type Lookup<Options> =
   | [id: number, options?: Options | undefined]
-  | [task: string | AnyTaskDefinition, id: number, options?: Options | undefined];
+  | [task: string | AnyTaskDefinition, id: number | string, options?: Options | undefined];
 
 const statuses = ["waiting", "delayed", "running", "completed", "failed", "cancelled", "expired"];
 const isQueued = ({ state }: MessageLife): boolean => ["waiting", "delayed", "held"].includes(state);
@@ -123,7 +125,7 @@ export class TaskHistory {
     const { name, id, options } = lookupOf("result", args);
     const time = new Deadline(this.#clock, options);
     let life = await this.#find(name, id, time.left);
-    if (life && isQueued(life)) life = await this.#history.waitFor(id, time.left);
+    if (life && isQueued(life)) life = await this.#history.waitFor(life.id, time.left);
     if (life === null) throw new TaskNotFoundError(id, name);
     const error = errorOf(life);
     if (error) throw error;
@@ -154,36 +156,45 @@ export class TaskHistory {
 
   async *#read(
     name: string | undefined,
-    id: number,
+    id: number | string,
     after: string | undefined,
     signal: AbortSignal,
   ): AsyncIterable<StreamEvent> {
-    if (name !== undefined && (await this.#find(name, id, { signal })) === null)
-      throw new TaskNotFoundError(id, name);
+    const number = name === undefined ? id : (await this.#find(name, id, { signal }))?.id;
+    if (typeof number !== "number") throw new TaskNotFoundError(id, name);
     try {
-      return yield* this.#history.read(id, { after, signal });
+      return yield* this.#history.read(number, { after, signal });
     } catch (error) {
       throw error instanceof NoMessageError ? new TaskNotFoundError(id, name) : error;
     }
   }
 
-  async #find(name: string | undefined, id: number, read: TaskReadOptions): Promise<MessageLife | null> {
-    const life = await this.#history.get(id, read);
+  async #find(
+    name: string | undefined,
+    id: number | string,
+    read: TaskReadOptions,
+  ): Promise<MessageLife | null> {
+    const life = await (typeof id === "string"
+      ? this.#history.find!(name!, id, read)
+      : this.#history.get(id, read));
     return life && isTaskMessage(life.body) && (name ?? life.queue) === life.queue ? life : null;
   }
 }
 
-function lookupOf<Options extends object>(
-  call: "get" | "result" | "stream",
+export function lookupOf<Options extends object>(
+  call: "get" | "result" | "stream" | "cancel",
   args: Lookup<Options>,
-): { name: string | undefined; id: number; options: Options } {
+): { name: string | undefined; id: number | string; options: Options } {
   const isNamed = typeof args[0] !== "number" && args.length > 1 && typeof args[1] !== "object";
   const [task, id, options = {}] = isNamed ? args : [undefined, ...args];
-  if (!(typeof id === "number" && Number.isSafeInteger(id) && id >= 1))
+  if (
+    !(isNamed && typeof id === "string") &&
+    !(typeof id === "number" && Number.isSafeInteger(id) && id >= 1)
+  )
     throw new OptionError(
-      `${call} needs the number that add has returned, not ${typeof id === "string" ? JSON.stringify(id) : String(id)}.`,
+      `${call} needs the number that add has returned, not ${typeof id === "string" ? JSON.stringify(id) : String(id)}. For an id of your own, call ${call}(name, id).`,
     );
-  checkOptions(call, options, "{ signal }");
+  checkOptions(call, options, call === "cancel" ? "{ running: true }" : "{ signal }");
   const name = isNamed ? nameOf(task as string | AnyTaskDefinition) : undefined;
   if (isNamed && typeof name !== "string")
     throw new OptionError(`${call} takes a definition or a name before the id, not ${String(task)}.`);
@@ -201,6 +212,7 @@ function recordOf(life: MessageLife): FoundTask {
   const { id, state, progress, cause, attempts, tags, key, priority, parent, endedAt } = life;
   return {
     id,
+    ...(life.customId && { customId: life.customId }),
     name: life.queue,
     status: state === "held" ? "running" : state === "done" ? "completed" : state,
     state: state === "held" ? "running" : state,

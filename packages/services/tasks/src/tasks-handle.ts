@@ -89,7 +89,8 @@ export interface TasksHandle extends Tasks {
     options?: ScheduleOptions,
   ): Schedule;
   /**
-   * Sets options of the task's queue for all processes: those of the definition, and the given ones. Other options are kept.
+   * Sets options of the task's queue for all processes. The given ones hold until the definition changes them. Without
+   * options, the definition's values apply again. Other options are kept.
    * `holdMsMax` limits the duration of each attempt; `timeoutMs` only limits how long this call waits.
    */
   configure(task: string | AnyTaskDefinition, options?: QueueOptions & Wait): Promise<void>;
@@ -107,10 +108,13 @@ export interface TasksHandle extends Tasks {
   counts(task: string | AnyTaskDefinition, options?: TaskReadOptions): Promise<TaskCounts>;
   /** Returns a task in any state; null if it is unknown, or has ended and is no longer kept. */
   get(id: number, options?: TaskReadOptions): Promise<FoundTask | null>;
-  /** Also returns null if the task has another name. */
+  /**
+   * Also returns null if the job has another name. A string is the option `id` of `add`, also in `result`, `stream` and `cancel`.
+   * It means the unfinished job with that id, or else the one that was added last.
+   */
   get<Definition extends AnyTaskDefinition>(
     task: string | Definition,
-    id: number,
+    id: number | string,
     options?: TaskReadOptions,
   ): Promise<FoundTask<TaskInput<Definition>, TaskOutput<Definition>> | null>;
   /**
@@ -120,7 +124,7 @@ export interface TasksHandle extends Tasks {
   result(id: number, wait?: Wait): Promise<unknown>;
   result<Definition extends AnyTaskDefinition>(
     task: string | Definition,
-    id: number,
+    id: number | string,
     wait?: Wait,
   ): Promise<TaskOutput<Definition>>;
   /** Finds queued and finished tasks, newest first, in pages. */
@@ -134,13 +138,15 @@ export interface TasksHandle extends Tasks {
   stream<Chunk = unknown>(id: number, options?: StreamOptions): OutputStream<StreamEvent<Chunk>>;
   stream<Chunk = unknown>(
     task: string | AnyTaskDefinition,
-    id: number,
+    id: number | string,
     options?: StreamOptions,
   ): OutputStream<StreamEvent<Chunk>>;
   /**
    * Deletes a task, and returns whether it did. It cancels a running task only with `running: true`. Callers of `run` and
    * `result` get a `TaskCancelledError`. The queue still remembers the task's option `id` for its `rememberMs`.
    */
+  cancel(task: string | AnyTaskDefinition, id: number | string, options?: CancelOptions): Promise<boolean>;
+  /** The same, for a job of any name. */
   cancel(id: number, options?: CancelOptions): Promise<boolean>;
   /** Retries all failed tasks with this name, and returns their number. */
   retryAll(task: string | AnyTaskDefinition, wait?: Wait): Promise<number>;

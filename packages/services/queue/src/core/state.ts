@@ -390,7 +390,7 @@ export class State {
     const { body, priority, subject, putAt } = message;
     totals.put++;
     const copy = { body, priority, subject, putAt, death: { ...death, id: message.id }, error };
-    this.add(undefined, { ...usual, ...copy, id: ++this.lastId, queue: name });
+    this.add(undefined, { ...usual, ...copy, ...givingUpId(this, message), id: ++this.lastId, queue: name });
   }
 
   expire(message: Message): void {

@@ -15,7 +15,7 @@ import {
   states,
 } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
-import { type Death, placeOf } from "../core/message.ts";
+import { customIdOf, type Death, placeOf } from "../core/message.ts";
 import { unlimited, version7Settings } from "../core/settings.ts";
 import { NoQueueError } from "../errors.ts";
 import {
@@ -42,6 +42,8 @@ export interface Counts extends BasicCounts {
 /** A message in any state. */
 export interface MessageInfo<Body = unknown> {
   readonly id: number;
+  /** The option `id` of the put. */
+  readonly customId?: string;
   /** The queue that contains the message now: for a dead letter, the dead-letter queue. */
   readonly queue: string;
   readonly state: MessageState;
@@ -133,11 +135,14 @@ export class Inspector {
       forwards: _,
       ageingSince: __,
       isBytesMaxChosen: _chosen,
+      declared: _declared,
+      ownRememberMs: _own,
       ...settings
     } = (await this.#describe(queue, read)).settings;
     return {
       ...unlimited,
       ...version7Settings,
+      jitter: 0,
       lostAttemptsMax: lostAttemptsMaxDefault,
       ...settings,
       ...retentionOf(settings),
@@ -243,6 +248,7 @@ export class Inspector {
       putAt: putAt === 0 ? undefined : new Date(putAt),
       dueInMs: state === "held" || availableAt === 0 ? undefined : leftMs,
       heldBy,
+      ...(customIdOf(message) && { customId: customIdOf(message) }),
       ...(message.parent !== 0 && { parent: message.parent }),
       ...(message.children !== null && { childrenLeft: message.children.left }),
     };

@@ -54,11 +54,15 @@ export class LocalCatalog implements Catalog {
     return { type: "open-queue", queue, defaults: complete, ...this.#versioned(queue, chosen) };
   }
 
-  /** Settings of versions 3 and 7 need all members. So the command has them only if it changes them. */
+  /** Settings of versions 3, 7 and 10 need all members. So the command has them only if it changes them. */
   #versioned(
     name: string,
     settings: QueueOptions,
-  ): { readonly settings: QueueOptions; readonly version?: 3 | 7 } {
+  ): { readonly settings: QueueOptions; readonly version?: 3 | 7 | 10 } {
+    if (settings.jitter !== undefined || settings.rememberMs === 0) {
+      if (this.#clusters.isElsewhere(name)) throw new QueueElsewhereError(name);
+      return { settings, version: 10 };
+    }
     if (Object.keys(settings).some((option) => option in version7Settings)) {
       if (this.#clusters.isElsewhere(name)) throw new QueueElsewhereError(name);
       return { settings, version: 7 };

@@ -7,6 +7,7 @@ import { limits } from "../core/limits.ts";
 import type { Addition, Operation } from "../core/operations.ts";
 import { NoQueueError, QueueInUseError, rethrowAfter, valuesOf } from "../errors.ts";
 import {
+  checkCustomId,
   checkDelay,
   checkId,
   checkKeyOrder,
@@ -67,6 +68,11 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
    * until the consumer settles it. Returns false if the message is not in this queue. Every queue of this package has this method.
    */
   cancel?(id: number, wait?: Wait): Promise<boolean>;
+  /** Cancels the messages with this option `id` in one step, and returns their numbers. It skips held ones unless `held` is set. */
+  cancelByCustomId?(
+    customId: string,
+    options?: Wait & { readonly held?: boolean },
+  ): Promise<readonly number[]>;
   /** Moves up to 1,000 messages to another queue, where they have no failures. Skips and returns ids like `delete`. */
   move(ids: readonly number[], to: string, wait?: Wait): Promise<readonly number[]>;
   /** Makes a message due after `delayMs` from now. Returns false if the message is held or not in this queue. */
@@ -239,6 +245,17 @@ export class NamedQueue<Body> implements Queue<Body> {
     checkWait("cancel", wait);
     const command: Addition = { type: "cancel-message", version: 7, queue: this.name, id };
     return valuesOf(await this.#parts.log.propose(command as unknown as Command, wait), this.name).length > 0;
+  }
+
+  async cancelByCustomId(
+    customId: string,
+    { held = false, ...wait }: Wait & { readonly held?: boolean } = {},
+  ): Promise<readonly number[]> {
+    checkCustomId(customId);
+    checkWait("cancelByCustomId", wait);
+    if (typeof held !== "boolean") throw new OptionError(`held must be true or false, not ${String(held)}.`);
+    const command: Addition = { type: "cancel-id", version: 10, queue: this.name, customId, held };
+    return valuesOf(await this.#parts.log.propose(command as unknown as Command, wait), this.name);
   }
 
   async move(ids: readonly number[], to: string, wait: Wait = {}): Promise<readonly number[]> {

@@ -35,6 +35,7 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
     tags: options.tags?.length ? [...new Set(options.tags)] : undefined,
     keep: options.keep || undefined,
     keepMs: options.keepMs,
+    rememberMs: options.rememberMs,
   };
   const given: Record<string, unknown> = {};
   for (const name in about) {
@@ -102,7 +103,9 @@ export function needsVersion7(messages: readonly Put[]): boolean {
 const version10Fields: readonly (keyof Put)[] = [];
 
 export function needsVersion10(messages: readonly Put[]): boolean {
-  return messages.some((put) => version10Fields.some((field) => put[field] !== undefined));
+  return messages.some(
+    (put) => put.rememberMs === 0 || version10Fields.some((field) => put[field] !== undefined),
+  );
 }
 
 /** Uses version 3 only if the messages need it, and all members support it. */

@@ -15,7 +15,7 @@ import { mayAddAny, type Permissions } from "./permissions.ts";
 import { commandFields, gatewayFields } from "./request-fields.ts";
 
 type AnyCommand = Command | Operation | Addition;
-type Cancellation = Extract<Addition, { readonly type: "cancel-message" }>;
+type Cancellation = Extract<Addition, { readonly type: "cancel-message" | "cancel-id" }>;
 type SetAside = Extract<Addition, { readonly type: "set-aside" }>;
 
 /** A client's sessions have this epoch, which no node has. So no client can pass for a node. */
@@ -197,6 +197,8 @@ export class ClientCommands {
         return { ...command, version: 1 };
       case "cancel-message":
         return { ...command, version: 7 };
+      case "cancel-id":
+        return { ...command, version: 10 };
       case "set-aside":
         return this.#setAside(command, caller);
       case "reschedule":

@@ -1,6 +1,6 @@
 import type { Call, Caller } from "@coterie/client-protocol/internal/gateway";
 import { limits } from "../core/limits.ts";
-import { type Message, sizeOf } from "../core/message.ts";
+import { customIdOf, type Message, sizeOf } from "../core/message.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { Delivered } from "../node/delivery.ts";
 import type { Observer, QueuesNode } from "../node/queues.ts";
@@ -210,6 +210,7 @@ function deliveredOf(message: Message): Delivered {
     availableAt,
     isCancelled,
     life: life && {},
+    ...(customIdOf(message) && { putId: customIdOf(message) }),
     ...(losses && { losses: { count: losses.count } }),
   };
 }

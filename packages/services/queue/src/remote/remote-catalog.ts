@@ -7,6 +7,7 @@ import { valuesOf } from "../errors.ts";
 import { nameIn } from "../node/cluster-names.ts";
 import type { Catalog } from "../node/views.ts";
 import type { QueueOptions } from "../options.ts";
+import { settingsFor } from "./older-gateways.ts";
 import type { GatewayLog, LookedUp } from "./protocol.ts";
 
 /** How long a client assumes that a queue still exists. Tasks open their queue for each call. */
@@ -48,16 +49,20 @@ export class RemoteCatalog implements Catalog {
     return isRecent && Object.keys(settings).length === 0;
   }
 
-  async change(queue: string, settings: QueueOptions, wait: Wait): Promise<void> {
+  async change(queue: string, given: QueueOptions, wait: Wait): Promise<void> {
     if (this.#closed) throw this.#closed();
     const log = this.#log;
     const deadline = new Deadline(log.link.clock, wait, this.#timeoutMs);
     // A caller that only reads uses `existing`.
     log.prepare();
-    const found = await log.call<LookedUp>("lookUp", { queue, settings, seen: log.seen }, wait);
+    const asked = settingsFor(log.link, given);
+    const found = await log.call<LookedUp>("lookUp", { queue, settings: asked, seen: log.seen }, wait);
+    // A client knows the features of its gateway only once it is connected.
+    const settings = settingsFor(log.link, given);
     // The gateway adds the defaults.
     const command = { type: "open-queue", queue, settings } as Command;
-    if (!found.isOpen) valuesOf(await log.propose(command, deadline.left), queue);
+    if (!found.isOpen || ("declared" in settings && !("declared" in asked)))
+      valuesOf(await log.propose(command, deadline.left), queue);
     this.learn(queue, { ...found.settings, ...settings } as QueueSettings, found.mayConsume);
   }
 

@@ -12,6 +12,7 @@ import type { QueueParts } from "../node/named-queue.ts";
 import { Producer } from "../node/producer.ts";
 import { type QueuesLog, type QueuesOptions, queuesTable } from "../options.ts";
 import type { GatewayLog } from "./protocol.ts";
+import { commandFor } from "./older-gateways.ts";
 import { RemoteCatalog } from "./remote-catalog.ts";
 import { RemoteDeliveries } from "./remote-deliveries.ts";
 import { RemoteNews } from "./remote-news.ts";
@@ -104,7 +105,7 @@ class QueuesClient extends BaseQueues {
     if (command.type === "close") this.#deliveries.onClosing(command.session);
     if (command.type === "remove-queue") this.catalog.forget(command.queue);
     const result = await this.#open.propose(
-      command,
+      commandFor(this.#remote.link, command),
       isRepeatable(command) ? { ...wait, isBackground: true } : wait,
     );
     if (result.refused === "no-queue") this.catalog.forget(result.queue);
@@ -117,7 +118,7 @@ class QueuesClient extends BaseQueues {
     const { inspector, inbox } = this.parts;
     inspector.onChange(logTime);
     inspector.wallOffsetMs = wall - inbox.clock.wall();
-    if (answer === null && "queue" in query) this.catalog.forget(query.queue);
+    if (answer === null && "queue" in query && !("customId" in query)) this.catalog.forget(query.queue);
     return answer;
   }
 

@@ -79,6 +79,7 @@ const put = {
   tags: optional(tags),
   keep: optional(oneOf(true)),
   keepMs: optional(between(0, never)),
+  rememberMs: optional(duration),
 };
 
 const flowPuts = listOf(record({ ...put, queue, parent: optional(whole) }), limits.putMax);
@@ -124,7 +125,8 @@ const ending = record({
 });
 
 /** `chooseQueueOptions` checks the values. */
-const settings = record(Object.fromEntries(Object.keys(queueTable).map((name) => [name, checked(() => {})])));
+const queueOptions = Object.fromEntries(Object.keys(queueTable).map((name) => [name, checked(() => {})]));
+const settings = record({ ...queueOptions, declared: optional(record(queueOptions)) });
 const usesReserve = optional(flag);
 const ids = listOf(whole, limits.stepMax);
 const { min: leaseMsMin, max: leaseMsMax } = queuesTable.leaseMs as {
@@ -149,6 +151,7 @@ export const commandFields: Readonly<Record<string, Fields>> = {
   reschedule: { queue, ids, delayMs: duration },
   "set-aside": { queue, id: whole, delayMs: duration },
   "cancel-message": { queue, id: whole },
+  "cancel-id": { queue, customId: queue, held: flag },
   open: { leaseMs: between(leaseMsMin, leaseMsMax) },
   renew: { session: whole },
   close: { session: whole },
@@ -183,6 +186,7 @@ export const queryFields: Readonly<Record<string, Fields>> = {
   inspect: { id: whole },
   peek: { queue, limit },
   life: { id: whole },
+  "life-of-id": { queue, customId: queue },
   events: { id: whole, from: whole },
   search: {
     queue: optional(queue),

@@ -16,7 +16,7 @@ import { type Search, sizeOf } from "../../core/history/search.ts";
 import type { StoredEvent } from "../../core/history/streams.ts";
 import { limits } from "../../core/limits.ts";
 import { NoMessageError } from "../../errors.ts";
-import { checkId, checkName, checkTags, checkWait, pageTable } from "../../options.ts";
+import { checkCustomId, checkId, checkName, checkTags, checkWait, pageTable } from "../../options.ts";
 import { shownReason } from "../lost-attempts.ts";
 import type { QueueParts } from "../named-queue.ts";
 import { causeOf } from "../stored-error.ts";
@@ -59,6 +59,20 @@ export class HistoryReader implements History {
   async get<Body, Result>(id: number, read: ReadOptions = {}): Promise<MessageLife<Body, Result> | null> {
     checkId(id);
     const found = await this.#ask({ type: "life", id }, read);
+    return found && this.#isKept(found) ? lifeOf(found, this.#parts) : null;
+  }
+
+  async find<Body, Result>(
+    name: string,
+    customId: string,
+    read: ReadOptions = {},
+  ): Promise<MessageLife<Body, Result> | null> {
+    checkName(name);
+    checkCustomId(customId);
+    const found = await this.#ask(
+      { type: "life-of-id", queue: this.#catalog.nameHere(name), customId },
+      read,
+    );
     return found && this.#isKept(found) ? lifeOf(found, this.#parts) : null;
   }
 
@@ -272,5 +286,6 @@ function lifeOf<Body, Result>(found: FoundLife, { inspector }: QueueParts): Mess
     ...(found.dueAt !== undefined && { dueInMs: Math.max(0, Math.round(found.dueAt - inspector.logTime)) }),
     ...(found.childrenLeft !== undefined && { childrenLeft: found.childrenLeft }),
     ...causeOf(found.error),
+    ...(found.customId && { customId: found.customId }),
   };
 }

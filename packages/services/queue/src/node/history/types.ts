@@ -20,6 +20,8 @@ export interface Attempt {
 /** A message that is queued or has ended. */
 export interface MessageLife<Body = unknown, Result = unknown> {
   readonly id: number;
+  /** The option `id` of the put. */
+  readonly customId?: string;
   /** For a dead letter: the queue in which it has failed. */
   readonly queue: string;
   readonly state: LifeState;
@@ -93,6 +95,12 @@ export interface History {
   /** Resolves with null if the message is neither queued nor kept. */
   get<Body = unknown, Result = unknown>(
     id: number,
+    options?: ReadOptions,
+  ): Promise<MessageLife<Body, Result> | null>;
+  /** Like `get`, by the option `id` of the put: the unfinished message with that id, or else the one that was put last. */
+  find?<Body = unknown, Result = unknown>(
+    queue: string,
+    customId: string,
     options?: ReadOptions,
   ): Promise<MessageLife<Body, Result> | null>;
   /** Like `get`, once the message has ended or has become a dead letter. By default, it waits without a time limit. */
