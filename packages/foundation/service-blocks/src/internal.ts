@@ -53,6 +53,7 @@ export {
   type StreamEvent,
   type StreamStatus,
 } from "./streams/output-stream.ts";
+export { StreamText } from "./streams/stream-text.ts";
 export { type InternalQueue, internalQueueOf, isReservedQueue, type QueueOwner } from "./internal-queues.ts";
 export {
   continuing,

@@ -6,6 +6,7 @@ import "./detail.cases.ts";
 import "./fastify.cases.ts";
 import "./job-pages.cases.ts";
 import "./jobs.cases.ts";
+import "./jobs-and-runs.cases.ts";
 import "./overview.cases.ts";
 import "./panels.cases.ts";
 import "./runs.cases.ts";

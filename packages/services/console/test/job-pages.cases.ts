@@ -44,8 +44,11 @@ test("the page of a job shows its stack and attempts, and after a retry its resu
   isBroken = false;
   await user.press("Retry");
   await tasks.result(id);
-  t.regex((await job(user, id)).text, /charge #1 done Added .*Result \{ receipt: 77 \} .*Attempt 3 done/);
-  t.regex((await user.follow("shop:1")).rows.join(), /^charge #1 done/);
+  t.regex(
+    (await job(user, id)).text,
+    /charge #1 completed Added .*Output \{ receipt: 77 \} .*Attempt 3 completed/,
+  );
+  t.regex((await user.follow("shop:1")).rows.join(), /^charge #1 completed/);
   for (const item of ["2", "x", "-1", "1e99"]) t.is((await user.open("All jobs", { item })).status, 404);
 });
 
@@ -92,7 +95,7 @@ test("each job of a flow shows the tree of its own flow", async (t) => {
     await job(user, id);
     t.is(tree(), "#1(#2(#3#4)#5))", `from job ${id}`);
   }
-  t.regex(user.text, /leaf #3 failed Torn leaf #4 done/);
+  t.regex(user.text, /leaf #3 failed Torn leaf #4 completed/);
   await job(user, 6);
   t.regex(user.text, /waits for 150 jobs of its flow/);
   t.regex(tree(), /^#6\(#7#8.*#107\)\)$/);

@@ -101,7 +101,7 @@ test("queues are paused, resumed, moved and purged", async (t) => {
   await a.putAll([1, 2]);
   await (await user.open("Queues")).press("Pause a");
   t.is(await a.poll(), null);
-  t.regex((await user.open()).text, /The queue a is paused, and 2 messages wait/);
+  t.regex((await user.open()).text, /The queue a is paused, and 2 jobs wait/);
   await user.press("Resume");
   t.false((await a.counts()).isPaused);
   await (await (await user.open("Queues")).press("Move a")).press("Move", { value: "b" });

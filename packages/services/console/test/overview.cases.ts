@@ -169,7 +169,7 @@ test("the overview reports a growing backlog and a queue without workers, but no
   }
   for (const queue of [slow, batch]) await queue!.get();
   const { text } = await user.open();
-  t.regex(text, /The queue idle has no consumer, and 1 message waits/);
+  t.regex(text, /The queue idle has no worker, and 1 job waits/);
   t.regex(text, /The backlog of slow has grown from \d+ to 47 jobs in 10 minutes\. Add workers/);
   t.notRegex(text, /backlog of batch/);
 });

@@ -41,20 +41,19 @@ for (const side of ["node", "client"] as const)
     t.regex((await user.press("Retry")).text, /1 run was retried/);
     t.is(await resultOf(objects, "order", "o1"), "shipped");
     t.deepEqual(done, ["reserve o1", "charge o1"]);
-    t.regex((await user.open(...runPage("order/o1"))).text, /Retries 1.*completed charge.*Result "shipped"/);
+    t.regex((await user.open(...runPage("order/o1"))).text, /Retries 1.*completed charge.*Output "shipped"/);
     t.notRegex((await user.open()).text, /has failed/);
   });
 
 test("a retry from an earlier step repeats that step, and looking wakes no run", async (t) => {
-  const { node, user } = await served(t);
+  // In real time, a busy process may lose its lease, and register again while the test counts writes.
+  await using node = await testCluster({ log() {} });
+  const user = userOf(node);
   const { order, bank, done } = shop();
   const objects = await node.objects({ order }, { idleMs: 1 });
   await objects.get("order", "o1").start({ customer: "Ann" });
-  await reached(node, "o1", "failed");
-  // A new store is swept and indexed once, in the background. These keys are the last writes of that work.
-  for (const key of ["$objects/swept", "$objects/runs/order/mark"])
-    await until(async () => Boolean(await objects.store.get(key)));
-  await until(() => objects.metrics().objects_awake === 0);
+  // The run fails and falls asleep, and the new store is swept and indexed.
+  await node.advance(60_000);
   const { revision } = objects.store;
   const calls = objects.metrics().objects_calls;
   for (const panel of ["", "Runs", "Errors of runs", "Workflows"]) await user.open(panel);
@@ -64,7 +63,7 @@ test("a retry from an earlier step repeats that step, and looking wakes no run",
 
   bank.isDown = false;
   await (await user.press("Retry from this step")).press("Retry from this step");
-  await reached(node, "o1", "completed");
+  await resultOf(objects, "order", "o1");
   t.deepEqual(done, ["reserve o1", "reserve o1", "charge o1"]);
   t.is((await user.open(...runPage("order/o1"))).text.match(/completed reserve/g)?.length, 1);
 });

@@ -4,6 +4,8 @@ import { table } from "./table.ts";
 
 interface QueueRow {
   readonly name: string;
+  /** Only for an internal queue. */
+  readonly purpose?: string;
   readonly counts: Readonly<Record<"ready" | "waiting" | "held" | "consumers" | "bytes", number>> & {
     readonly isPaused: boolean;
   };
@@ -28,8 +30,8 @@ export async function countJobs(options: GatewayOptions): Promise<void> {
     all.push(...page.queues);
     after = page.next;
   }
-  const rows = all.map(({ name, counts: { ready, waiting, held, consumers, bytes, isPaused } }) => [
-    name,
+  const rows = all.map(({ name, purpose, counts: { ready, waiting, held, consumers, bytes, isPaused } }) => [
+    purpose ? `${name} (${purpose})` : name,
     ready + waiting,
     held,
     consumers,

@@ -371,7 +371,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
   "/queues": {
     get: operation(
       "listQueues",
-      "Lists the queues.",
+      "Lists the queues. An internal queue appears only while its messages are held up, and has a purpose.",
       ["after", "limit"],
       answer({ queues: list, next: text }),
     ),

@@ -13,6 +13,7 @@ import {
 import type { TasksHandle, TasksPage } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { jsonBody, malformed, numberOf, plain } from "./http-values.ts";
+import { listedQueues } from "./listed-queues.ts";
 import { isReserved } from "./reserved-queues.ts";
 
 /** The routes with which an operator repairs queues and schedules. */
@@ -37,8 +38,9 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
         const { query, wait } = request;
         access.demand("queues", "read", "");
         const page = { after: query.after ?? "", limit: numberOf(request, "limit"), ...wait };
-        const { queues, next } = await (await cluster.queues(wait)).list(page);
-        return json({ queues: queues.filter(({ name }) => !isReserved(name)), next });
+        const service = await cluster.queues(wait);
+        const { queues, next } = await service.list(page);
+        return json({ queues: await listedQueues(service, queues, wait), next });
       },
     },
     "/queues/{name}/options": {

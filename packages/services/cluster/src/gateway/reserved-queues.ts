@@ -1,10 +1,8 @@
 import { allowsReports } from "@coterie/objects/internal";
 import type { QueuesGuard } from "@coterie/queue/remote";
+import { isReservedQueue as isReserved } from "@coterie/service-blocks/internal";
 
-/** The queues in which Coterie keeps schedules, replies and reports. The dead letters of queues named `coterie` and `replies` are not among them. */
-const reserved = /^(coterie|replies)\.(?!dead$)/;
-
-export const isReserved = (queue: string): boolean => reserved.test(queue);
+export { isReserved };
 
 /** Reports belong to their workflow. The other queues concern tasks of all names, so they need a token for all names. */
 export const guardReservedQueues: QueuesGuard = ({ caller: { access }, queue, use }) => {

@@ -38,10 +38,15 @@ const noLoad = { ready: 0, delayed: 0, held: 0, consumers: 0, isPaused: false, o
 /** Counts the attempts of each queue since the node's start. The queues that come first get a name of their own. */
 export class JobTotals implements JobListener {
   readonly #totals: Map<string, Totals> = new Map();
+  readonly #isInternal: (queue: string) => boolean;
+
+  constructor(isInternal: (queue: string) => boolean = isReserved) {
+    this.#isInternal = isInternal;
+  }
 
   #nameOf(queue: string): string | undefined {
+    if (this.#isInternal(queue)) return undefined;
     if (this.#totals.has(queue)) return queue;
-    if (isReserved(queue)) return undefined;
     const named = this.#totals.size - Number(this.#totals.has(otherName));
     // Two names with half a character would become the same label, and Prometheus would reject the whole scrape.
     const name = named < queueNamesMax && queue.isWellFormed() ? queue : otherName;

@@ -17,7 +17,7 @@ import { type JobMeasurement, JobTotals } from "./job-totals.ts";
 import { type RunCount, RunCounts } from "./run-counts.ts";
 import type { NodeSample } from "./samples.ts";
 import { StoredHistory } from "./stored-history.ts";
-import { WorkProblems } from "./work-problems.ts";
+import { internalIn, WorkProblems } from "./work-problems.ts";
 
 /** The clock of a test cluster skips timers of up to this length while nothing happens. */
 const lookMs = 10_000;
@@ -44,7 +44,7 @@ export class NodeMeter {
   readonly #host: Host;
   readonly #groups: OpenGroups;
   readonly #histories: ReadonlyMap<MetricsPeriod, StoredHistory>;
-  readonly #totals: JobTotals = new JobTotals();
+  readonly #totals: JobTotals = new JobTotals((queue) => internalIn(this.#timing, queue) !== undefined);
   readonly #problems: WorkProblems;
   #cancelLook: Cancel | undefined;
   #timing: JobWatch | undefined;

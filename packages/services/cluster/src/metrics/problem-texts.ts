@@ -1,4 +1,5 @@
 import type { LongWait } from "@coterie/queue/remote";
+import type { QueueOwner } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
 import type { RunCount } from "./run-counts.ts";
 
@@ -36,6 +37,15 @@ export function waitProblem(wait: LongWait): WorkProblem {
     count,
     text: `${jobs} been waiting for up to ${timeText(waitMs)}. ${adviceFor(wait)}`,
   };
+}
+
+export function ownerProblem(
+  { kind, queue, count, waitMs }: LongWait,
+  { name, label }: QueueOwner,
+): WorkProblem {
+  const advice = kind === "no-worker" ? "Start a worker that takes them." : "Check the logs of its workers.";
+  const text = `Of the ${label}, ${counted(count, "has", "have")} been waiting for up to ${timeText(waitMs)}. ${advice}`;
+  return { kind, name: name || queue, count, text };
 }
 
 export function expiryProblem(name: string, count: number): WorkProblem {

@@ -1,8 +1,9 @@
 import type { Host } from "@coterie/host";
 import type { JobWatch } from "@coterie/queue/remote";
+import { type InternalQueue, internalQueueOf } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
 import { isReserved } from "../gateway/reserved-queues.ts";
-import { expiryProblem, runProblems, waitProblem, workerProblem } from "./problem-texts.ts";
+import { expiryProblem, ownerProblem, runProblems, waitProblem, workerProblem } from "./problem-texts.ts";
 import type { RunCount } from "./run-counts.ts";
 import { otherName } from "./samples.ts";
 
@@ -57,6 +58,21 @@ function shortened(problems: readonly WorkProblem[]): WorkProblem[] {
   return [...named, { kind: first.kind, name: otherName, count, text: first.text + more }];
 }
 
+export const internalIn = (timing: JobWatch | undefined, queue: string): InternalQueue | undefined =>
+  internalQueueOf(queue, (name) => timing?.failureQueueOf?.(name));
+
+/** A wait in an internal queue counts for its job or workflow. The metrics allow one entry for each kind and name. */
+function waitProblems(timing: JobWatch | undefined): WorkProblem[] {
+  const problems = (timing?.longWaits() ?? []).flatMap((wait) => {
+    const internal = internalIn(timing, wait.queue);
+    if (internal === undefined) return waitProblem(wait);
+    return internal.owner ? ownerProblem(wait, internal.owner) : [];
+  });
+  return Array.from(Map.groupBy(problems, ({ kind, name }) => `${kind} ${name}`).values(), (same) =>
+    same.reduce((a, b) => ({ ...a, count: a.count + b.count, text: `${a.text} ${b.text}` })),
+  );
+}
+
 /** The list of work that is stuck or lost. The log, the metrics and the console all show this list. */
 export class WorkProblems {
   list: readonly WorkProblem[] = [];
@@ -85,7 +101,7 @@ export class WorkProblems {
     const isWorkerOver = (name: string, ms: number): boolean =>
       ms >= workerLostMs || !!timing?.hasSession(name);
     const all = [
-      ...(timing?.longWaits() ?? []).filter(({ queue }) => !isReserved(queue)).map(waitProblem),
+      ...waitProblems(timing),
       ...runs.flatMap(runProblems),
       ...this.#expired.list(now, (_, ms) => ms >= expiredMs).map((loss) => expiryProblem(...loss)),
       ...this.#workers.list(now, isWorkerOver).map((loss) => workerProblem(...loss)),

@@ -6,7 +6,7 @@ import { clientsPanel, tokensPanel } from "./clients.ts";
 import { documentsPanel } from "./documents.ts";
 import { failedPanel } from "./failed-jobs.ts";
 import { errorsPanel } from "./job-errors.ts";
-import { jobsPanels, schedulesPanel } from "./jobs.ts";
+import { jobsPanels } from "./jobs.ts";
 import { internalKeysPanel, keysPanel } from "./keys.ts";
 import { locksPanel, sessionsPanel } from "./locks.ts";
 import { groupsPanel, healthOf, membersPanel } from "./members.ts";
@@ -14,6 +14,7 @@ import { objectsPanels } from "./objects.ts";
 import { QueueReader } from "./queue-reader.ts";
 import { messagesPanel, queuesPanel } from "./queues.ts";
 import { runsPanels } from "./runs.ts";
+import { schedulesPanel } from "./schedules.ts";
 
 /** The pages of a cluster, in the order of the menu. */
 export function clusterSubject(cluster: ConsoleCluster): Subject {

@@ -2,12 +2,14 @@ import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
 import { counted, distanceText } from "../format.ts";
 import type { Action, Panel, Problem, Row } from "../panel.ts";
 import { errorCell, jobRow } from "./job-cells.ts";
+import { handledText, isHandled, ownerOf } from "./job-run.ts";
 import { type Job, jobFilters, jobSearch, jobsPage } from "./job-search.ts";
 import { moveAction, moveAll, nameFor, outcome, removeAction, stillThere, timeOf } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
-import { isOpen, pageFrom } from "./services.ts";
+import { here, isOpen, pageFrom } from "./services.ts";
 
 export const failedTitle = "Failed jobs";
+const sampleMax = 100;
 const retryQueue = "Retry all of this queue";
 
 const originOf = ({ death, queue }: MessageInfo): string => death?.queue ?? queue.replace(/\.dead$/, "");
@@ -17,7 +19,8 @@ function rowOf(job: Job, now: number): Row {
   // A queue without a history does not record the time of a failure.
   const added = putAt ? `added ${distanceText(putAt.getTime(), now)}`.replaceAll(" ", "\u00a0") : "";
   const time = endedAt ? timeOf(endedAt) : ({ text: added, tone: "quiet" } as const);
-  return jobRow(job, [errorCell(job), { text: attempt }, time]);
+  const row = jobRow(job, [errorCell(job), { text: attempt }, time]);
+  return isHandled(job.message) ? { ...row, actions: ["Delete"] } : row;
 }
 
 /** The dead-letter queues that have messages. `within` names one of them, or a queue that uses it. */
@@ -39,8 +42,12 @@ export function retryAction(reader: QueueReader): Action {
     label: "Retry",
     async run(ids, signal, context) {
       const queues = await reader.queues(signal);
-      const moved = await moveAll(queues, await stillThere(queues, ids, signal, context), originOf, signal);
-      return outcome(moved, ids, "job", "queued again");
+      const messages = await stillThere(queues, ids, signal, context);
+      const handled = messages.filter(isHandled).length;
+      if (handled > 0 && handled === messages.length) throw new Error(`Nothing was changed. ${handledText}`);
+      const moved = await moveAll(queues, messages, originOf, signal);
+      const rest = handled > 0 ? ` Runs have handled the failure of ${counted(handled, "other job")}.` : "";
+      return outcome(moved, ids.slice(handled), "job", "queued again") + rest;
     },
   };
 }
@@ -55,6 +62,37 @@ async function retryEach(queues: Queues, dead: KnownQueue, signal: AbortSignal):
     after = page.next;
   }
   return moved;
+}
+
+/** Whether runs own the failed jobs of a queue, judging by the first ones. */
+async function belongsToRuns(reader: QueueReader, name: string, signal: AbortSignal): Promise<boolean> {
+  const queue = (await reader.queues(signal)).existing(name);
+  for (const limit of [1, sampleMax]) {
+    const { messages } = await queue.list({ limit, ...here(signal) });
+    if (messages.length === 0 || !messages.every(ownerOf)) return false;
+  }
+  return true;
+}
+
+async function problemOf(reader: QueueReader, queue: KnownQueue, signal: AbortSignal): Promise<Problem> {
+  const name = queue.sources.length === 1 ? queue.sources[0]! : queue.name;
+  const [size, link] = [sizeOf(queue), { panel: failedTitle, within: name }];
+  const owner = (await reader.all(signal)).find((one) => one.name === name)?.owner;
+  const failed = owner
+    ? `Of the ${owner.label}, ${counted(size, "has", "have")} failed for good.`
+    : `${counted(size, "job has", "jobs have")} failed for good in ${name}.`;
+  // A failed run has an entry of its own, with the button.
+  if (!owner && (await belongsToRuns(reader, queue.name, signal)))
+    return {
+      text: `${failed} A job that belongs to a run is retried with that run.`,
+      link,
+      isMinor: size <= sampleMax,
+    };
+  return {
+    text: `${failed} Remove the cause, then retry.`,
+    link,
+    action: { label: retryQueue, ids: [queue.name] },
+  };
 }
 
 /** Jobs and messages that have failed for good, and are in a dead-letter queue. */
@@ -129,18 +167,11 @@ export function failedPanel(reader: QueueReader): Panel {
           ),
       },
     ],
-    problems: async (signal) =>
+    async problems(signal) {
       // A dead-letter queue with a consumer is handled by the program.
-      (await deadQueues(reader, signal))
-        .filter(({ counts }) => counts.consumers === 0)
-        .map((queue): Problem => {
-          const name = queue.sources.length === 1 ? queue.sources[0]! : queue.name;
-          return {
-            text: `${counted(sizeOf(queue), "job has", "jobs have")} failed for good in ${name}. Remove the cause, then retry.`,
-            link: { panel: failedTitle, within: name },
-            action: { label: retryQueue, ids: [queue.name] },
-          };
-        }),
+      const dead = (await deadQueues(reader, signal)).filter(({ counts }) => counts.consumers === 0);
+      return Promise.all(dead.map((queue) => problemOf(reader, queue, signal)));
+    },
     async figures(signal) {
       if (!isOpen(cluster, "queues")) return [];
       const value = sumOf(await deadQueues(reader, signal), sizeOf);

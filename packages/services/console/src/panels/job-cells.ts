@@ -9,7 +9,7 @@ export const stateNames: Readonly<Record<JobState, string>> = {
   waiting: "waiting",
   delayed: "delayed",
   held: "running",
-  done: "done",
+  done: "completed",
   failed: "failed",
   cancelled: "cancelled",
   expired: "expired",

@@ -6,7 +6,7 @@ import type { Scan } from "../scans.ts";
 import { deadQueues, failedTitle } from "./failed-jobs.ts";
 import { linkToJob } from "./job-cells.ts";
 import { ageText, nameFilter, readStep, stepMax } from "./job-search.ts";
-import { patternOf, wordsOf } from "./job-text.ts";
+import { namesIn, patternOf, wordsOf } from "./job-text.ts";
 import { timeOf } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { pageFrom } from "./services.ts";
@@ -95,15 +95,6 @@ async function groupsPage(reader: QueueReader, query: RowsQuery): Promise<Page> 
   };
 }
 
-/** The name and the error in a row's id, which comes from the browser. */
-function partsOf(id: string): readonly string[] {
-  try {
-    return [JSON.parse(id)].flat().map(String);
-  } catch {
-    return [id];
-  }
-}
-
 /** Goes through the jobs once, by their numbers. So a job that fails again at once is not retried twice. */
 async function retryGroups(
   reader: QueueReader,
@@ -144,14 +135,15 @@ export function errorsPanel(reader: QueueReader): Panel {
     search: "Text of an error",
     filters: [nameFilter(reader)],
     rows: (query) => pageFrom(reader.cluster, "queues", () => groupsPage(reader, query)),
-    nameOf: (id) => partsOf(id).join(": "),
+    nameOf: (id) => namesIn(id).join(": "),
     actions: [
       {
         label: "Retry all with this error",
         button: "Retry all",
         async run(ids, signal, { within }) {
           const moved = await retryGroups(reader, ids, within, signal).finally(() => reader.scans.clear());
-          if (moved === 0) throw new Error("Nothing was changed: no failed job has this error any longer.");
+          if (moved === 0)
+            throw new Error("Nothing was changed: no job with this error can be retried any longer.");
           return `${counted(moved, "job was", "jobs were")} queued again.`;
         },
       },

@@ -5,7 +5,9 @@ import { counted, numberIn, shortened, spanText } from "../format.ts";
 import type { Tone } from "../panel.ts";
 import { fractionOf, linkToJob, progressCell, stateCell, stateNames } from "./job-cells.ts";
 import { flowSection } from "./job-flow.ts";
+import { handledText, isHandled, ownerIn, ownerOf, runCells } from "./job-run.ts";
 import { type Job, type JobState, jobsTitle, readJob } from "./job-search.ts";
+import { streamSection } from "./job-stream.ts";
 import { patternOf, stackOf } from "./job-text.ts";
 import { identityOf, inputOf } from "./messages.ts";
 import type { KnownQueue, QueueReader } from "./queue-reader.ts";
@@ -37,11 +39,16 @@ const textOf = (value: unknown): string =>
   inspect(value, { depth: 20, maxStringLength: 50_000, maxArrayLength: 1_000, breakLength: 100 });
 
 /** Says why the job is in its state. */
-function summaryOf({ state, message }: Job, queue: KnownQueue | undefined): string | undefined {
+function summaryOf({ state, reason, message }: Job, queue: KnownQueue | undefined): string | undefined {
+  const hasRun = message !== undefined && ownerOf(message) !== undefined;
+  if (isHandled(message)) return `This job has failed. ${handledText}`;
+  if (state === "failed" && hasRun) return "This job has failed for good. “Retry” also continues its run.";
+  if (hasRun && message.childrenLeft) return "This job waits for its run to continue.";
   if (state === "failed")
     return message
       ? "This job has failed for good. It stays here until you retry or delete it."
       : "This job has failed, and is no longer queued. It cannot be retried.";
+  if (state === "cancelled" && reason === "superseded") return "A later job has replaced this job.";
   if (state !== "waiting" && state !== "delayed") return undefined;
   if (message?.childrenLeft) return `This job waits for ${counted(message.childrenLeft, "job")} of its flow.`;
   if (message?.state === "blocked") return "This job waits for an earlier job with the same key.";
@@ -88,7 +95,7 @@ function errorSection(job: Job): Section | undefined {
   const { state, reason, cause, queue, message } = job;
   if (state === "done") return undefined;
   // A job that was cancelled or has expired has its state as the reason.
-  const own = reason === stateNames[state] || reason === "deleted" ? undefined : reason;
+  const own = [stateNames[state], "deleted", "superseded"].includes(reason ?? "") ? undefined : reason;
   const text = cause ? stackOf(cause) : own;
   if (text === undefined) return undefined;
   const isFailed = state === "failed";
@@ -112,7 +119,7 @@ function attemptsSection({ attempts, attempt: count, putAt }: Job): Section | un
       id: String(attempt),
       cells: [
         `Attempt ${attempt}`,
-        { text: outcome, as: "badge", tone },
+        { text: outcome === "done" ? stateNames.done : outcome, as: "badge", tone },
         { text: worker && `on ${worker}`, tone: "quiet" },
         { text: shortened(reason ?? "", 40), tone },
       ],
@@ -128,11 +135,11 @@ function attemptsSection({ attempts, attempt: count, putAt }: Job): Section | un
   return { title: "Attempts", summary, timeline: spans };
 }
 
-function resultSection({ state, result, reason }: Job): Section | undefined {
+function outputSection({ state, result, reason }: Job): Section | undefined {
   if (state !== "done") return undefined;
-  if (reason !== undefined) return { title: "Result", tone: "warn", summary: `It was not kept: ${reason}` };
-  if (result === undefined) return { title: "Result", summary: "The job has returned nothing." };
-  return { title: "Result", text: textOf(result) };
+  if (reason !== undefined) return { title: "Output", tone: "warn", summary: `It was not kept: ${reason}` };
+  if (result === undefined) return { title: "Output", summary: "The job has returned nothing." };
+  return { title: "Output", text: textOf(result) };
 }
 
 /** The page of one job. */
@@ -148,20 +155,26 @@ export async function jobPage(
   const job = await readJob(queues, id, signal);
   if (job === undefined) return undefined;
   const { queue: name, state, message, progress } = job;
-  const [all, flow] = await Promise.all([
-    reader.all(signal),
-    flowSection(reader, job, numberIn(filters.from ?? ""), signal),
-  ]);
+  const all = await reader.all(signal);
+  const parent = job.parent === undefined ? undefined : await readJob(queues, job.parent, signal);
+  const above = all.find((one) => one.name === parent?.queue);
+  // For a job of an earlier release, only its parent names the run.
+  const run = ownerOf(job) ?? (above?.owner?.kind === "workflow" ? ownerIn(inputOf(parent!)) : undefined);
+  const isAlone = run !== undefined || above?.kind === "internal";
+  const flow = isAlone ? undefined : await flowSection(reader, job, numberIn(filters.from ?? ""), signal);
+  const toStream = { text: "Show the stream", link: { ...linkToJob(id), filters: { stream: "yes" } } };
   const queue = all.find((one) => one.name === name);
   const { list = jobsTitle, actions = [] } = (message && queuedStates[state]) ?? {};
-  const identity = message && queue?.kind !== "internal" ? identityOf(message) : undefined;
+  const identity = message && (queue?.kind !== "internal" || queue.owner) ? identityOf(message) : undefined;
   const sections = [
     errorSection(job),
     { title: "Input", text: textOf(inputOf(job)) },
-    resultSection(job),
+    outputSection(job),
     typeof progress === "object" ? { title: "Progress", text: textOf(progress) } : undefined,
+    filters.stream ? await streamSection(queues, cluster.host.clock, id, signal) : undefined,
     attemptsSection(job),
     flow,
+    !filters.stream && job.attempt > 0 ? { links: [toStream] } : undefined,
   ];
   return {
     title: `${name} #${id}`,
@@ -172,9 +185,14 @@ export async function jobPage(
       { text: list, link: { panel: list } },
       { text: `All jobs named ${name}`, link: { panel: jobsTitle, within: name } },
     ],
-    actions: identity ? actions.map((label) => ({ label, ids: [identity.id] })) : [],
+    actions: identity
+      ? (isHandled(message) ? ["Delete"] : actions).map((label) => ({ label, ids: [identity.id] }))
+      : [],
     revision: identity?.revision,
-    facts: factsOf(job, cluster.host.clock.wall()),
+    facts: [
+      { label: "Run", value: run && (await runCells(cluster, run, signal)) },
+      ...factsOf(isAlone ? { ...job, parent: undefined } : job, cluster.host.clock.wall()),
+    ],
     sections: sections.filter((section) => section !== undefined),
   };
 }

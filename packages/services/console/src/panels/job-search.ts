@@ -154,6 +154,11 @@ export async function jobsPage(
   const queues = await reader.queues(signal);
   const { clock } = reader.cluster.host;
   const [number, words] = [numberIn(search), wordsOf(search)];
+  const internal = new Set(
+    (await reader.all(signal)).flatMap(({ name, kind }) => (kind === "internal" ? name : [])),
+  );
+  // An internal message that has failed needs a retry by hand.
+  const isJob = ({ queue, state }: MessageLife): boolean => state === "failed" || !internal.has(queue);
   const hasError = (job: MessageLife): boolean => error === undefined || patternOf(job) === error;
   // A plain number may also be a part of an input. With #, it is only the number of a job.
   const isNumberOnly = number !== undefined && search.includes("#");
@@ -171,7 +176,7 @@ export async function jobsPage(
           readAt = clock.now();
         }
         seen++;
-        if (job.id === number || !(hasError(job) && hasWords(job, words))) continue;
+        if (job.id === number || !(isJob(job) && hasError(job) && hasWords(job, words))) continue;
         if (ids.length === rowsMax) return { ids, seen, next: String(ids.at(-1)) };
         ids.push(job.id);
       }

@@ -48,6 +48,15 @@ export function patternOf({ reason = "" }: Pick<MessageLife, "reason">): string 
   return shortened(line.replaceAll(varying, "…").replaceAll("\0", " ").toWellFormed(), 200) || "unknown";
 }
 
+/** The names in a row's id, which comes from the browser. */
+export function namesIn(id: string): readonly string[] {
+  try {
+    return [JSON.parse(id)].flat().map(String);
+  } catch {
+    return [id];
+  }
+}
+
 /** The error with its stack and its causes. */
 export function stackOf({ name, message, code, stack = "", cause, errors = [] }: ErrorInfo): string {
   const head = `${name}: ${message}`;

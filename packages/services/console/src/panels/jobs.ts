@@ -1,22 +1,12 @@
 import type { ClusterHandle } from "@coterie/cluster";
 import type { Counts } from "@coterie/queue";
-import type { ConsoleCluster } from "../console-cluster.ts";
 import type { Action, Cell, Panel } from "../panel.ts";
 import { retryAction } from "./failed-jobs.ts";
 import { errorCell, jobRow, progressCell, stateCell, stateNames } from "./job-cells.ts";
 import { cancelRunning, jobPage } from "./job-page.ts";
+import { ownerOf } from "./job-run.ts";
 import { type Job, type JobState, jobFilters, jobSearch, jobsPage, jobsTitle } from "./job-search.ts";
-import {
-  detailsOf,
-  moveAction,
-  nameFor,
-  outcome,
-  previewOf,
-  removeAction,
-  stillQueued,
-  timeActions,
-  timeOf,
-} from "./messages.ts";
+import { moveAction, nameFor, outcome, removeAction, stillQueued, timeActions, timeOf } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { isOpen, pageFrom } from "./services.ts";
 
@@ -84,11 +74,11 @@ function allJobsPanel(reader: QueueReader, actions: readonly Action[]): Panel {
     section: "Jobs",
     tab: "All",
     sharesWithin: true,
-    columns: ["job", "state", "added", "ended", "error", "input"],
+    columns: ["job", "status", "added", "ended", "error", "input"],
     search: jobSearch,
     filters: jobFilters(reader).toSpliced(1, 0, {
       name: "state",
-      label: "State",
+      label: "Status",
       choices: Object.values(stateNames),
     }),
     rows: (query) =>
@@ -104,7 +94,9 @@ function allJobsPanel(reader: QueueReader, actions: readonly Action[]): Panel {
           queuedIn: queues.map(({ name }) => name),
           hasEnded: true,
           name: within || undefined,
-          states: filters.state ? states.filter((state) => stateNames[state] === filters.state) : undefined,
+          states: filters.state
+            ? states.filter((state) => [state, stateNames[state]].includes(filters.state!))
+            : undefined,
         };
         const page = await jobsPage(reader, scope, query, (job) => jobRow(job, cellsOf(job)));
         return { ...page, empty: "No job is queued, and no finished job is kept." };
@@ -143,7 +135,7 @@ export function jobsPanels(reader: QueueReader): readonly Panel[] {
   const [move, cancel] = [moveAction(reader, "job"), removeAction(reader, "Cancel", "job")];
   const abort = cancelRunningAction(reader);
   const waitsFor = ({ message }: Job): string => {
-    if (message?.childrenLeft) return "its flow";
+    if (message?.childrenLeft) return ownerOf(message) ? "its run" : "its flow";
     return message?.state === "blocked" ? "an earlier job" : "a worker";
   };
   const stages: readonly Stage[] = [
@@ -183,47 +175,4 @@ export function jobsPanels(reader: QueueReader): readonly Panel[] {
     ...stages.map((stage) => stagePanel(reader, stage)),
     allJobsPanel(reader, [...forFailed, runNow, reschedule, move, cancel, abort]),
   ];
-}
-
-type Schedule = ReturnType<Awaited<ReturnType<ConsoleCluster["tasks"]>>["schedules"]>[number];
-
-async function schedulesOf(
-  cluster: ConsoleCluster,
-  signal: AbortSignal,
-): Promise<(Schedule & { readonly keeper: string })[]> {
-  const tasks = await cluster.tasks({ signal });
-  const stored = await tasks.storedSchedules?.({ signal });
-  return [
-    ...tasks.schedules().map((schedule) => ({ ...schedule, keeper: "this process" })),
-    ...(stored ?? []).map((schedule) => ({ ...schedule, keeper: `the cluster, as ${schedule.id}` })),
-  ];
-}
-
-export function schedulesPanel(cluster: ConsoleCluster): Panel {
-  return {
-    title: "Schedules",
-    section: "Jobs",
-    columns: ["job", "pattern", "time zone", "next run", "input", "kept by"],
-    rows: ({ signal, pageOf }) =>
-      pageFrom(cluster, "queues", async () => ({
-        ...pageOf(
-          (await schedulesOf(cluster, signal)).entries(),
-          ([i, { name }]) => `${name} ${i}`,
-          ([i, { name, pattern, timeZone, nextRun, input, keeper }]) => ({
-            id: String(i),
-            cells: [
-              { text: name, link: { panel: "Waiting jobs", within: name } },
-              { text: pattern, as: "code" },
-              timeZone ?? "that of the process",
-              nextRun === undefined ? "never" : timeOf(nextRun),
-              previewOf(input),
-              keeper,
-            ],
-            details: detailsOf(input),
-          }),
-        ),
-        summary: `These are the stored schedules, and those that end with the process of ${cluster.host.id}.`,
-        empty: "No schedule is stored, and this process has none.",
-      })),
-  };
 }

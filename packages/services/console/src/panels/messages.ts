@@ -26,7 +26,7 @@ export const nameFor =
   (id: string): string =>
     `${noun} ${partsOf(id)[0] || id}`;
 
-const taskKeys = ["input", "idempotencyKey", "replyTo", "scheduledAt", "onChildFailure", "trace"];
+const taskKeys = ["input", "idempotencyKey", "replyTo", "scheduledAt", "onChildFailure", "trace", "run"];
 
 function isTask(body: unknown): body is { readonly input: unknown } {
   if (typeof body !== "object" || body === null || !("input" in body)) return false;

@@ -1,4 +1,5 @@
 import type { MessageInfo, QueueInfo, Queues } from "@coterie/queue";
+import { internalQueueOf, type QueueOwner } from "@coterie/service-blocks/internal";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { numberIn } from "../format.ts";
 import type { Page, PageQuery, Row } from "../panel.ts";
@@ -7,8 +8,10 @@ import { checkOpen, here, isOpen } from "./services.ts";
 
 /** A queue, and what it is used for. */
 export interface KnownQueue extends QueueInfo {
-  /** `dead`: holds messages that failed in other queues. `internal`: has the outputs or the schedules of tasks. */
+  /** `dead`: holds messages that failed in other queues. `internal`: Coterie keeps it for itself. */
   readonly kind: "work" | "dead" | "internal";
+  /** What an internal queue works for. */
+  readonly owner: QueueOwner | undefined;
   /** The queues that put their dead letters into this queue. */
   readonly sources: readonly string[];
 }
@@ -56,14 +59,17 @@ export class QueueReader {
       after = page.next;
     }
     const byTarget = Map.groupBy(all, ({ deadLetters }) => deadLetters);
+    const failureQueues = new Map(all.map(({ name, failureQueue }) => [name, failureQueue]));
     return all.map((queue) => {
-      const { name, deadLetters } = queue;
-      const isInternal = /^(replies|coterie)\./.test(name) && deadLetters === null;
+      const { name } = queue;
       const sources = byTarget.get(name)?.map((source) => source.name) ?? [];
+      const isDead = sources.length > 0 || name.endsWith(".dead");
+      const internal = isDead ? undefined : internalQueueOf(name, (other) => failureQueues.get(other));
       return {
         ...queue,
         sources,
-        kind: sources.length > 0 || name.endsWith(".dead") ? "dead" : isInternal ? "internal" : "work",
+        owner: internal?.owner,
+        kind: isDead ? "dead" : internal ? "internal" : "work",
       };
     });
   }

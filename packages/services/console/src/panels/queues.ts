@@ -26,9 +26,14 @@ const stuckMs = 60_000;
 
 const isStuck = ({
   kind,
+  owner,
   counts: { ready, held, consumers, isPaused, oldestAgeMs = 0 },
 }: KnownQueue): boolean =>
-  kind === "work" && ready > 0 && held + consumers === 0 && !isPaused && oldestAgeMs > stuckMs;
+  (kind === "work" || owner !== undefined) &&
+  ready > 0 &&
+  held + consumers === 0 &&
+  !isPaused &&
+  oldestAgeMs > stuckMs;
 
 function stateOf(queue: KnownQueue): Cell {
   const { consumers, held, isPaused } = queue.counts;
@@ -58,9 +63,9 @@ function queueRow(queue: KnownQueue, dead: KnownQueue | undefined): Row {
 }
 
 function problemsOf(queue: KnownQueue): Problem[] {
-  const { name, counts } = queue;
+  const { name, counts, owner } = queue;
   const link = { panel: "Messages", within: name };
-  const waiting = counted(counts.ready, "message waits", "messages wait");
+  const waiting = counted(counts.ready, "job waits", "jobs wait");
   if (counts.isPaused)
     return [
       {
@@ -70,10 +75,25 @@ function problemsOf(queue: KnownQueue): Problem[] {
         action: { label: "Resume", ids: [name] },
       },
     ];
+  if (owner && isStuck(queue))
+    return [
+      {
+        text: `No worker takes the ${owner.label}: ${counts.ready} waiting. Start a worker that does.`,
+        link,
+      },
+    ];
+  if (owner?.kind === "job" && counts.delayed > 0)
+    return [
+      {
+        text: `Of the ${owner.label}, ${counted(counts.delayed, "has", "have")} thrown an error, and will be repeated. Check the worker's log.`,
+        link,
+        isMinor: true,
+      },
+    ];
   return isStuck(queue)
     ? [
         {
-          text: `The queue ${name} has no consumer, and ${waiting}. Start a worker for it, or move or purge the messages.`,
+          text: `The queue ${name} has no worker, and ${waiting}. Start a worker for it, or move or purge the jobs.`,
           link,
         },
       ]
@@ -104,7 +124,8 @@ export function queuesPanel(reader: QueueReader): Panel {
         const all = await reader.all(signal);
         const byName = new Map(all.map((queue) => [queue.name, queue]));
         // Dead letters are shown in the row of the queue that they came from. A search also finds their own queue.
-        const shown = all.filter(({ kind, sources, counts }) => {
+        const shown = all.filter(({ name, kind, sources, counts }) => {
+          if (kind === "internal") return counts.isPaused || name === search;
           const isOfInterest = kind === "dead" && (sources.length === 0 || counts.consumers > 0);
           return search !== "" || kind === "work" || counts.isPaused || isOfInterest;
         });
@@ -154,17 +175,21 @@ export function queuesPanel(reader: QueueReader): Panel {
     ],
     async problems(signal) {
       const [all, status] = [await reader.all(signal), cluster.status()];
-      // The cluster lists no queues of failure hooks, and a node of an earlier release lists nothing.
+      // A node of an earlier release lists nothing.
       const listed = new Set(
         status.problems?.flatMap(({ kind, name }) => (kind === "no-worker" ? name : [])),
       );
-      const others = all.filter(({ name, counts }) => counts.isPaused || !listed.has(name));
-      return [...workProblems(status), ...others.flatMap(problemsOf)];
+      const others = all.filter(
+        ({ name, counts, owner }) => counts.isPaused || !listed.has(owner?.name || name),
+      );
+      return [...workProblems(status, all), ...others.flatMap(problemsOf)];
     },
     async figures(signal) {
       if (!isOpen(cluster, "queues")) return [];
       const work = (await reader.all(signal)).filter(({ kind }) => kind === "work");
-      return [{ label: "Jobs done", value: sumOf(work, ({ counts }) => counts.acknowledged), isTotal: true }];
+      return [
+        { label: "Completed jobs", value: sumOf(work, ({ counts }) => counts.acknowledged), isTotal: true },
+      ];
     },
   };
 }

@@ -39,13 +39,15 @@ export const canRetry = ({ status }: RunRow): boolean => status === "failed" || 
 export const isUnfinished = ({ status }: RunRow): boolean => status === "running" || status === "blocked";
 const isOpen = ({ status }: Step): boolean => !["completed", "failed", "stopped"].includes(status);
 
+const kindText = (kind: Step["kind"]): string => (kind === "task" ? "job" : kind);
+
 /** What an open step waits for. */
 function waitText({ kind, name, status, until, attempts }: Step, now: number): string {
   const when = until === undefined ? "" : until <= now ? "now" : distanceText(until, now);
   if (status === "queued") return `its turn to run “${name}”`;
   if (status === "retrying") return `attempt ${attempts + 1} of “${name}”, which is due ${when}`;
   if (kind === "sleep") return `the sleep “${name}”, which ends ${when}`;
-  return `the ${kind} “${name}”${when && kind !== "step" ? `, which times out ${when}` : ""}`;
+  return `the ${kindText(kind)} “${name}”${when && kind !== "step" ? `, which times out ${when}` : ""}`;
 }
 
 /** The step that has ended the run, if a step has. The function may have caught the errors of others. */
@@ -61,7 +63,7 @@ function failedStep({ status, steps, failure }: RunView): Step | undefined {
 function summaryOf(run: RunView, now: number): string | undefined {
   const step = failedStep(run);
   if (step)
-    return `The ${step.kind} “${step.name}” has failed. “Retry” continues there, and keeps the earlier results.`;
+    return `The ${kindText(step.kind)} “${step.name}” has failed. “Retry” continues there, and keeps the earlier outputs.`;
   if (run.status === "failed") return "The workflow's function has thrown an error. “Retry” continues there.";
   if (run.isParked) return "The run is parked, because its attempts were lost with their processes.";
   if (run.status === "blocked") return "The run cannot continue with the code that its worker has.";
@@ -114,7 +116,9 @@ function spanOf(run: RunView, step: Step, isCause: boolean, now: number): Span {
   ];
   const notes: Cell[] = [
     ...(child ? [{ text: `child ${child.type}`, link: runLink(child) }] : []),
-    ...(kind !== "step" && !child ? [{ text: kind, tone: "quiet", link: task } as const] : []),
+    ...(kind !== "step" && !child
+      ? [{ text: task ? `job #${taskId}` : kindText(kind), tone: "quiet", link: task } as const]
+      : []),
     ...(attempts > 1 ? [{ text: counted(attempts, "attempt"), tone: "warn" } as const] : []),
   ];
   const errorTitle = status === "failed" ? "Error" : "Error of an earlier attempt";
@@ -130,7 +134,7 @@ function spanOf(run: RunView, step: Step, isCause: boolean, now: number): Span {
     sections: [
       { facts },
       ...(error ? [{ title: errorTitle, text: error.details, tone: "bad" } as const] : []),
-      ...(result === undefined ? [] : [{ title: "Result", text: result }]),
+      ...(result === undefined ? [] : [{ title: "Output", text: result }]),
     ],
     actions: [
       ...(canRetry(run) && step.isLastOfName ? [retryFrom] : []),
@@ -220,7 +224,8 @@ export function runPage(run: RunView, isLatest: boolean, now: number): Detail {
       error,
       stepsOf(run, isLatest, now),
       input !== undefined && { title: "Input", text: input },
-      result !== undefined && { title: "Result", text: result },
+      result !== undefined && { title: "Output", text: result },
+      run.stream !== undefined && { title: "Stream", text: run.stream },
       stack,
     ].filter((section) => typeof section === "object"),
   };

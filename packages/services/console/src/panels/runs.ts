@@ -86,7 +86,7 @@ function rowOf(run: RunRow, now: number): Row {
   const { startedAt, endedAt, error, waitingFor, tags, parent } = run;
   const about: Cell =
     error === undefined
-      ? { text: waitingFor.join(", "), tone: "quiet" }
+      ? { text: waitingFor.map((step) => step.replace(/^task /, "job ")).join(", "), tone: "quiet" }
       : { text: error, tone: run.status === "cancelled" ? "quiet" : "bad" };
   return {
     id: idOf(run),

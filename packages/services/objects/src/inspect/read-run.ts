@@ -11,6 +11,7 @@ import {
 } from "../workflows/state.ts";
 import { describeStep } from "../workflows/steps.ts";
 import type { EndedStep, StepKind } from "../workflows/types.ts";
+import { readStream } from "./read-stream.ts";
 import { type FoundRecord, keysAt, type Reading, runRow } from "./reading.ts";
 import { errorView, valueText } from "./texts.ts";
 import type { DetailQuery, ObjectAddress, RunView, StepView } from "./views.ts";
@@ -132,6 +133,7 @@ export async function readRunView(reading: Reading, query: DetailQuery): Promise
     steps: [...notable.slice(-pageSteps), ...page].map((step) =>
       stepView(prefix, run, step, lastByName.get(step.name) === step),
     ),
+    stream: await readStream(reading, query, found),
     stepCount: steps.size,
     before: earlier.length > 0 ? page[0]!.number : undefined,
     isPartial,

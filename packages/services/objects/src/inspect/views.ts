@@ -146,6 +146,8 @@ export interface RunView extends RunRow {
   readonly isCancelling: boolean;
   readonly retries: number;
   readonly continuations: number;
+  /** The end of what the steps have written, as text. */
+  readonly stream?: string | undefined;
 }
 
 export interface ObjectRow extends ObjectAddress {

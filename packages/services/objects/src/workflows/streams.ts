@@ -128,7 +128,7 @@ async function* follow(
 
 type Unplaced = OfStep & ({ type: "chunk"; value: unknown } | { type: "restart"; attempt: number });
 
-function eventsOf(outputs: readonly Output[]): Unplaced[] {
+export function eventsOf(outputs: readonly Output[]): Unplaced[] {
   return outputs.flatMap(({ step, stepNumber, ...output }): Unplaced[] =>
     "chunks" in output
       ? output.chunks.map((value) => ({ type: "chunk", value, step, stepNumber }))

@@ -135,6 +135,10 @@ export class JobTimer implements StateObserver, JobWatch {
     return this.#parts.machine.state.sessionsOf(client).length > 0;
   }
 
+  failureQueueOf(queue: string): string | null | undefined {
+    return this.#parts.machine.state.queues.get(queue)?.settings.failureQueue;
+  }
+
   longWaits(): LongWait[] {
     const { state } = this.#parts.machine;
     const [queues, now] = [this.#workQueues(), this.#parts.logTime()];

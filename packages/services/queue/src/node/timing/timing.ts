@@ -53,6 +53,7 @@ export interface JobWatch extends JobTiming {
   /** At most one for each queue. Must be called every few seconds, because it also notes which queues are paused. */
   longWaits(): LongWait[];
   hasSession(client: string): boolean;
+  failureQueueOf?(queue: string): string | null | undefined;
 }
 
 /** Measures waiting and run times. `queues` must be a result of `createQueues`, on a member. Replaces an earlier listener. */
