@@ -4,3 +4,4 @@ import "./work-problems.cases.ts";
 import "./middleware.cases.ts";
 import "./workers.cases.ts";
 import "./whole-application.cases.ts";
+import "./vocabulary.cases.ts";

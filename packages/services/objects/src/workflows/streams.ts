@@ -47,7 +47,7 @@ const markOf = ({ run }: ReadRun): string => run.key.slice(0, 8);
 
 function positionOf(cursor: unknown): Position {
   const [, run, sequence, count] = /^([0-9a-f]{8})\.(\d{1,15})\.(\d{1,15})$/.exec(String(cursor)) ?? [];
-  if (run === undefined) throw new OptionError("after must be the cursor of an event of streamOf.");
+  if (run === undefined) throw new OptionError("after must be the cursor of an event of this stream.");
   return { run, sequence: Number(sequence), count: Number(count) };
 }
 
@@ -58,7 +58,7 @@ export function streamOf<Chunk = unknown, Types extends Definitions = Definition
   id: string,
   options: StreamOptions = {},
 ): OutputStream<RunStreamEvent<Chunk>> {
-  checkWait("streamOf", options, ["after"]);
+  checkWait("stream", options, ["after"]);
   // This throws for a type that does not exist.
   objects.get(type, id);
   const after = options.after ? positionOf(options.after) : undefined;
