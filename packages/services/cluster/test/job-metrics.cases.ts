@@ -1,6 +1,5 @@
 import { carrierPair, Link } from "@coterie/client-protocol/internal";
 import test from "ava";
-import { listedQueues } from "../src/gateway/listed-queues.ts";
 import { JobTotals, queueNamesMax } from "../src/metrics/job-totals.ts";
 import { hashOf } from "../src/tokens.ts";
 import { began, founders, Nodes, sleep } from "./nodes.ts";
@@ -25,21 +24,6 @@ const onMails = (nodes, id, act) =>
     await act(await (await cluster.queues()).open("mails", { attemptsMax: 2 }), (ms) => sleep(cluster, ms));
     await sleep(cluster, 200);
   });
-
-test("the list of queues has an internal one only while it is held up, on any page", async (t) => {
-  await using cluster = await testCluster();
-  const queues = await cluster.queues();
-  const hooks = await queues.open("mail.failures");
-  await queues.open("mail", { failureQueue: hooks.name });
-  await queues.open("own.failures");
-  const listed = async (after: string) =>
-    (await listedQueues(queues, (await queues.list({ after })).queues, {})).map(
-      (one) => one.purpose ?? one.name,
-    );
-  t.deepEqual(await listed(""), ["mail", "own.failures"]);
-  await hooks.put(1);
-  t.deepEqual(await listed("mail"), ["onFailure calls of mail", "own.failures"]);
-});
 
 test("job metrics: every node measures all attempts, and a restarted node does not count them again", async (t) => {
   const nodes = await began("job metrics");

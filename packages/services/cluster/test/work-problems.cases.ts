@@ -1,5 +1,6 @@
 import { sleep } from "@coterie/host";
 import test from "ava";
+import { listedQueues } from "../src/gateway/listed-queues.ts";
 import { defineTask, defineWorkflow } from "../src/index.ts";
 import { namesPerKindMax } from "../src/metrics/work-problems.ts";
 import { testCluster } from "../src/testing/index.ts";
@@ -40,6 +41,21 @@ async function setUp(t) {
   };
 }
 
+test("the list of queues has an internal one only while it is held up, on any page", async (t) => {
+  await using cluster = await testCluster();
+  const queues = await cluster.queues();
+  const hooks = await queues.open("mail.failures");
+  await queues.open("mail", { failureQueue: hooks.name });
+  await queues.open("own.failures");
+  const listed = async (after: string) =>
+    (await listedQueues(queues, (await queues.list({ after })).queues, {})).map(
+      (one) => one.purpose ?? one.name,
+    );
+  t.deepEqual(await listed(""), ["mail", "own.failures"]);
+  await hooks.put(1);
+  t.deepEqual(await listed("mail"), ["onFailure calls of mail", "own.failures"]);
+});
+
 test("work problems: no worker, then a worker that hangs, with one warning for each", async (t) => {
   const { tasks, add, hangs, release, expectAfter, warnings, problems } = await setUp(t);
   const mail = defineTask("mail");
@@ -50,7 +66,7 @@ test("work problems: no worker, then a worker that hangs, with one warning for e
   await expectAfter(4);
   for (let i = 0; i < 3; i++) await expectAfter(2, "stuck mail");
   t.regex(problems()[0].text, /^2 jobs of mail .* 11 minutes\. Job \d+ has been running for (9|10) minutes/);
-  t.is(warnings.filter((text) => /no consumer|been waiting/.test(text)).length, 2);
+  t.is(warnings.filter((text) => /no worker|been waiting/.test(text)).length, 2);
   release();
   await expectAfter(0.2);
 });

@@ -372,7 +372,7 @@ export class Activation {
     if (turn.calls && !isFailure(outcome)) turn.calls.hasSucceeded = true;
     else if (turn.calls?.areOpen && "value" in ending) void turn.withdrawCalls(true);
     // A limit that the user has lowered also holds for streams.
-    const isLowered = options.broadcastsKept < objectsTable.broadcastsKept.default;
+    const isLowered = options.broadcastsKept < objectsTable.broadcastsKept.default!;
     if (changes)
       draft.apply(changes, options.broadcastsKept, this.#type.workflow !== undefined && !isLowered);
     if (request === undefined) {
