@@ -28,7 +28,7 @@ export {
 export { uncountedVoter } from "./members/uncounted.ts";
 export { hasLostVote, openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
 export { eitherName } from "./older-names.ts";
-export { NonRetryableError } from "./non-retryable.ts";
+export { NonRetryableError, retryDelayOf } from "./non-retryable.ts";
 export {
   type GroupOptions,
   type OpenedGroup,

@@ -1,3 +1,4 @@
+import { guarded, OptionError } from "@coterie/host";
 import { shareClass } from "./share-class.ts";
 
 /**
@@ -9,4 +10,24 @@ export class NonRetryableError extends Error {
   override readonly name = "NonRetryableError";
   readonly code = "WORKFLOW_NON_RETRYABLE";
   protected static readonly mark: symbol = /* @__PURE__ */ shareClass(NonRetryableError, "NonRetryableError");
+}
+
+/**
+ * The delay after a failed attempt: `Infinity` for no retry, or undefined for the usual back-off. If `retryAfterMs` throws or returns
+ * something else, the process prints a warning.
+ */
+export function retryDelayOf<Attempt>(
+  error: unknown,
+  attempt: Attempt,
+  retryAfterMs: ((error: unknown, attempt: Attempt) => unknown) | null | undefined,
+): number | undefined {
+  let chosen: number | undefined;
+  guarded("retryAfterMs", () => {
+    const ms = error instanceof NonRetryableError ? Number.POSITIVE_INFINITY : retryAfterMs?.(error, attempt);
+    if (ms instanceof Promise) ms.catch(() => {});
+    if (ms !== undefined && !(typeof ms === "number" && ms >= 0))
+      throw new OptionError(`retryAfterMs must return a number from 0 on or undefined, not ${String(ms)}.`);
+    chosen = ms;
+  });
+  return chosen;
 }

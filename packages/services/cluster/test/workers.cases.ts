@@ -180,3 +180,17 @@ test("NonRetryableError fails a job at once, also as a subclass, from another co
   await cluster.advance(60_000);
   t.is(seen.join(" "), "0,0 1,0 0,60000 1,60000");
 });
+
+test("a step's retryAfterMs chooses the delay or gives up, as a job's does", async (t) => {
+  await using cluster = await testCluster({ now, onWarning: () => {} });
+  const times = [];
+  const fail = () => {
+    times.push(cluster.now - now);
+    throw new Error("No");
+  };
+  const retryAfterMs = (_, { failures }) => [7_000, undefined, Number.POSITIVE_INFINITY][failures];
+  const order = defineWorkflow({ run: (run) => run.step("charge", fail, { retryAfterMs }) });
+  await (await cluster.objects({ order })).get("order", "1").start();
+  await cluster.advance(60_000);
+  t.deepEqual(times, [0, 7_000, 9_000]);
+});

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { testCluster } from "@coterie/cluster/testing";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { Pool, type PoolClient } from "pg";
@@ -96,5 +97,30 @@ onPostgres(
     await until(() => errors.length > 0);
     await server.start();
     t.deepEqual([await arrived(), running.metrics().delivered], [[1], 1]);
+  },
+);
+
+onPostgres(
+  "PostgreSQL: advance waits for the relay, also for the rows of jobs and of another outbox",
+  async (t) => {
+    await using cluster = await testCluster({ now: 0, onWarning: (text) => t.fail(text) });
+    const { queues, tasks } = await cluster.services(["queues", "tasks"]);
+    const [outbox, other] = [
+      await database.open({ table: "advance" }),
+      await database.open({ table: "advance" }),
+    ];
+    await using _ = outbox.relay(cluster.host, { queues, tasks });
+    const times: number[] = [];
+    await tasks.work("count", async ({ input }) => {
+      times.push(cluster.now);
+      if (input > 0) await database.transaction((client) => outbox.add(client, "count", input - 1));
+    });
+    await cluster.advance(60_000);
+    await database.transaction((client) => other.add(client, "count", 1));
+    await cluster.advance(0);
+    t.deepEqual(times.splice(0), [60_000, 60_000]);
+    await tasks.add("count", 1, { delayMs: 40_000 });
+    await cluster.advance(86_400_000);
+    t.deepEqual(times, [100_000, 100_000]);
   },
 );

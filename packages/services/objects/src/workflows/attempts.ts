@@ -1,11 +1,12 @@
 import { messagesOf, TimeoutError } from "@coterie/host";
 import { backoffOf } from "@coterie/host/internal";
+import { retryDelayOf } from "@coterie/service-blocks/internal";
 import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
-import { NonRetryableError, WorkflowUsageError } from "./errors.ts";
+import { WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
 import type { Job, JobOptions, Jobs } from "./jobs.ts";
-import { after, infoOf, shortened, stopMs, storable } from "./limits.ts";
+import { after, durationMsMax, infoOf, shortened, stopMs, storable } from "./limits.ts";
 import { inStepSpan } from "./run-spans.ts";
 import {
   addressOf,
@@ -122,7 +123,10 @@ export class Attempts {
       return void backOff(step, thrown.until);
     }
     const failures = step.failures ?? 0;
-    const isFinal = thrown instanceof NonRetryableError || thrown instanceof WorkflowUsageError;
+    const delayMs = step.isQueued
+      ? undefined
+      : retryDelayOf(thrown, { attempt: step.attempts, failures }, options.retryAfterMs);
+    const isFinal = delayMs === Number.POSITIVE_INFINITY || thrown instanceof WorkflowUsageError;
     if (!step.isQueued && (isFinal || failures + 1 >= options.attemptsMax)) {
       const take: Ready["take"] = () => {
         this.#runtime.report("step_failures");
@@ -135,6 +139,8 @@ export class Attempts {
     this.#runtime.report("step_failures");
     step.failures = failures + 1;
     noteError(this.#run, step, thrown);
+    if (delayMs !== undefined)
+      return void backOff(step, this.#now + Math.min(Math.ceil(delayMs), durationMsMax));
     backOff(
       step,
       this.#now + backoffOf(options, Math.min(failures, 60), `${jobKeyOf(this.#run, step)} ${step.attempts}`),

@@ -77,6 +77,10 @@ export const labelsOf = ({ tags, key }: Chosen<StartOptions>): StartOptions => (
 export const stepTable: OptionTable<Omit<StepOptions, "retries" | "timeoutMs">> = {
   attemptsMax: { default: 4, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   backoffMs: { default: 1_000, min: 0, max: durationMsMax },
+  retryAfterMs: {
+    default: null,
+    is: [(value) => value === null || typeof value === "function", "be a function that returns a delay"],
+  },
   backoffMsMax: { default: 3_600_000, min: 0, max: durationMsMax },
   jitter: { default: 0, min: 0, max: 1 },
   holdMsMax: { default: 600_000, max: Number.POSITIVE_INFINITY },

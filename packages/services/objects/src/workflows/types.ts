@@ -36,6 +36,10 @@ export interface StepOptions {
   readonly backoffMs?: number;
   /** The longest delay before a retry. Default: an hour. */
   readonly backoffMsMax?: number;
+  /** Chooses the delay after a failure, as for a job. `Infinity` fails the step. Default: none, so the back-off applies. */
+  readonly retryAfterMs?:
+    | ((error: unknown, step: { readonly attempt: number; readonly failures: number }) => number | undefined)
+    | null;
   /** The largest share by which each of these delays is shortened at random, from 0 to 1. Default: 0. */
   readonly jitter?: number;
   /** The time limit of one attempt. Default: ten minutes. */

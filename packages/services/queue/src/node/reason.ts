@@ -1,5 +1,5 @@
-import { errorText, guarded, OptionError } from "@coterie/host";
-import { NonRetryableError } from "@coterie/service-blocks/internal";
+import { errorText } from "@coterie/host";
+import { retryDelayOf } from "@coterie/service-blocks/internal";
 import { limits } from "../core/limits.ts";
 import type { NotifyOptions, RejectOptions } from "../options.ts";
 import { summaryOf } from "./error-summary.ts";
@@ -35,14 +35,5 @@ export function rejectionOf<Message>(
   message: Message,
   retryAfterMs?: NotifyOptions<Message>["retryAfterMs"],
 ): RejectOptions {
-  let chosen: number | undefined;
-  guarded("retryAfterMs", () => {
-    const ms: unknown =
-      error instanceof NonRetryableError ? Number.POSITIVE_INFINITY : retryAfterMs?.(error, message);
-    if (ms instanceof Promise) ms.catch(() => {});
-    if (ms !== undefined && !(typeof ms === "number" && ms >= 0))
-      throw new OptionError(`retryAfterMs must return a number from 0 on or undefined, not ${String(ms)}.`);
-    chosen = ms;
-  });
-  return { reason: reasonOf(error), retryAfterMs: chosen, cause: error };
+  return { reason: reasonOf(error), retryAfterMs: retryDelayOf(error, message, retryAfterMs), cause: error };
 }
