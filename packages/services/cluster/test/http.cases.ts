@@ -49,6 +49,28 @@ async function start(t, gateway = { tokens: admin }, before?) {
   return { cluster, ...(await serve(t, cluster, before)) };
 }
 
+test("HTTP: the caller's id reads and cancels a job, and rememberMs: 0 frees it", async (t) => {
+  const { cluster, ask } = await start(t);
+  const tasks = await cluster.tasks();
+  await tasks.configure("a", { rememberMs: 0 });
+  const add = async (query, headers) => (await ask(`POST /jobs/a${query}`, "1", headers)).value.id;
+  const once = { "idempotency-key": "key" };
+  const ids = {
+    "x%2F1": await add("?id=x%2F1"),
+    key: await add("", once),
+    stream: await tasks.add("a", 1, { id: "stream" }),
+  };
+  t.is(await add("?id=x%2F1"), ids["x%2F1"]);
+  for (const [own, id] of Object.entries(ids)) {
+    t.like((await ask(`GET /jobs/a/ids/${own}`)).value, { id, state: "waiting" });
+    t.like((await ask(`DELETE /jobs/a/ids/${own}`)).value, { id, state: "cancelled" });
+  }
+  t.is((await ask("GET /jobs/a/ids/stream")).value.customId, "stream");
+  t.not(await add("?id=x%2F1"), ids["x%2F1"]);
+  t.is(await add("", once), ids.key);
+  t.is((await ask("DELETE /jobs/a/ids/none")).status, 404);
+});
+
 test("HTTP: a job is added once, and keeps its output, its error or its cancellation", async (t) => {
   const { cluster, ask } = await start(t);
   const tasks = await cluster.tasks();

@@ -90,6 +90,10 @@ export class HttpApi {
         POST: (request) => jobs.add(access, request),
         GET: (request) => jobs.search(access, request),
       },
+      "/jobs/{name}/ids/{id}": {
+        GET: (request) => jobs.getByCustomId(access, request),
+        DELETE: (request) => jobs.cancelByCustomId(access, request),
+      },
       "/jobs/{name}/{number}": {
         GET: (request) => jobs.get(access, request),
         DELETE: (request) => jobs.cancel(access, request),
@@ -193,7 +197,7 @@ export class HttpApi {
 /** Reading jobs decodes their inputs: one, or a page of about 4 MiB. A request that waits must not keep that much reserved. */
 function readBytesOf(path: string, query: URLSearchParams): number {
   if (/^\/jobs\/[^/]+$/.test(path)) return 4 * bodyBytesMax;
-  return /^\/jobs\/[^/]+\/\d+$/.test(path) && !Number(query.get("waitMs")) ? bodyBytesMax : 0;
+  return /^\/jobs\/[^/]+\/(\d+|ids\/[^/]+)$/.test(path) && !Number(query.get("waitMs")) ? bodyBytesMax : 0;
 }
 
 async function createToken(tokens: Tokens, request: ApiRequest): Promise<ApiAnswer> {

@@ -115,6 +115,7 @@ const schemas = {
   Job: object(["name", "id", "status", "state"], {
     name: text,
     id: { ...integer, description: "The job's number." },
+    customId: { ...text, description: "The option id of tasks.add." },
     status: { enum: jobStatuses },
     state: { enum: jobStates, deprecated: true },
     attempts: integer,
@@ -252,6 +253,14 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     }),
   },
   "/jobs/{name}/{number}/stream": { get: streaming("streamJob", "Follows what a job writes.") },
+  "/jobs/{name}/ids/{id}": {
+    get: operation("getJobById", "Reads a job by the id with which it was added.", ["waitMs", "details"], {
+      200: json("The unfinished job with this id, or else the latest one.", schema("Job")),
+    }),
+    delete: operation("cancelJobById", "Cancels the unfinished job with this id.", ["waitMs"], {
+      200: json("The job.", schema("Job")),
+    }),
+  },
   "/kv/{key}": {
     get: operation("getKey", "Reads a key.", ["consistency", ...conditions], {
       200: withTag(bytes("The value.")),

@@ -24,6 +24,7 @@ import { addingService } from "./token-scopes.ts";
 interface Job {
   readonly name: string;
   readonly id: number;
+  readonly customId?: string | undefined;
   readonly status: (typeof jobStatuses)[number];
   /** The older name of `status`. */
   readonly state: (typeof jobStates)[number];
@@ -41,6 +42,8 @@ const nameLengthMax = 200;
 const keyLengthMax = 255;
 /** A queue forgets the id of a put soon after the job's end. So the idempotency key is also a tag, which begins like this. */
 const keyPrefix = "http-id:";
+/** Covers the time between the search for the tag and the put. */
+const keyMs = 600_000;
 const tagsMax = 9;
 
 const statuses: Readonly<Record<LifeState, Job["status"]>> = {
@@ -106,13 +109,17 @@ export class HttpJobs {
     const [tasks, queues] = [await this.#cluster.tasks(wait), await this.#cluster.queues(wait)];
     if (tags.length === 0 && !(await recordsHistory(queues)))
       return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, sending);
-    const id = key && keyPrefix + createHash("sha256").update(key).digest("base64url").slice(0, 27);
-    if (id !== undefined) {
-      const { messages } = await queues.history!.search({ tags: [id], queue: name, limit: 1, ...wait });
-      const known = messages[0]?.id ?? jobOfReceipt(queues, name, key!);
+    const isKey = key !== undefined && !(await isFreedAtEnd(queues, request));
+    if (isKey) {
+      const known = (await lifeOfKey(queues, name, key, wait))?.id ?? jobOfReceipt(queues, name, key);
       if (known !== undefined) return known;
     }
-    const kept = { id, tags: id === undefined ? tags : [...tags, id], keepMs };
+    const kept = {
+      id: key && tagOf(key),
+      tags,
+      keepMs,
+      ...(isKey && { tags: [...tags, tagOf(key)], rememberMs: keyMs }),
+    };
     return tasks.add(name, input, { ...options, ...kept, ...sending, whenFull: "refuse" });
   }
 
@@ -129,10 +136,38 @@ export class HttpJobs {
     if (hasEnded(job)) return json(job);
     const tasks = (await this.#cluster.tasks(wait)) as TasksHandle;
     await tasks.cancel(job.id, { ...wait, running: true });
+    return this.#cancelled(job.id, waitMs, request);
+  }
+
+  async #cancelled(id: number, waitMs: number, request: ApiRequest): Promise<ApiAnswer> {
+    const { name } = request;
     // The queue may keep no ended jobs.
-    return json(
-      (await this.#read(job.id, waitMs, request)) ?? { name, id: job.id, ...withStatus("cancelled") },
-    );
+    return json((await this.#read(id, waitMs, request)) ?? { name, id, ...withStatus("cancelled") });
+  }
+
+  async getByCustomId(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    access.demand("queues", "read", request.name);
+    return this.get(access, withNumber(request, (await this.#withCustomId(request)).id));
+  }
+
+  async cancelByCustomId(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    const { name, wait } = request;
+    access.demand("queues", "write", name);
+    const waitMs = numberOf(request, "waitMs");
+    const found = await this.#withCustomId(request);
+    const queue = (await this.#cluster.queues(wait)).existing(name);
+    const [id = found.id] = await queue.cancelByCustomId!(found.customId!, { ...wait, held: true });
+    return this.#cancelled(id, waitMs, request);
+  }
+
+  /** The ids of HTTP jobs are separate from those of `tasks.add`. An unfinished job comes first, and then the later one. */
+  async #withCustomId({ name, wait, moreNames }: ApiRequest): Promise<MessageLife> {
+    const id = moreNames![0]!;
+    const { history } = await this.#cluster.queues(wait);
+    const found = await Promise.all([tagOf(id), id].map((one) => history!.find!(name, one, wait)));
+    const lives = found.filter((life) => life !== null).sort((a, b) => b.id - a.id);
+    if (lives.length === 0 || isReserved(name)) throw notFound(name, JSON.stringify(id));
+    return lives.find((life) => !hasEnded(jobOf(life, false))) ?? lives[0]!;
   }
 
   async stream(access: Access, request: ApiRequest): Promise<ApiAnswer> {
@@ -198,6 +233,26 @@ export class HttpJobs {
   }
 }
 
+const withNumber = (request: ApiRequest, id: number): ApiRequest => ({ ...request, moreNames: [String(id)] });
+
+const tagOf = (key: string): string =>
+  keyPrefix + createHash("sha256").update(key).digest("base64url").slice(0, 27);
+
+async function lifeOfKey(
+  queues: Queues,
+  name: string,
+  key: string,
+  wait: Wait,
+): Promise<MessageLife | undefined> {
+  return (await queues.history!.search({ tags: [tagOf(key)], queue: name, limit: 1, ...wait })).messages[0];
+}
+
+/** `rememberMs: 0` frees the parameter `id`. The header always makes a request safe to repeat. */
+async function isFreedAtEnd(queues: Queues, { name, header, wait }: ApiRequest): Promise<boolean> {
+  if (header("idempotency-key") !== undefined) return false;
+  return (await (await queues.open(name, wait)).options(wait)).rememberMs === 0;
+}
+
 async function lifeOf(
   queues: Queues,
   name: string,
@@ -218,6 +273,7 @@ function jobOf(life: MessageLife, hasDetails: boolean): Job {
     attempts: state === "done" || state === "cancelled" ? undefined : life.attempt,
     output: state === "done" ? (plain(life.result) ?? null) : undefined,
     error: state === "cancelled" ? undefined : reason,
+    customId: life.customId?.startsWith(keyPrefix) ? undefined : life.customId,
     tags: tags.length > 0 ? tags : undefined,
     progress: plain(life.progress),
     details: hasDetails ? detailsOf(life) : undefined,
@@ -266,7 +322,7 @@ function wantsDetails({ query: { details = "false" } }: ApiRequest): boolean {
   return details === "true";
 }
 
-const notFound = (name: string, id: number): Problem =>
+const notFound = (name: string, id: number | string): Problem =>
   new Problem(
     404,
     "JOB_NOT_FOUND",
