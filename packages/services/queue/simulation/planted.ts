@@ -53,7 +53,7 @@ export const planted: readonly PlantedBug[] = [
     "put-again",
     "A put whose answer was lost makes a second message.",
     "core/puts.ts",
-    { find: "if (id !== undefined) queue.ids.add(", replace: "if (false) queue.ids.add(" },
+    { find: "if (id !== undefined) queue.remember(", replace: "if (false) queue.remember(" },
     20,
   ),
   bug(
@@ -68,8 +68,8 @@ export const planted: readonly PlantedBug[] = [
     "A message is removed from its queue, and then is not there to be copied to the dead letters.",
     "core/state.ts",
     {
-      find: "this.add(message, { ...message, ...fresh, queue,",
-      replace: "this.change(message, undefined), void ({ ...message, ...fresh, queue,",
+      find: "this.add(message, {\n      ...message,\n      ...fresh,",
+      replace: "this.change(message, undefined), void ({ ...message, ...fresh,",
     },
     5,
   ),

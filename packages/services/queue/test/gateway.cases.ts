@@ -27,6 +27,8 @@ const ending = {
 const valid = {
   queue: "q",
   to: "r",
+  customId: "i",
+  held: true,
   settings: { attemptsMax: 2, deadLetters: "r", subjects: ["s.#"], holdMsMax: 5, rateMax: 9, ageingMs: 5 },
   messages: [{ body: put.body }, { ...put, id: "i", keep: true, keepMs: 9 }],
   message: { ...put, subject: "s.t" },
@@ -123,7 +125,7 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     accepted.add(type);
     if (type in queryFields) return void queries.answerOf(request);
     const { version = 0, supports = machine.version, at = clock.wall(), client = caller.id } = request;
-    const versionMax = type === "cancel-message" || type === "report" ? 7 : 3;
+    const versionMax = type === "cancel-id" ? 10 : type === "cancel-message" || type === "report" ? 7 : 3;
     if (version > versionMax || supports !== machine.version || at !== clock.wall() || client !== caller.id)
       throw new Error(`The gateway has passed on a field of ${type}.`);
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });
