@@ -18,6 +18,8 @@ export const features = {
   ],
   "declared-settings": ["queues.propose/command/settings/declared", "queues.lookUp/settings/declared"],
   jitter: ["queues.propose/command/settings/jitter", "queues.lookUp/settings/jitter"],
+  "debounce-limit": ["queues.propose/command/*/delayMsMax"],
+  "key-priority": ["queues.propose/command/*/keyPriority"],
 } as const;
 
 export type Feature = keyof typeof features;

@@ -238,16 +238,21 @@ export interface PutOptions extends Wait {
   readonly delayMs?: number | undefined;
   /** The time at which the message becomes due, as an alternative to `delayMs`. Default: immediately. */
   readonly at?: Date | undefined;
-  /** Whether a delayed message is ordered within its key when it is `put` or when it becomes `due`. Default: `put`. */
-  readonly keyOrder?: "put" | "due" | undefined;
+  /**
+   * With `put`, a delayed or postponed message holds up the later ones of its key. With `due`, it does not. `priority` is like
+   * `due`, and the message's priority also counts within its key. Default: `put`, and `due` for jobs.
+   */
+  readonly keyOrder?: "put" | "due" | "priority" | undefined;
   /** How long the message may wait before it is deleted. Default: the queue's `ttlMs`. */
   readonly ttlMs?: number | undefined;
   /** Makes the put idempotent: a message with the same id is added only once. Default: none. */
   readonly id?: string | undefined;
   /** The minimum time for which this `id` is remembered; 0 frees it when the message ends. Default: the queue's `rememberMs`. */
   readonly rememberMs?: number | undefined;
-  /** Replaces the waiting message with the same `id`. If that message is held or has ended, adds a new one. Default: false. */
+  /** Replaces the waiting message with the same `id`. If that message is held or has ended, adds a new one, and the old one is never retried. Default: false. */
   readonly replace?: boolean | undefined;
+  /** With `replace`: the longest delay, counted from the first of the calls that have replaced each other. Default: no limit. */
+  readonly delayMsMax?: number | undefined;
   /** The number of failures after which this message is dead-lettered. Default: the queue's `attemptsMax`. */
   readonly attemptsMax?: number | undefined;
   /** Up to 10 texts of 100 characters, by which `history.search` finds the message. Default: none. */
@@ -284,6 +289,7 @@ const putNames = [
   "id",
   "rememberMs",
   "replace",
+  "delayMsMax",
   "attemptsMax",
   "tags",
   "keep",
@@ -322,11 +328,8 @@ export function checkPut(options: PutOptions): void {
     throw new OptionError(`priority must be a whole number, not ${shown(priority)}.`);
   checkDelay(delayMs);
   checkKeyOrder(options.keyOrder);
-  const { replace = false, attemptsMax = 1 } = options;
-  if (typeof replace !== "boolean")
-    throw new OptionError(`replace must be true or false, not ${shown(replace)}.`);
-  if (replace && id === undefined)
-    throw new OptionError("replace needs an id, which names the message to replace.");
+  checkReplace(options);
+  const { attemptsMax = 1 } = options;
   if (!isAttemptsMax(attemptsMax))
     throw new OptionError(`attemptsMax must be a whole number from 1, not ${shown(attemptsMax)}.`);
   const { tags, keep = false, keepMs = 0, rememberMs = 0 } = options;
@@ -347,6 +350,17 @@ export function checkPut(options: PutOptions): void {
     throw new OptionError(`whenFull must be "wait" or "refuse", not ${String(whenFull)}.`);
 }
 
+function checkReplace({ replace = false, id, delayMsMax }: PutOptions): void {
+  if (typeof replace !== "boolean")
+    throw new OptionError(`replace must be true or false, not ${shown(replace)}.`);
+  if (replace && id === undefined)
+    throw new OptionError("replace needs an id, which names the message to replace.");
+  if (delayMsMax === undefined) return;
+  if (!(typeof delayMsMax === "number" && delayMsMax >= 0))
+    throw new OptionError(`delayMsMax must be a number from 0 on, not ${shown(delayMsMax)}.`);
+  if (!replace) throw new OptionError("delayMsMax limits a debounce, so it needs the option replace.");
+}
+
 export function checkTags(tags: unknown): void {
   const { tagsMax, tagLengthMax } = historyLimits;
   const isTag = (tag: string): boolean => isName(tag) && tag.length <= tagLengthMax;
@@ -361,8 +375,8 @@ export function isAttemptsMax(value: number): boolean {
 }
 
 export function checkKeyOrder(keyOrder: unknown = "put"): void {
-  if (keyOrder !== "put" && keyOrder !== "due")
-    throw new OptionError(`keyOrder must be "put" or "due", not ${String(keyOrder)}.`);
+  if (keyOrder !== "put" && keyOrder !== "due" && keyOrder !== "priority")
+    throw new OptionError(`keyOrder must be "put", "due" or "priority", not ${String(keyOrder)}.`);
 }
 
 export function checkName(queue: unknown): void {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { seededRandom } from "@coterie/host";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { placeOf } from "../src/core/message.ts";
+import { customIdOf, placeOf } from "../src/core/message.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { chunksOf, snapshotOf } from "./disk-model.ts";
 import { Scene } from "./scene.ts";
@@ -12,7 +12,7 @@ const keys = ["a", "b", "c"];
 const windowMs = 50;
 const sizes = { unwrittenMax: 4, unwrittenBytesMax: 2_000, cachedBytesMax: 1_000, stepMs: 0 };
 
-/** Draws a command of version 7, or one that meets their effects. */
+/** Draws a command of version 7 or 10, or one that meets their effects. */
 function draw(random, state) {
   const pick = (all) => all[random.between(0, all.length - 1)];
   const maybe = (fields) => (random.float() < 0.3 ? fields : {});
@@ -25,6 +25,17 @@ function draw(random, state) {
     ...maybe({ priority: 1 }),
     ...maybe({ delayMs: random.between(1, 40), ...maybe({ isAside: true }) }),
     ...maybe({ attemptsMax: random.between(1, 3) }),
+    ...(state.isVersion10 && {
+      ...maybe({ keyPriority: pick([-2, -1, 1, 2]) }),
+      ...maybe({ isAside: true }),
+    }),
+  });
+  const replacing = () => ({
+    ...put(),
+    id: pick(keys),
+    replace: true,
+    priority: 2,
+    ...maybe({ delayMsMax: 20 }),
   });
   const child = (parent) => ({ ...put(), queue: "q", parent });
   const ending = () =>
@@ -49,6 +60,12 @@ function draw(random, state) {
     };
   const dead = messages.filter(({ queue }) => queue === "q.dead").map(({ id }) => id);
   const commands = [
+    ...Array(state.isVersion10 ? 3 : 0).fill(() => ({
+      type: "put",
+      version: 10,
+      queue: "q",
+      messages: [replacing(), replacing()],
+    })),
     () => ({ type: "put", version: 7, queue: "q", messages: [put(), put()] }),
     () => ({ type: "put", version: 7, queue: "q", messages: [{ ...put(), id: pick(keys), replace: true }] }),
     () => ({ type: "put-flows", version: 7, at: 0, flows: [[child(), child(0), child(1), child(0)]] }),
@@ -100,6 +117,28 @@ function check({ state }, settings) {
   }
 }
 
+/** `latest` has the number of the latest put with each id. */
+function checkReplacements({ state }, latest, reached) {
+  for (const message of state.delivered) {
+    const id = customIdOf(message);
+    if (id === "") continue;
+    deepStrictEqual(message.id, latest.get(id), "a superseded message starts");
+    ok(
+      !state.held.some((other) => other.id !== message.id && customIdOf(other) === id),
+      "a successor overlaps",
+    );
+  }
+  for (const { replacement, putId, death } of state.messages.values()) {
+    if (death?.isSuperseded) reached.add("a dead letter is superseded");
+    if (!replacement?.isBlocked) continue;
+    reached.add("a successor waits");
+    ok(
+      state.held.some(({ formerId }) => formerId === putId),
+      "a successor is stuck",
+    );
+  }
+}
+
 async function play(seed, path, reached) {
   const random = seededRandom(seed);
   const settings = {
@@ -112,19 +151,23 @@ async function play(seed, path, reached) {
   };
   const scene = new Scene();
   scene.time = 1e9;
-  scene.do({ type: "upgrade", version: 5 });
+  scene.do({ type: "upgrade", version: seed % 4 < 2 ? 5 : 10 });
   scene.do({ type: "open-queue", version: 7, queue: "q", settings, defaults: {} });
   let disk = new DiskMachine(path, sizes);
   await disk.open();
   await disk.restore(chunksOf(snapshotOf(scene.machine)), new Map());
   const starts = new Map(keys.map((key) => [key, []]));
+  const latest = new Map();
   for (let index = 10; index < 260; index++) {
     const { machine } = scene;
     const command = draw(random, machine.state);
     scene.time += random.between(0, 8);
     const at = { index, time: scene.time };
     const [queued, dead] = ["q", "q.dead"].map((name) => machine.state.queues.get(name)?.numbers.size);
-    deepStrictEqual(disk.apply(command, at), machine.apply(command, at));
+    const result = machine.apply(command, at);
+    deepStrictEqual(disk.apply(command, at), result);
+    for (const [i, { id }] of command.messages?.entries() ?? []) latest.set(id, result.values[i]);
+    if (machine.state.isVersion10) checkReplacements(machine, latest, reached);
     check(machine, settings);
     const { delivered, cancelled, queues, held } = machine.state;
     deepStrictEqual(disk.state.delivered, delivered);
@@ -167,11 +210,13 @@ test.serial(
         throw new Error(`seed ${seed}: ${cause.message}`, { cause });
       });
     t.deepEqual([...reached].sort(), [
+      "a dead letter is superseded",
       "a held message is cancelled",
       "a held parent is outdated",
       "a key is at its rate",
       "a message is replaced",
       "a parent returns",
+      "a successor waits",
     ]);
   },
 );

@@ -15,6 +15,7 @@ import "./producer.cases.ts";
 import "./quotas.cases.ts";
 import "./real.cases.ts";
 import "./reason.cases.ts";
+import "./replacements.cases.ts";
 import "./scale.cases.ts";
 import "./stored.cases.ts";
 import "./subjects.cases.ts";

@@ -32,6 +32,7 @@ const task = {
   id: true,
   rememberMs: true,
   replace: true,
+  delayMsMax: true,
   ...message,
 };
 

@@ -14,7 +14,7 @@ export interface StoredSchedulesOptions extends Wait {
 }
 
 /** Options of `run`. `timeoutMs` limits the wait for the output. Default: no limit. */
-export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id" | "replace"> {
+export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id" | "replace" | "delayMsMax"> {
   readonly onProgress?: (progress: Progress) => void;
 }
 

@@ -13,12 +13,16 @@ export interface Put {
   /** Messages with the same id are added only once. */
   readonly id?: string;
   readonly subject?: string;
-  /** In version 3: a delayed message takes its place among the messages of its key only when it is due. */
+  /** In version 3: a delayed message takes its place among the messages of its key only when it is due. Since version 10, so does a postponed one. */
   readonly isAside?: true;
   /** In version 7: the message's own limit for failures. */
   readonly attemptsMax?: number;
   /** In version 7: takes the place of the waiting message with the same `id`, and is added if there is none. */
   readonly replace?: true;
+  /** In version 10: the longest delay, counted from the first of the puts that have replaced each other. */
+  readonly delayMsMax?: number;
+  /** In version 10: the priority among the messages of the key. */
+  readonly keyPriority?: number;
   /** In version 7: the texts by which a search finds the message. */
   readonly tags?: readonly string[];
   /** Makes the queue keep ended messages, unless it has a `keepMs`. Ignored before the upgrade to version 7. */

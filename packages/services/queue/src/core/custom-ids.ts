@@ -19,8 +19,12 @@ export interface CancelId {
 }
 
 /** The highest numbers with this term. */
-function* listed({ history, lastId }: State, term: string): Iterable<number> {
-  for (let [number, left] = [lastId + 1, limits.stepMax as number]; left > 0; left--) {
+export function* listed(
+  { history, lastId }: State,
+  term: string,
+  countMax: number = limits.stepMax,
+): Iterable<number> {
+  for (let [number, left] = [lastId + 1, countMax]; left > 0; left--) {
     number = history.archive.postings.floor(term, number - 1);
     if (number === 0) return;
     yield number;

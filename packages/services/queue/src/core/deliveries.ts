@@ -61,10 +61,15 @@ function end(state: State, message: Message, ending: Ending): void {
   const { how, retryAfterMs, reason, error, result, isPostponed } = ending;
   if (message.isCancelled) return state.requeue(message);
   if (how === "refused" && isPostponed && state.isVersion7 && Number.isFinite(retryAfterMs))
-    return state.requeue(message, { ...cleared, ...state.after(retryAfterMs!) });
+    return postpone(state, message, retryAfterMs!);
   if (how === "refused") return refuse(state, message, reason ?? "refused", retryAfterMs ?? null, error);
   if (how === "released") return state.requeue(message);
   state.acknowledge(message, result ? bodyOf(result) : ("" as Body), reason ?? "");
+}
+
+function postpone(state: State, held: Message, delayMs: number): void {
+  const isAside = held.isAside || (held.yieldsKey && delayMs > 0);
+  state.requeue(held, { ...cleared, ...state.after(delayMs), isAside });
 }
 
 /** Rejects a message as a failure. `retryAfterMs`: null uses the queue's back-off, Infinity makes the message a dead letter. */

@@ -8,7 +8,7 @@ import { shownSettings } from "./quota.ts";
 import type { QueueSettings } from "./settings.ts";
 import type { State } from "./state.ts";
 
-/** `delayed`: waits for its delay or for a retry. `blocked`: waits for an earlier message with the same key, or for its children. */
+/** `delayed`: waits for its delay or for a retry. `blocked`: waits for an earlier message with the same key or id, or for its children. */
 export type MessageState = "ready" | "delayed" | "blocked" | "held";
 
 export const states: Readonly<Record<Place, MessageState>> = {
@@ -81,7 +81,7 @@ export function inspect(state: State, query: Inspection): Findings[keyof Finding
   const { wanted, key, after, limit } = query;
   const hasKey = (message: Message): boolean => key === undefined || (message.onward ?? message).key === key;
   if (wanted === undefined) return pageOf(state, byId(state, queue, after, key), limit, hasKey);
-  return pageOf(state, inStates(placesFor(state, queue, key), wanted, after), limit, hasKey);
+  return pageOf(state, inStates(state, placesFor(state, queue, key), wanted, after), limit, hasKey);
 }
 
 export function listQueues(
@@ -150,6 +150,7 @@ function placesFor(state: State, queue: Queue, key = ""): Queue["places"] {
 }
 
 function* inStates(
+  { isVersion10 }: State,
   trees: Queue["places"],
   wanted: readonly MessageState[],
   after: Cursor | undefined,
@@ -157,7 +158,10 @@ function* inStates(
   for (const place of places.slice(after ? places.indexOf(after.place) : 0)) {
     if (!wanted.includes(states[place])) continue;
     // Each tree is sorted by fields of the cursor, and last by id.
-    const from = place === after?.place ? ({ ...after, id: after.id + 1 } as Partial<Message>) : undefined;
+    const from =
+      place === after?.place
+        ? ({ ...after, keyPriority: isVersion10 ? after.priority : 0, id: after.id + 1 } as Partial<Message>)
+        : undefined;
     yield* trees[place].keys(from as Message | undefined);
   }
 }
@@ -178,8 +182,10 @@ function pageOf(
       ? messages.length === limit || bytes >= limits.pageBytes
       : ++skipped > limits.skippedMax;
     if (isFull) {
-      const { id, priority, key } = last!;
-      return { messages, next: { place: placeOf(last!), id, priority, key } };
+      const { id, key } = last!;
+      const place = placeOf(last!);
+      const priority = state.isVersion10 && place === "behind" ? last!.keyPriority : last!.priority;
+      return { messages, next: { place, id, priority, key } };
     }
     last = message;
     if (!isMatch) continue;

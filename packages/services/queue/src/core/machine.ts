@@ -9,7 +9,7 @@ import { askHistory, type HistoryQuery, isHistoryQuery } from "./history/queries
 import { countsOf, type Inspection, inspect, isInspection } from "./inspection.ts";
 import { closeSession, endSessions, openSession, renew } from "./leases.ts";
 import { limits } from "./limits.ts";
-import type { Message } from "./message.ts";
+import { isSkippable, type Message } from "./message.ts";
 import {
   type Addition,
   beginVersion10,
@@ -44,6 +44,8 @@ export class QueuesMachine {
   onOverdue: (message: Message) => void = () => {};
   /** Called when a held message was cancelled, perhaps more than once. */
   onCancelled: (message: Message) => void = () => {};
+  /** Called when a held message was superseded and should not start, perhaps more than once. */
+  onSuperseded: (message: Message) => void = () => {};
   /** Called when a message has become a dead letter, or was deleted in place of that. */
   onDied: (message: Message, reason: string) => void = () => {};
   /** Called when the state was replaced. Deliveries may have ended without a call of `onOverdue`. */
@@ -75,6 +77,7 @@ export class QueuesMachine {
     state.overdue = [];
     state.died = [];
     state.cancelled = [];
+    if (state.superseded.length > 0) state.superseded = [];
     state.passedOver = 0;
     if (state.changedOutgoing.size > 0) state.changedOutgoing.clear();
     state.observer?.onCommand(index);
@@ -89,6 +92,7 @@ export class QueuesMachine {
     for (const { message, reason } of state.died) this.onDied(message, reason);
     this.#report(state.delivered);
     for (const message of state.cancelled) this.onCancelled(message);
+    for (const message of state.superseded) this.onSuperseded(message);
     this.onChange();
     return result;
   }
@@ -115,6 +119,7 @@ export class QueuesMachine {
     const { held } = state;
     this.#report(held);
     for (const message of held) if (message.isCancelled) this.onCancelled(message);
+    for (const message of held) if (isSkippable(message)) this.onSuperseded(message);
     this.onChange();
   }
 

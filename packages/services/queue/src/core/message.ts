@@ -10,6 +10,8 @@ export interface Death {
   readonly attempts: number;
   /** For a copy in a `failureQueue`: the id of the message that has failed. */
   readonly id?: number;
+  /** Whether a later put has replaced the message. It can then no longer return to its queue. */
+  readonly isSuperseded?: true;
 }
 
 export interface StoredDeath extends Death {
@@ -60,6 +62,21 @@ export interface Losses {
   /** The log times at which the latest attempt has begun and was lost. */
   readonly startedAt: number;
   readonly lostAt: number;
+}
+
+/** The fields that decide when it is a ready message's turn, besides its priority and id. */
+export type Turn = Pick<Message, "keyTurn" | "agesFrom">;
+
+/** What a message that was put with `replace` needs until its next attempt ends. `replacements.ts` has the rules. */
+export interface Replacement {
+  /** The shifted time of the first put for which the message stands. */
+  readonly since: number;
+  /** Whether a consumer still holds a message that this one has superseded. */
+  readonly isBlocked?: true;
+  /** Whether the previous message with the id may have been skipped. If consumers skipped each, none would ever start. */
+  readonly mustStart?: true;
+  /** The turn of the replaced message, while this one is aside. */
+  readonly turn?: Turn;
 }
 
 /** A message. Each change creates a new record, because snapshots need the old one. Snapshots contain these field names. */
@@ -122,6 +139,13 @@ export interface Message {
   readonly losses: Losses | null;
   /** Since version 10: the id of the put, once the message no longer holds it; "": none. */
   readonly formerId: string;
+  /** Since version 10: the priority among the messages of the key. */
+  readonly keyPriority: number;
+  /** Since version 10: whether the message goes aside when it is postponed. */
+  readonly yieldsKey: boolean;
+  /** Since version 10: whether a put has replaced this held message, so that this delivery is its last. */
+  readonly isSuperseded: boolean;
+  readonly replacement: Replacement | null;
   // Earlier releases do not record the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
@@ -142,6 +166,16 @@ export const storedLostReason = "whoever had it was lost";
 
 /** The reason of a message that `cancel` has deleted. */
 export const cancelledReason = "cancelled";
+
+/** The reason of a message that was deleted because a later put has replaced it. */
+export const supersededReason = "superseded";
+
+export const supersededDeath = { isSuperseded: true } as const;
+
+/** Whether the holder of a message should not start it, because it is superseded. */
+export function isSkippable({ isSuperseded, replacement }: Message): boolean {
+  return isSuperseded && !replacement?.mustStart;
+}
 
 /** Fields of a message that no consumer holds. */
 export const unheld = { session: 0, consumer: 0, turn: 0, availableAt: 0, heldSince: 0 } as const;
@@ -182,17 +216,30 @@ export const usual: Omit<Message, "id" | "queue" | "body"> = {
   heldSince: 0,
   losses: null,
   formerId: "",
+  keyPriority: 0,
+  yieldsKey: false,
+  isSuperseded: false,
+  replacement: null,
 };
 
 export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];
 
+/** A message in the place `parent` waits for others: its children, or the one that it has superseded. */
 export type Place = "ready" | "suspect" | "delayed" | "behind" | "parent" | "held";
 
-export function placeOf({ session, isBehind, availableAt, isSuspect, children }: Message): Place {
+export function placeOf({
+  session,
+  isBehind,
+  availableAt,
+  isSuspect,
+  children,
+  replacement,
+}: Message): Place {
   if (session !== 0) return "held";
   if (children?.left) return "parent";
   if (isBehind) return "behind";
   if (availableAt !== 0) return "delayed";
+  if (replacement?.isBlocked) return "parent";
   return isSuspect ? "suspect" : "ready";
 }
 
@@ -256,7 +303,20 @@ export interface Order {
 }
 
 export const turnOrder: Order = { compare: byTurn, fieldsOf: ({ priority, id }) => [-priority, id] };
-export const keyOrder: Order = { compare: byKey, fieldsOf: ({ key, id }) => [key, id] };
+
+/** Files have only the key and the id for the priority 0. Higher priorities sort below all ids, and lower ones above. */
+export const keyOrder: Order = {
+  compare: (a, b) => (a.key === b.key && b.keyPriority - a.keyPriority) || byKey(a, b),
+  fieldsOf({ key, keyPriority, id }) {
+    if (keyPriority === 0) return [key, id];
+    return keyPriority > 0 ? [key, -keyPriority, id] : [key, Number.MAX_VALUE, -keyPriority, id];
+  },
+};
+
+/** The position in `keyOrder` before or after all messages of a key. */
+export function edgeOfKey(key: string, edge: "start" | "end"): Message {
+  return { key, keyPriority: edge === "start" ? Number.MAX_VALUE : -Number.MAX_VALUE, id: 0 } as Message;
+}
 
 type Placed = Omit<Message, "isBehind">;
 
@@ -264,6 +324,8 @@ const plain: Pick<Message, "priority" | "key" | "availableAt"> = { priority: 0, 
 
 /** Flows, ids, limits and the history do not reach into other clusters. */
 export const unrelated = {
+  keyPriority: 0,
+  yieldsKey: false,
   putId: "",
   formerId: "",
   isAside: false,

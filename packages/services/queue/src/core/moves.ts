@@ -1,6 +1,11 @@
 import { type Message, sizeOfOutcome } from "./message.ts";
 import { fresh, type State } from "./state.ts";
 
+/** A superseded dead letter must not return to its queue. */
+export function mayMove({ death }: Message, to: string): boolean {
+  return !(death?.isSuperseded && death.queue === to);
+}
+
 /**
  * Moves a waiting message to another queue, where it has no failures. A failed child that returns to its own queue makes its parent
  * wait again. If the parent has failed meanwhile, it returns too, and so on up to the root of the flow.
@@ -20,7 +25,7 @@ export function moveMessage(state: State, first: Message, firstQueue: string): v
     waitAgain(state, state.messages.get(parent)!, message.id);
     const next = state.messages.get(parent)!;
     const home = next.death && state.queues.get(next.death.queue);
-    if (!home || next.session !== 0) return;
+    if (!home || next.session !== 0 || !mayMove(next, home.name)) return;
     [message, queue] = [next, home.name];
     state.collections.makeRoom();
   }

@@ -7,7 +7,7 @@ import { type FlowPut, putFlows } from "./flows.ts";
 import type { Report } from "./history/recorder.ts";
 import { closeSession } from "./leases.ts";
 import type { Message } from "./message.ts";
-import { moveMessage } from "./moves.ts";
+import { mayMove, moveMessage } from "./moves.ts";
 import type { Queue } from "./queue.ts";
 import { usesReserve } from "./reserve.ts";
 import type { State } from "./state.ts";
@@ -218,8 +218,12 @@ export function* operate(state: State, operation: Operation): Steps<Result> {
     case "move-messages": {
       const { to, ids } = operation;
       if (!state.queues.has(to)) return { refused: "no-queue", queue: to };
-      return yield* changeWaiting(state, queue, to === queue.name ? [] : ids, (message) =>
-        moveMessage(state, message, to),
+      return yield* changeWaiting(
+        state,
+        queue,
+        to === queue.name ? [] : ids,
+        (message) => moveMessage(state, message, to),
+        (message) => mayMove(message, to),
       );
     }
     case "reschedule": {
@@ -235,11 +239,12 @@ function* changeWaiting(
   queue: Queue,
   ids: readonly number[],
   change: (message: Message) => void,
+  isWanted: (message: Message) => boolean = () => true,
 ): Steps<Result> {
   const values: number[] = [];
   for (const id of [...new Set(ids)].sort((a, b) => a - b)) {
     const message = state.messages.get(id);
-    if (message?.queue !== queue.name || message.session !== 0) continue;
+    if (message?.queue !== queue.name || message.session !== 0 || !isWanted(message)) continue;
     change(message);
     values.push(id);
     state.collections.makeRoom();

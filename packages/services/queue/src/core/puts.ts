@@ -3,11 +3,12 @@ import type { Steps } from "./collections.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { tagBytesOf } from "./history/life.ts";
 import { limits } from "./limits.ts";
-import { givingUpId, type Message, unrelated } from "./message.ts";
-import { moveMessage } from "./moves.ts";
+import { type Message, unrelated } from "./message.ts";
+import { mayMove, moveMessage } from "./moves.ts";
 import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
 import { bytesMaxOf, replyReserveOf } from "./quota.ts";
+import { addReplacement, supersede } from "./replacements.ts";
 import { fitsOwnReserve, fitsQueueReserve, fitsSharedReserve, usesReserve } from "./reserve.ts";
 import { withoutRepeated } from "./settings.ts";
 import { fresh, type State } from "./state.ts";
@@ -52,9 +53,9 @@ export function refusalOf(
   let crowded: string | undefined;
   for (const [queue, messages] of puts) {
     let bytes = 0;
-    for (const { id, body, replace, attemptsMax, tags } of messages) {
+    for (const { id, body, replace, attemptsMax, tags, keyPriority } of messages) {
       // Other clusters would not learn of these options.
-      if ((replace || attemptsMax || tags) && queue.settings.forwards !== undefined)
+      if ((replace || attemptsMax || tags || keyPriority) && queue.settings.forwards !== undefined)
         return { refused: "elsewhere", queue: queue.name };
       if (!replace && queue.numberOf(id) !== undefined) continue;
       bytes += body.length + limits.messageBytes + tagBytesOf(tags);
@@ -86,12 +87,13 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
   // Two messages of one command may have the same id.
   const known = queue.numberOf(id);
   if (known !== undefined && !put.replace) return known;
-  const replaced = known === undefined ? undefined : toReplace(state, queue, known);
+  const supersedes = state.isVersion10 && put.replace && id !== undefined;
+  const replaced = supersedes ? supersede(state, queue, id) : toReplace(state, queue, known);
   const number = replaced?.id ?? ++state.lastId;
   if (id !== undefined) queue.remember(id, number, put.rememberMs, fields?.shape);
   if (replaced === undefined) queue.totals.put++;
   const lifeMs = ttlMs ?? queue.settings.ttlMs;
-  state.add(replaced, {
+  const message = {
     ...fresh,
     ...unrelated,
     id: number,
@@ -99,6 +101,8 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     body: bodyOf(body),
     priority: priority ?? 0,
     key: key ?? "",
+    keyPriority: put.keyPriority ?? 0,
+    yieldsKey: state.isVersion10 && put.isAside === true,
     expiresAt: lifeMs === Number.POSITIVE_INFINITY ? 0 : state.time + lifeMs,
     ...state.until(delayMs ? state.time + delayMs : 0),
     dueWall: state.after(delayMs ?? 0).dueWall,
@@ -110,16 +114,18 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     onward: null,
     ...state.history.onPut(queue, put, putAt, replaced),
     ...fields,
-  });
+  };
+  if (supersedes) addReplacement(state, queue, put, replaced, message);
+  else state.add(replaced, message);
   return number;
 }
 
-/** Returns the message if a put may take its place. Otherwise, the message leaves its id to the new one. */
-function toReplace(state: State, queue: Queue, number: number): Message | undefined {
-  const message = state.messages.get(number);
+/** Before version 10: returns the message if a put may take its place. Otherwise, the message leaves its id to the new one. */
+function toReplace(state: State, queue: Queue, number: number | undefined): Message | undefined {
+  const message = number === undefined ? undefined : state.messages.get(number);
   if (message?.queue !== queue.name) return undefined;
   if (message.session === 0 && message.children === null) return message;
-  state.change(message, { ...message, putId: "", ...givingUpId(state, message) });
+  state.change(message, { ...message, putId: "" });
   return undefined;
 }
 
@@ -162,7 +168,8 @@ export function* move(state: State, queue: Queue, to: Queue, version = 0): Steps
   // Version 0 works on records that it has read before, so it must change no parents.
   const moveOne = (message: Message): void =>
     moveMessage(state, version === 0 ? { ...message, death: null } : message, to.name);
-  return { values: [queue === to ? 0 : yield* forWaiting(state, queue, version, moveOne)] };
+  const isWanted = (message: Message): boolean => mayMove(message, to.name);
+  return { values: [queue === to ? 0 : yield* forWaiting(state, queue, version, moveOne, isWanted)] };
 }
 
 /**
@@ -174,6 +181,7 @@ function* forWaiting(
   queue: Queue,
   version: number,
   remove: (message: Message) => void,
+  isWanted?: (message: Message) => boolean,
 ): Steps<number> {
   const { messages, collections } = state;
   if (version === 0) {
@@ -185,7 +193,7 @@ function* forWaiting(
     }
     return records.length;
   }
-  const ids = yield* queue.waitingIds(limits.stepMax);
+  const ids = yield* queue.waitingIds(limits.stepMax, isWanted);
   for (const id of ids) {
     collections.makeRoom();
     const message = messages.get(id)!;

@@ -2,6 +2,7 @@ import { type Collections, pagesOf, type Sorted, type Steps } from "./collection
 import { hasKeyLimits, KeyLimits, keyRateWindowOf, keyTurnOrder } from "./key-limits.ts";
 import {
   byTurn,
+  edgeOfKey,
   holdsKey,
   type Keyed,
   keyOrder,
@@ -72,6 +73,8 @@ export class Queue {
   readonly takers: Tree<Consumer> = tree((a, b) => a.turn - b.turn);
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
   readonly keys: Sorted<string, number>;
+  /** Those of them whose message has a `keyPriority`. So an ordinary put need not read the first message of its key. */
+  readonly prioritizedKeys: Sorted<string, number>;
   readonly ids: PutIds;
   readonly #group: IdsGroup;
   #ownIds: PutIds | undefined;
@@ -96,6 +99,7 @@ export class Queue {
     this.numbers = collections.numbers(`numbers ${name}`);
     this.keyed = collections.keyed(`keyed ${name}`);
     this.keys = collections.names(`keys ${name}`);
+    this.prioritizedKeys = collections.names(`prioritizedKeys ${name}`);
     this.ids = new PutIds(name, group);
     this.keyLimits = new KeyLimits(name, group);
     this.settings = settings;
@@ -209,7 +213,7 @@ export class Queue {
     this.ownIds!.add(id, number, time, Math.max(forMs, ownRememberMs), shape);
   }
 
-  /** Must be called when a message comes to this queue. */
+  /** Must be called when a message comes to this queue, or gets another key. */
   list(message: Message): void {
     const { key } = message.onward ?? message;
     this.numbers.set(message.id, undefined);
@@ -232,6 +236,7 @@ export class Queue {
     if (message.putId !== "") this.#putIds.set(message.putId, message.id);
     this.bytes += sizeOf(message);
     if (holdsKey(message)) this.keys.set(message.key, message.id);
+    if (message.keyPriority !== 0 && holdsKey(message)) this.prioritizedKeys.set(message.key, message.id);
   }
 
   leave(message: Message): void {
@@ -243,11 +248,12 @@ export class Queue {
     if (message.putId !== "") this.#putIds.delete(message.putId);
     this.bytes -= sizeOf(message);
     if (holdsKey(message)) this.keys.delete(message.key);
+    if (message.keyPriority !== 0 && holdsKey(message)) this.prioritizedKeys.delete(message.key);
   }
 
   /** The next waiting message with this key. */
   nextOf(key: string): Message | undefined {
-    const [next] = this.places.behind.keys({ key, id: 0 } as Message);
+    const [next] = this.places.behind.keys(edgeOfKey(key, "start"));
     return next?.key === key ? next : undefined;
   }
 
@@ -257,10 +263,10 @@ export class Queue {
   }
 
   /** Like `waiting`, but the bodies need not fit into memory together. */
-  *waitingIds(count: number): Steps<number[]> {
+  *waitingIds(count: number, isWanted: (message: Message) => boolean = () => true): Steps<number[]> {
     const ids: number[] = [];
-    for (const { id } of this.eachWaiting(count)) {
-      ids.push(id);
+    for (const message of this.eachWaiting(Number.POSITIVE_INFINITY)) {
+      if (isWanted(message) && ids.push(message.id) === count) break;
       yield;
     }
     return ids;
@@ -282,6 +288,6 @@ export class Queue {
       for (const generation of ids.generations) ids.discard(generation);
     // Version 0 of `purge` and `move` can leave entries behind.
     for (const left of [...Object.values(this.places), this.#line, this.#putIds, this.keys]) left?.clear();
-    for (const left of [this.numbers, this.keyed]) left.clear();
+    for (const left of [this.numbers, this.keyed, this.prioritizedKeys]) left.clear();
   }
 }

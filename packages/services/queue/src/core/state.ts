@@ -3,7 +3,8 @@ import type { Body } from "./body.ts";
 import { type Collections, inMemory, type Sorted } from "./collections.ts";
 import { Recorder } from "./history/recorder.ts";
 import { chooseJudges } from "./judges.ts";
-import { hasKeyLimits } from "./key-limits.ts";
+import { hasKeyLimits, sharesKeys } from "./key-limits.ts";
+import { joinLine } from "./key-order.ts";
 import { LimitedQueues } from "./limited-queues.ts";
 import { limits } from "./limits.ts";
 import {
@@ -11,18 +12,21 @@ import {
   asOutgoing,
   cancelledReason,
   givingUpId,
+  holdsKey,
   isExpired,
   type Message,
   type Outcome,
   placeOf,
   type StoredDeath,
   sizeOf,
+  supersededDeath,
   unheld,
   usual,
 } from "./message.ts";
 import type { StateObserver } from "./observer.ts";
 import { Queue } from "./queue.ts";
 import { isForReplies } from "./quota.ts";
+import { dropSuperseded, unblockSuccessor } from "./replacements.ts";
 import type { Session } from "./sessions.ts";
 import { hasLimits, type QueueSettings, unlimited, version7Settings } from "./settings.ts";
 import { nextTrial } from "./suspects.ts";
@@ -100,6 +104,8 @@ export class State {
   overdue: Message[] = [];
   /** Held messages that the current command has cancelled. */
   cancelled: Message[] = [];
+  /** Held messages that the current command has superseded, and that their holders should skip. */
+  superseded: Message[] = [];
   /** Messages that have failed permanently during the current command. */
   died: { readonly message: Message; readonly reason: string }[] = [];
   /** Children whose parents have not been told of their end. Empty between commands. */
@@ -180,7 +186,7 @@ export class State {
   change(before: Message | undefined, after: Message | undefined): void {
     this.observer?.onChange(before, after);
     if (before !== undefined) this.#leave(before);
-    if (before?.queue !== after?.queue) {
+    if (before?.queue !== after?.queue || before?.key !== after?.key) {
       if (before !== undefined) this.queues.get(before.queue)!.unlist(before);
       if (after !== undefined) this.queues.get(after.queue)!.list(after);
     }
@@ -188,6 +194,7 @@ export class State {
     if (after !== undefined) this.#enter(after);
     else if (before !== undefined) this.messages.delete(before.id);
     if (before !== undefined && before.key !== "") this.#advance(this.queues.get(before.queue)!, before.key);
+    if (before?.isSuperseded && !after?.isSuperseded) unblockSuccessor(this, before);
   }
 
   #leave(message: Message): void {
@@ -236,11 +243,17 @@ export class State {
     const { settings, ages } = queue;
     if (settings.forwards !== undefined) return this.#addOutgoing(before, message);
     const here = asIncoming(message);
-    const isAside = here.isAside && (here.availableAt !== 0 || Boolean(here.children?.left));
-    const isBehind = here.key !== "" && !isAside && queue.isBusy(here.key);
+    const { key, replacement } = here;
+    const isAside =
+      (here.isAside && (here.availableAt !== 0 || Boolean(here.children?.left))) ||
+      (replacement?.isBlocked === true && key !== "" && sharesKeys(settings));
+    const staysFirst = replacement !== null && before?.key === key && holdsKey(before);
+    const isBehind = key !== "" && !staysFirst && !isAside && queue.isBusy(here.key);
     const agesFrom = ages ? Math.max(this.time, here.availableAt) : 0;
     const keyTurn = here.key !== "" && hasKeyLimits(settings) ? this.turn : 0;
-    this.change(before, { ...here, isAside, isBehind, agesFrom, keyTurn });
+    const placed = { ...here, isAside, isBehind, agesFrom, keyTurn };
+    if (isAside) this.change(before, placed);
+    else joinLine(this, queue, before, placed);
   }
 
   /** Changes what a message waits for. A message that was aside takes its place among those of its key once it waits no more. */
@@ -253,7 +266,8 @@ export class State {
   requeue(held: Message, changes?: Partial<Message>): void {
     const message = this.history.endAttempt(held, "requeued");
     if (message.isCancelled) return this.delete(message, cancelledReason);
-    const after = { ...message, ...unheld, ...changes };
+    if (message.isSuperseded) return dropSuperseded(this, message, changes === undefined);
+    const after = { ...message, ...unheld, replacement: null, ...changes };
     if (!message.children?.isOutdated) return this.change(message, after);
     const { isOutdated: _, ...children } = message.children;
     this.add(message, { ...after, children, isAside: true });
@@ -349,6 +363,7 @@ export class State {
       queue: name,
       reason: reason.slice(0, limits.reasonLengthMax),
       attempts: message.attempt,
+      ...(message.isSuperseded && supersededDeath),
       ...(this.isVersion7 && message.parent !== 0 && { parent: message.parent }),
     };
     this.died.push({ message, reason: death.reason });
@@ -414,6 +429,8 @@ export const fresh: Pick<
   | "putId"
   | "dueWall"
   | "shiftedAt"
+  | "isSuperseded"
+  | "replacement"
 > = {
   ...unheld,
   failures: 0,
@@ -427,6 +444,8 @@ export const fresh: Pick<
   putId: "",
   dueWall: 0,
   shiftedAt: 0,
+  isSuperseded: false,
+  replacement: null,
 };
 
 /** The first settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */

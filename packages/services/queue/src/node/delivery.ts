@@ -109,6 +109,10 @@ export type Delivered = Omit<
   | "shape"
   | "attemptsMax"
   | "keyTurn"
+  | "keyPriority"
+  | "yieldsKey"
+  | "isSuperseded"
+  | "replacement"
   | "life"
   | "heldSince"
   | "losses"
@@ -151,6 +155,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #isLostToLimit = false;
   #isInterrupted = false;
   #isCancelled = false;
+  #isSuperseded = false;
   readonly #acks: AckBatcher;
   readonly #settling: (message: HeldMessage<Body>) => void;
   readonly #hasRoom: () => boolean;
@@ -355,6 +360,15 @@ export class HeldMessage<Body> implements Delivery<Body> {
   /** Whether the group deletes the message, however its holder settles it. */
   get isCancelled(): boolean {
     return this.#isCancelled;
+  }
+
+  /** Whether a later put has replaced the message, so that it should not start. A handler that has started runs on. */
+  get isSuperseded(): boolean {
+    return this.#isSuperseded;
+  }
+
+  supersede(): void {
+    this.#isSuperseded = true;
   }
 
   cancel(): void {

@@ -312,6 +312,12 @@ export class Inbox {
     this.#late = this.#late.map((late) => (late.id === id ? { ...late, isCancelled: true } : late));
   }
 
+  /** Must be called when a message that any node holds was superseded. */
+  onSuperseded({ id, attempt }: Pick<Delivered, "id" | "attempt">): void {
+    const held = this.#held.get(id);
+    if (held?.attempt === attempt) held.supersede();
+  }
+
   /** Must be called when the state was replaced. */
   onRestored(): void {
     for (const { held } of this.#timed.values())

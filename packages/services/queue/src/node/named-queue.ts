@@ -268,7 +268,7 @@ export class NamedQueue<Body> implements Queue<Body> {
     delayMs: number,
     options: Wait & Pick<PutOptions, "keyOrder"> = {},
   ): Promise<boolean> {
-    const { keyOrder, signal, timeoutMs = this.#parts.timeoutMs } = options;
+    const { keyOrder = "put", signal, timeoutMs = this.#parts.timeoutMs } = options;
     checkId(id);
     checkDelay(delayMs);
     checkKeyOrder(keyOrder);
@@ -278,11 +278,11 @@ export class NamedQueue<Body> implements Queue<Body> {
       inbox: { clock },
     } = this.#parts;
     const deadline = clock.now() + timeoutMs;
-    const attempt = keyOrder === "due" ? upgrade.request() : undefined;
+    const attempt = keyOrder !== "put" ? upgrade.request() : undefined;
     if (attempt) await endsWithin(clock, attempt, { signal, timeoutMs });
     const about = { queue: this.name, delayMs, at: Math.round(clock.wall()) };
     const command: Operation | Addition =
-      keyOrder === "due" && upgrade.isDone
+      keyOrder !== "put" && upgrade.isDone
         ? { type: "set-aside", version: 3, id, ...about }
         : { type: "reschedule", version: 2, ids: [id], ...about };
     const wait = { signal, timeoutMs: attempt ? Math.max(0, deadline - clock.now()) : timeoutMs };

@@ -41,6 +41,7 @@ export interface Observer {
   onDelivered(message: Message): void;
   onOverdue(message: Message): void;
   onCancelled(message: Message): void;
+  onSuperseded?(message: Message): void;
   onRestored(): void;
   onClosed(error: Error): void;
 }
@@ -140,6 +141,10 @@ export class QueuesNode extends BaseQueues {
     machine.onOverdue = (message) => {
       inbox.onOverdue(message);
       for (const observer of this.#observers) observer.onOverdue(message);
+    };
+    machine.onSuperseded = (message) => {
+      inbox.onSuperseded(message);
+      for (const observer of this.#observers) observer.onSuperseded?.(message);
     };
     machine.onCancelled = (message) => {
       inbox.onCancelled(message);

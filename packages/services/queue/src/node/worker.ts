@@ -211,7 +211,7 @@ export class Worker<Body> implements Consumer {
     if (message.isSettled) return;
     // While the message waited on this node, it may have been redelivered to another node.
     if (message.isLost || !this.#inbox.isAlive) return void message.requeue().catch(() => {});
-    if (message.isCancelled) return void message.requeue().catch(() => {});
+    if (message.isCancelled || message.isSuperseded) return void message.requeue().catch(() => {});
     if (this.#inbox.rejectIfLostTooOften(message)) return;
     try {
       const result = await this.#handler(message);

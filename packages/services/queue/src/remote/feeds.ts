@@ -1,6 +1,6 @@
 import type { Call, Caller } from "@coterie/client-protocol/internal/gateway";
 import { limits } from "../core/limits.ts";
-import { customIdOf, type Message, sizeOf } from "../core/message.ts";
+import { customIdOf, isSkippable, type Message, sizeOf } from "../core/message.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { Delivered } from "../node/delivery.ts";
 import type { Observer, QueuesNode } from "../node/queues.ts";
@@ -14,13 +14,14 @@ interface Feed {
   readonly delivered: Message[];
   readonly overdue: News["overdue"][number][];
   readonly cancelled: News["overdue"][number][];
+  readonly superseded: News["overdue"][number][];
   /** Ends the poll that waits. */
   wake: (() => void) | undefined;
 }
 
 /** An answer ends at this size, or at `limits.stepMax` messages. */
 const answerBytes = 1_048_576;
-/** The gateway drops a feed when this many overdue or cancelled deliveries wait, because its client does not poll. */
+/** The gateway drops a feed when this many overdue, cancelled or superseded deliveries wait, because its client does not poll. */
 const overdueMax = 10_000;
 const barrierMs = 10_000;
 
@@ -53,17 +54,22 @@ export class Feeds implements Observer {
       this.#drop(message.session, feed.caller);
   }
 
-  onOverdue({ session, id, attempt }: Message): void {
-    const feed = this.#feeds.get(session);
-    if (feed === undefined) return;
-    if (feed.overdue.push({ id, attempt }) > overdueMax) this.#drop(session, feed.caller);
-    feed.wake?.();
+  onOverdue(message: Message): void {
+    this.#tell("overdue", message);
   }
 
-  onCancelled({ session, id, attempt }: Message): void {
+  onCancelled(message: Message): void {
+    this.#tell("cancelled", message);
+  }
+
+  onSuperseded(message: Message): void {
+    this.#tell("superseded", message);
+  }
+
+  #tell(list: "overdue" | "cancelled" | "superseded", { session, id, attempt }: Message): void {
     const feed = this.#feeds.get(session);
     if (feed === undefined) return;
-    if (feed.cancelled.push({ id, attempt }) > overdueMax) this.#drop(session, feed.caller);
+    if (feed[list].push({ id, attempt }) > overdueMax) this.#drop(session, feed.caller);
     feed.wake?.();
   }
 
@@ -96,7 +102,10 @@ export class Feeds implements Observer {
       feed = begun.feed;
       if (after > 0) return { ...this.#take(feed), held: begun.held };
     }
-    if (feed.delivered.length + feed.overdue.length + feed.cancelled.length === 0 && !this.#closed) {
+    if (
+      feed.delivered.length + feed.overdue.length + feed.cancelled.length + feed.superseded.length === 0 &&
+      !this.#closed
+    ) {
       const drop = (): void => this.#drop(session, caller);
       const { promise, resolve } = Promise.withResolvers<void>();
       feed.wake = resolve;
@@ -129,7 +138,8 @@ export class Feeds implements Observer {
     const cancelled = all
       .filter(({ isCancelled }) => isCancelled)
       .map(({ id, attempt }) => ({ id, attempt }));
-    const feed: Feed = { caller, after, delivered, cancelled, overdue: [], wake: undefined };
+    const superseded = all.filter(isSkippable).map(({ id, attempt }) => ({ id, attempt }));
+    const feed: Feed = { caller, after, delivered, cancelled, superseded, overdue: [], wake: undefined };
     this.#feeds.set(session, feed);
     return { feed, held: all.filter(({ turn }) => turn <= after).map(({ id }) => id) };
   }
@@ -173,6 +183,7 @@ export class Feeds implements Observer {
       settings,
       overdue: feed.overdue.splice(0),
       ...(feed.cancelled.length > 0 && { cancelled: feed.cancelled.splice(0) }),
+      ...(feed.superseded.length > 0 && { superseded: feed.superseded.splice(0) }),
     };
   }
 }

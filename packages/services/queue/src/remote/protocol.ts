@@ -28,6 +28,8 @@ export interface News {
   readonly settings: ReadonlyMap<string, QueueSettings>;
   /** The deliveries that the group has ended, because they took too long. */
   readonly overdue: readonly Pick<Delivered, "id" | "attempt">[];
+  /** The deliveries that should not start, because later puts have replaced their messages. */
+  readonly superseded?: readonly Pick<Delivered, "id" | "attempt">[];
   /** The deliveries whose messages were cancelled. */
   readonly cancelled?: readonly Pick<Delivered, "id" | "attempt">[];
   /** If the gateway may have missed changes: the ids of all earlier deliveries that have not ended. */

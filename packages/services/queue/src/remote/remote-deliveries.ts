@@ -83,7 +83,7 @@ export class RemoteDeliveries implements InboxView {
     });
   }
 
-  #take({ delivered, settings, overdue, held, cancelled = [] }: News): void {
+  #take({ delivered, settings, overdue, held, cancelled = [], superseded = [] }: News): void {
     for (const [queue, its] of settings) this.#catalog.learn(queue, its);
     if (held) {
       const kept = new Set(held);
@@ -97,6 +97,7 @@ export class RemoteDeliveries implements InboxView {
       this.inbox.onDelivered(message);
     }
     for (const message of cancelled) this.inbox.onCancelled(message);
+    for (const message of superseded) this.inbox.onSuperseded(message);
   }
 
   onUse(isUsed: boolean): void {

@@ -12,6 +12,8 @@ export const terms = {
   /** The messages that were put with this id, and no longer hold it. A dead letter counts as ended. */
   unfinishedId: (queue: string, id: string): string => `~${queue.length} ${queue}${id}`,
   endedId: (queue: string, id: string): string => `@${queue.length} ${queue}${id}`,
+  /** The dead letters with this id that are not superseded. */
+  retriableId: (queue: string, id: string): string => `!${queue.length} ${queue}${id}`,
   /** Lists the blocks of a queue, all under the id 0. */
   blocks: (queue: string): string => `=${queue}`,
 };

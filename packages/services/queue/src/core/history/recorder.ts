@@ -106,8 +106,8 @@ export class Recorder {
   onChange(before: Message | undefined, after: Message | undefined): void {
     if (before !== undefined && before.queue !== after?.queue) this.changed.push(before.id);
     const { postings } = this.archive;
-    if (before?.formerId) postings.delete(formerIdTermOf(before), before.id, 0);
-    if (after?.formerId) postings.add(formerIdTermOf(after), after.id, 0);
+    if (before?.formerId) for (const term of formerIdTermsOf(before)) postings.delete(term, before.id, 0);
+    if (after?.formerId) for (const term of formerIdTermsOf(after)) postings.add(term, after.id, 0);
     if (before?.life?.tags === after?.life?.tags) return;
     for (const tag of before?.life?.tags ?? []) postings.delete(terms.tag(tag), before!.id, 0);
     for (const tag of after?.life?.tags ?? []) postings.add(terms.tag(tag), after!.id, 0);
@@ -237,8 +237,10 @@ export class Recorder {
   }
 }
 
-function formerIdTermOf(message: Message): string {
-  return terms[isDeadLetter(message) ? "endedId" : "unfinishedId"](homeOf(message), message.formerId);
+function formerIdTermsOf(message: Message): string[] {
+  const [home, id] = [homeOf(message), message.formerId];
+  if (!isDeadLetter(message)) return [terms.unfinishedId(home, id)];
+  return [terms.endedId(home, id), ...(message.death!.isSuperseded ? [] : [terms.retriableId(home, id)])];
 }
 
 /** Gives a life the tags and the `keepMs` of a put. */

@@ -1,15 +1,27 @@
 import { sharesKeys } from "../../core/key-limits.ts";
-import { type Message, placeOf } from "../../core/message.ts";
+import { firstOfKey } from "../../core/key-order.ts";
+import { edgeOfKey, type Message, placeOf } from "../../core/message.ts";
 import type { Queue } from "../../core/queue.ts";
 import type { State } from "../../core/state.ts";
 
 /** How many entries of the index may be read for each key of the sample, on average. */
 const entriesPerKey = 20;
 
-/** The message that has the turn of this key. */
-export function firstOfKey(state: State, queue: Queue, key: string): Message | undefined {
-  const id = queue.keys.get(key);
-  return id === undefined ? undefined : state.messages.get(id);
+/** For each entry of the key, the id of a message that is behind the first; otherwise 0. Reads messages only if it must. */
+function* idsBehind(queue: Queue, key: string): Iterable<number> {
+  const { behind } = queue.places;
+  if (queue.prioritizedKeys.has(key)) {
+    for (const message of behind.keys(edgeOfKey(key, "start"))) {
+      if (message.key !== key) return;
+      yield message.id;
+    }
+    return;
+  }
+  for (const entry of queue.keyed.keys({ key, id: queue.keys.get(key)! })) {
+    if (entry.key !== key) return;
+    const isBehind = behind.has({ ...entry, keyPriority: 0 } as Message);
+    yield isBehind ? entry.id : 0;
+  }
 }
 
 /** How many messages of this key could start now, besides the first. */
@@ -39,10 +51,9 @@ export function keyBacklogOf(
   for (const key of queue.keys.keys()) {
     const room = roomOf(state, queue, key, now);
     let count = 0;
-    for (const entry of queue.keyed.keys({ key, id: queue.keys.get(key)! })) {
-      if (entry.key !== key || count === room) break;
-      // This index compares only keys and ids.
-      if (behind.has(entry as Message)) [count, firstId] = [count + 1, Math.min(firstId, entry.id)];
+    for (const id of idsBehind(queue, key)) {
+      if (count === room) break;
+      if (id !== 0) [count, firstId] = [count + 1, Math.min(firstId, id)];
       if (--entriesLeft === 0) count = room;
     }
     sum += count;

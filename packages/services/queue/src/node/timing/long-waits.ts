@@ -1,7 +1,7 @@
-import { type Message, placeOf } from "../../core/message.ts";
+import { firstOfKey } from "../../core/key-order.ts";
+import { edgeOfKey, placeOf } from "../../core/message.ts";
 import type { Queue } from "../../core/queue.ts";
 import type { State } from "../../core/state.ts";
-import { firstOfKey } from "./key-backlog.ts";
 import type { ReadyTimes } from "./ready-times.ts";
 import type { LongWait } from "./timing.ts";
 
@@ -76,7 +76,7 @@ export class LongWaits {
     const keys = new Map<string, number | undefined>();
     if (this.#reportedKey !== undefined) keys.set(this.#reportedKey, undefined);
     for (let i = 0; i < keysMax; i++) {
-      const [next] = queue.places.behind.keys({ key: this.#lastKey, id: Number.MAX_SAFE_INTEGER } as Message);
+      const [next] = queue.places.behind.keys(edgeOfKey(this.#lastKey, "end"));
       this.#lastKey = next?.key ?? "";
       if (next === undefined) break;
       keys.set(next.key, undefined);

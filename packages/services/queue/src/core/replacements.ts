@@ -1,0 +1,108 @@
+// Puts with `replace`, since version 10. A waiting message is replaced in its place. All other messages with the id are superseded,
+// and are never delivered again. While a consumer still holds one of them, the new message is blocked.
+import type { Put } from "./commands.ts";
+import { listed } from "./custom-ids.ts";
+import { homeOf, isDeadLetter } from "./history/life.ts";
+import { terms } from "./history/postings.ts";
+import { hasKeyLimits } from "./key-limits.ts";
+import { giveTurn, isUnstarted } from "./key-order.ts";
+import {
+  holdsKey,
+  isSkippable,
+  type Message,
+  type Replacement,
+  supersededDeath,
+  supersededReason,
+  type Turn,
+} from "./message.ts";
+import type { Queue } from "./queue.ts";
+import type { State } from "./state.ts";
+
+/** Supersedes the messages with this id, except for one whose place the put can take. Returns that one. */
+export function supersede(state: State, queue: Queue, id: string): Message | undefined {
+  const known = queue.numberOf(id) ?? 0;
+  const numbers = new Set([
+    ...listed(state, terms.unfinishedId(queue.name, id), Number.POSITIVE_INFINITY),
+    ...listed(state, terms.retriableId(queue.name, id), Number.POSITIVE_INFINITY),
+  ]);
+  // The known message comes last, because deleting another one may change its record.
+  numbers.delete(known);
+  for (const number of [...numbers, known]) {
+    const message = state.messages.get(number);
+    if (message === undefined || homeOf(message) !== queue.name) continue;
+    if (isDeadLetter(message))
+      state.change(message, { ...message, death: { ...message.death!, ...supersededDeath } });
+    else if (message.session !== 0) supersedeHeld(state, message, id);
+    else if (number === known && message.children === null) return message;
+    else state.delete(message, supersededReason);
+    state.collections.makeRoom();
+  }
+  return undefined;
+}
+
+function supersedeHeld(state: State, held: Message, formerId: string): void {
+  if (held.isSuperseded) return;
+  const superseded = { ...held, putId: "", formerId, isSuperseded: true };
+  state.change(held, superseded);
+  if (isSkippable(superseded)) state.superseded.push(superseded);
+}
+
+function holdsSuperseded(state: State, queue: string, id: string): boolean {
+  return [...listed(state, terms.unfinishedId(queue, id))].some(
+    (number) => state.messages.get(number)!.isSuperseded,
+  );
+}
+
+/** Adds the message of a put with `replace`. `replaced` is the result of `supersede`. */
+export function addReplacement(
+  state: State,
+  queue: Queue,
+  { id, delayMs = 0, delayMsMax = Number.POSITIVE_INFINITY }: Put,
+  replaced: Message | undefined,
+  message: Omit<Message, "isBehind">,
+): void {
+  const now = state.time + state.timers.shift.offsetMs;
+  const { since = now, mustStart } = replaced?.replacement ?? {};
+  const delay = state.after(Math.min(delayMs, since + delayMsMax - now));
+  const turn = replaced && turnOf(state, queue, replaced);
+  // A turn belongs to its key. So the message takes it along only if no other message of the key can use it.
+  const isKeysTurn =
+    turn && hasKeyLimits(queue.settings) && holdsKey(replaced) && queue.nextOf(replaced.key) !== undefined;
+  const replacement: Replacement = {
+    since,
+    ...(mustStart && { mustStart }),
+    ...(holdsSuperseded(state, queue.name, id!) && { isBlocked: true }),
+    ...(turn && !isKeysTurn && replaced.key === message.key && { turn }),
+  };
+  state.add(replaced, { ...message, ...delay, replacement });
+  if (isKeysTurn) giveTurn(state, queue, replaced.key, turn);
+}
+
+/** The turn that a message has earned by waiting, and has not used. */
+function turnOf(state: State, queue: Queue, message: Message): Turn | undefined {
+  const { key, keyTurn, agesFrom, replacement } = message;
+  if (replacement?.turn) return replacement.turn;
+  const isInLine = key === "" || !hasKeyLimits(queue.settings) || holdsKey(message);
+  return isInLine && isUnstarted(message) && agesFrom <= state.time ? { keyTurn, agesFrom } : undefined;
+}
+
+function blockedBy(state: State, { queue, formerId }: Message): Message | undefined {
+  const successor = state.messages.get(state.queues.get(queue)!.holderOf(formerId) ?? 0);
+  return successor?.replacement?.isBlocked ? successor : undefined;
+}
+
+/** Deletes a superseded message in place of requeuing it. With `isReleased`, its consumer may have skipped it. */
+export function dropSuperseded(state: State, held: Message, isReleased: boolean): void {
+  const successor = isReleased ? blockedBy(state, held) : undefined;
+  if (successor)
+    state.change(successor, { ...successor, replacement: { ...successor.replacement!, mustStart: true } });
+  state.delete(held, supersededReason);
+}
+
+/** Must be called after the delivery of a superseded message has ended. */
+export function unblockSuccessor(state: State, superseded: Message): void {
+  const successor = blockedBy(state, superseded);
+  if (successor === undefined || holdsSuperseded(state, superseded.queue, superseded.formerId)) return;
+  const { isBlocked: _, ...replacement } = successor.replacement!;
+  state.update(successor, { replacement });
+}
