@@ -20,6 +20,7 @@ export const features = {
   jitter: ["queues.propose/command/settings/jitter", "queues.lookUp/settings/jitter"],
   "debounce-limit": ["queues.propose/command/*/delayMsMax"],
   "key-priority": ["queues.propose/command/*/keyPriority"],
+  outcomes: ["queues.outcomes", "queues.follow", "queues.propose/command/*/awaitedBy"],
 } as const;
 
 export type Feature = keyof typeof features;

@@ -1,3 +1,4 @@
 // For Coterie's own packages. Any release may change these exports.
 export { onAcknowledged } from "./node/delivery.ts";
-export { queuesMachine } from "./node/queues.ts";
+export type { MessageOutcome, Outcomes } from "./node/history/outcomes.ts";
+export { type QueuesNode, queuesMachine } from "./node/queues.ts";

@@ -29,6 +29,8 @@ export interface Put {
   readonly keep?: true;
   /** Replaces the queue's `keepMs`. Ignored before the upgrade to version 7. */
   readonly keepMs?: number;
+  /** The client that waits for the outcome; empty for a node. Ignored before the upgrade to version 10. */
+  readonly awaitedBy?: string;
   /** Replaces the queue's `rememberMs`. Ignored before the upgrade to version 10. */
   readonly rememberMs?: number;
 }

@@ -41,6 +41,8 @@ export const limits = {
   errorLengthMax: 4_000,
   /** The size of one child's result. */
   resultBytesMax: 262_144,
+  /** The size of a result, or of a report of progress, that a caller awaits. */
+  awaitedBytesMax: 1_048_576,
   /** The size of the results and reasons that one parent keeps. */
   outcomesBytesMax: 16_777_216,
 } as const;

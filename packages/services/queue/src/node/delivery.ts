@@ -118,8 +118,8 @@ export type Delivered = Omit<
   | "losses"
 > & {
   readonly losses?: { readonly count: number } | null;
-  /** Only its presence matters. */
-  readonly life?: object | null;
+  /** Only its presence matters, and that of its field. */
+  readonly life?: { readonly awaitedBy?: string } | null;
   /** The gateways of earlier releases do not send it. */
   readonly putAt?: number;
   readonly putId?: string;
@@ -147,6 +147,8 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly #parent: number;
   /** Whether the group has a use for a result. */
   #wantsResult: boolean;
+  /** The limit for the result and for progress, if a caller awaits them. */
+  readonly #awaitedBytesMax: number | undefined;
   #reports: Reports | undefined;
   readonly #outcomes: readonly Outcome[];
   #children: readonly ChildOutcome[] | undefined;
@@ -191,6 +193,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#storedError = message.error;
     this.#parent = message.parent;
     this.#wantsResult = message.parent !== 0 || Boolean(message.life);
+    this.#awaitedBytesMax = message.life?.awaitedBy === undefined ? undefined : limits.awaitedBytesMax;
     this.#outcomes = message.children?.outcomes ?? [];
     this.#acks = acks;
     if (message.isCancelled) this.cancel();
@@ -241,7 +244,10 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   // Handlers destructure messages: `({ body, reject }) => ...`.
   readonly acknowledge: Delivery["acknowledge"] = (options) =>
-    this.#settle({ how: "acknowledged", ...(this.#wantsResult && encoded(options?.result)) }, options);
+    this.#settle(
+      { how: "acknowledged", ...(this.#wantsResult && encoded(options?.result, this.#awaitedBytesMax)) },
+      options,
+    );
 
   readonly reject = async (options: RejectOptions & Wait = {}): Promise<void> => {
     checkRejection(options);
@@ -272,7 +278,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     const delivery = { session: this.#session, id: this.id, attempt: this.attempt };
     this.#reports ??= new Reports(this.#acks.reportRoute, delivery, () => this.#isOverdue);
     this.#wantsResult = true;
-    return this.#reports.add(options, wait);
+    return this.#reports.add(options, wait, this.#awaitedBytesMax);
   };
 
   readonly refuse: Delivery["reject"] = this.reject;
@@ -416,12 +422,15 @@ export function childOutcomeOf({ id, isDone, result, reason, error }: Outcome): 
 }
 
 /** Work that was done counts as done, even if its result cannot be sent. */
-function encoded(value: unknown): Pick<Ending, "result" | "reason"> {
+function encoded(
+  value: unknown,
+  bytesMax: number = limits.resultBytesMax,
+): Pick<Ending, "result" | "reason"> {
   if (value === undefined) return {};
   try {
     const result = bodies.encode(value);
-    if (result.length <= limits.resultBytesMax) return { result };
-    return { reason: `the result has ${result.length} bytes, more than ${limits.resultBytesMax}` };
+    if (result.length <= bytesMax) return { result };
+    return { reason: `the result has ${result.length} bytes, more than ${bytesMax}` };
   } catch (error) {
     return { reason: reasonOf(error) };
   }

@@ -12,6 +12,9 @@ export type PutCommand = CommandOf<"put" | "publish"> | Extract<Addition, { read
 
 const bodies = values<unknown>();
 
+/** The option of a put whose caller waits for the outcome. */
+export const awaited: unique symbol = Symbol("awaited");
+
 /** A client leaves it to its gateway to turn a date into a delay. */
 export type DatedPut = Put & { readonly dueAt?: number };
 
@@ -35,6 +38,8 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
     tags: options.tags?.length ? [...new Set(options.tags)] : undefined,
     keep: options.keep || undefined,
     keepMs: options.keepMs,
+    // A gateway fills in the id of its client.
+    awaitedBy: awaited in options ? "" : undefined,
     rememberMs: options.rememberMs,
   };
   const given: Record<string, unknown> = {};

@@ -24,6 +24,7 @@ import { DiskMachine } from "./disk-machine.ts";
 import { Downtime } from "./downtime.ts";
 import { Forwarder } from "./forwarder.ts";
 import { HistoryReader } from "./history/history.ts";
+import { Outcomes } from "./history/outcomes.ts";
 import { Watchers } from "./history/watchers.ts";
 import { Inbox } from "./inbox.ts";
 import { Inspector } from "./inspector.ts";
@@ -90,6 +91,7 @@ export class QueuesNode extends BaseQueues {
   readonly log: QueuesLog;
   readonly history: HistoryReader;
   readonly watchers: Watchers;
+  readonly outcomes: Outcomes;
   readonly machine: QueuesMachine;
   readonly view: LocalView;
   readonly catalog: LocalCatalog;
@@ -132,6 +134,7 @@ export class QueuesNode extends BaseQueues {
     this.catalog = new LocalCatalog(log, machine, this.#clusters);
     const watchers = new Watchers(machine, clock);
     this.watchers = watchers;
+    this.outcomes = new Outcomes({ upgrade: view.upgradeTo10, follow: watchers.follow.bind(watchers) });
     this.history = new HistoryReader(this.parts, this.catalog, watchers.wait.bind(watchers));
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => {

@@ -133,6 +133,7 @@ export class ClientCommands {
     for (const put of messages) {
       this.#rename(put, "queue");
       setDelay(put, at);
+      if (put.awaitedBy !== undefined) Object.assign(put, { awaitedBy: caller.id });
       if (put.tags) Object.assign(put, { tags: put.tags.length > 0 ? [...new Set(put.tags)] : undefined });
     }
     const complete = (): Command => {

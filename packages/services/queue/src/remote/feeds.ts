@@ -220,7 +220,7 @@ function deliveredOf(message: Message): Delivered {
     attempt,
     availableAt,
     isCancelled,
-    life: life && {},
+    life: life && (life.awaitedBy === undefined ? {} : { awaitedBy: "" }),
     ...(customIdOf(message) && { putId: customIdOf(message) }),
     ...(losses && { losses: { count: losses.count } }),
   };

@@ -1,6 +1,7 @@
 // The arguments and results of the gateway's methods. Clients of earlier releases use them too, so fields may only be added.
 import type { RemoteLog } from "@coterie/client-protocol/internal";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
+import type { MessageNews } from "../core/history/life.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { Delivered } from "../node/delivery.ts";
 
@@ -44,4 +45,13 @@ export interface LookedUp {
   readonly settings: QueueSettings | undefined;
   /** False if the client's token does not allow consuming. */
   readonly mayConsume?: boolean;
+}
+
+/** The result of `outcomes`. */
+export interface OutcomesPage {
+  /** Whether the gateway has just begun this feed. The client must then pass all messages that it awaits to `follow`. */
+  readonly isNew: boolean;
+  readonly news: readonly MessageNews[];
+  /** The messages that the client may not read. */
+  readonly denied: readonly number[];
 }

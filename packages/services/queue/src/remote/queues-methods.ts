@@ -1,5 +1,6 @@
 import {
   type Call,
+  type Caller,
   catchUp,
   fieldsOf,
   type Gateway,
@@ -20,10 +21,14 @@ import { chooseQueueOptions, type QueueOptions } from "../options.ts";
 import { ClientCommands } from "./client-commands.ts";
 import { ClientQueries, type ClientQuery } from "./client-queries.ts";
 import { Feeds, sentSettings } from "./feeds.ts";
-import { Permissions, type QueuesGuard } from "./permissions.ts";
+import { awaitedIn, OutcomeFeed } from "./outcome-feed.ts";
+import { mayAddAny, Permissions, type QueuesGuard } from "./permissions.ts";
 import { proposeFor } from "./proposing.ts";
 import type { Cursor, LookedUp, TimedAnswer } from "./protocol.ts";
-import { cursorFields, lackFields, lookUpFields, newsFields } from "./request-fields.ts";
+import { cursorFields, followFields, lackFields, lookUpFields, newsFields } from "./request-fields.ts";
+
+/** Following this many messages costs as much as a call. */
+const idsPerCall = 4;
 
 export interface QueuesMethodsOptions {
   /** Decides on queues with reserved names. Default: the token's scopes decide on all queues. */
@@ -47,6 +52,12 @@ export function queuesMethods(
   const commands = new ClientCommands(node, permissions, clock);
   const queries = new ClientQueries(node, permissions);
   const feeds = new Feeds(node);
+  const outcomeFeeds = new WeakMap<Caller, OutcomeFeed>();
+  const feedOf = (caller: Caller): OutcomeFeed => {
+    if (!outcomeFeeds.has(caller))
+      outcomeFeeds.set(caller, new OutcomeFeed(node.watchers, permissions, caller));
+    return outcomeFeeds.get(caller)!;
+  };
   const changes = new ChangeWaiter(clock);
   let unserved: ReadonlyMap<string, number> = new Map();
   const ends = [
@@ -79,6 +90,10 @@ export function queuesMethods(
       demandWriter: (caller) => permissions.demandAny(caller, "add"),
       command: (sent, call) => commands.commandOf(sent, call),
       query: (sent, { caller }) => queries.queryOf(sent, caller),
+      result(result, { caller }, sent) {
+        for (const id of awaitedIn(sent as Command, result as Result)) feedOf(caller).follow(id);
+        return result;
+      },
       isRenewal: ({ type }) => type === "renew",
     }),
     lookUp: { run: async (sent, call) => logReply(log, await lookUp(node, permissions, sent, call)) },
@@ -87,6 +102,25 @@ export function queuesMethods(
       async run(sent, call) {
         permissions.demandAny(call.caller, "write");
         return logReply(log, await feeds.poll(fieldsOf<Cursor>("The call", sent, cursorFields), call));
+      },
+    },
+    outcomes: {
+      isPoll: true,
+      async run(_, call) {
+        permissions.demandAny(call.caller, "read");
+        return logReply(log, await feedOf(call.caller).poll(call));
+      },
+    },
+    follow: {
+      async run(sent, call) {
+        const { ids, seen } = fieldsOf<{ ids: number[]; seen: number }>("The call", sent, followFields);
+        const { caller } = call;
+        permissions.demandAny(caller, "read");
+        caller.charge(ids.length / idsPerCall);
+        await catchUp(log, seen, call);
+        if (mayAddAny(caller)) await node.view.upgradeTo10.request();
+        for (const id of ids) feedOf(caller).follow(id);
+        return logReply(log, node.view.upgradeTo10.isDone);
       },
     },
     room: {

@@ -6,6 +6,7 @@ import { urgencyOf } from "../core/urgency.ts";
 import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../errors.ts";
 import { BaseQueues, type Queues } from "../node/base-queues.ts";
 import { HistoryReader } from "../node/history/history.ts";
+import { Outcomes } from "../node/history/outcomes.ts";
 import { Inbox } from "../node/inbox.ts";
 import { Inspector } from "../node/inspector.ts";
 import type { QueueParts } from "../node/named-queue.ts";
@@ -16,6 +17,7 @@ import { commandFor } from "./older-gateways.ts";
 import { RemoteCatalog } from "./remote-catalog.ts";
 import { RemoteDeliveries } from "./remote-deliveries.ts";
 import { RemoteNews } from "./remote-news.ts";
+import { RemoteOutcomes } from "./remote-outcomes.ts";
 import { lackIn, RemoteRoom } from "./remote-room.ts";
 
 /** A client uses `leaseMs`, `timeoutMs` and `cluster`. It accepts the other options, so that one program can run in both roles. */
@@ -34,6 +36,7 @@ const isRepeatable = ({ type }: Command): boolean => type === "renew" || type ==
 class QueuesClient extends BaseQueues {
   readonly log: QueuesLog;
   readonly history: HistoryReader;
+  readonly outcomes: Outcomes;
   protected readonly parts: QueueParts;
   protected readonly catalog: RemoteCatalog;
   readonly #remote: GatewayLog;
@@ -91,6 +94,7 @@ class QueuesClient extends BaseQueues {
       demandConsumer,
     };
     this.history = new HistoryReader(this.parts, this.catalog, this.#awaitNews.bind(this));
+    this.outcomes = new Outcomes(new RemoteOutcomes(remote, this.#closing.signal));
     this.#measured = host.measure?.("queue", () => inbox.metrics());
     link.stopped.addEventListener("abort", this.#onStopped);
   }

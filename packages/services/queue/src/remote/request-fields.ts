@@ -78,6 +78,7 @@ const put = {
   replace: optional(oneOf(true)),
   tags: optional(tags),
   keep: optional(oneOf(true)),
+  awaitedBy: optional(anyText),
   keepMs: optional(between(0, never)),
   rememberMs: optional(duration),
 };
@@ -121,7 +122,7 @@ const ending = record({
   reason: optional(text(limits.reasonLengthMax)),
   isPostponed: optional(oneOf(true)),
   error: storedError,
-  result: optional(bytes(limits.resultBytesMax)),
+  result: optional(bytes(limits.awaitedBytesMax)),
 });
 
 /** `chooseQueueOptions` checks the values. */
@@ -169,7 +170,7 @@ export const commandFields: Readonly<Record<string, Fields>> = {
     session: whole,
     id: whole,
     attempt: whole,
-    progress: optional(encoded(historyLimits.progressBytesMax)),
+    progress: optional(encoded(limits.awaitedBytesMax)),
     from: whole,
     chunks: listOf(encoded(historyLimits.reportBytesMax), historyLimits.reportChunksMax),
   },
@@ -210,6 +211,7 @@ export const queryFields: Readonly<Record<string, Fields>> = {
 
 export const lookUpFields: Fields = { queue, settings, seen: whole };
 export const newsFields: Fields = { id: whole, length: between(0, never), seen: whole };
+export const followFields: Fields = { ids, seen: whole };
 export const cursorFields: Fields = { session: whole, after: whole };
 export const lackFields: Fields = {
   lacks: oneOf("queue", "group", "dead-letters"),

@@ -1,8 +1,9 @@
+import type { Body } from "../body.ts";
 import type { Collections, Steps } from "../collections.ts";
 import type { QueueSettings } from "../settings.ts";
 import { Blobs, kinds } from "./blobs.ts";
 import { addBlock, appendRecord, Block, type Ended, type Extras } from "./blocks.ts";
-import { type EndState, endStates, historyLimits, keepMsOf, tagBytesOf } from "./life.ts";
+import { type EndState, endStates, historyLimits, keepMsOf, type StoredOutcome, tagBytesOf } from "./life.ts";
 import { Postings, terms } from "./postings.ts";
 import { deleteStream } from "./streams.ts";
 
@@ -50,6 +51,8 @@ const roundMs = 10_000;
 const dropsMax = 4;
 /** A record has two entries in the index, which it usually shares with other records. */
 const recordIndexBytes = 40;
+/** The lane of the outcomes that only their callers can find. No queue has this name. */
+const outcomesLane = "";
 
 /**
  * The records of ended messages, in blocks for each queue, and their index. A record counts as deleted as soon as `keepMs` or
@@ -94,7 +97,11 @@ export class Archive {
     return this.blobs.bytes > this.bytesMax ? this.#group.time : this.#nextDue;
   }
 
-  add(queue: string, { keepMax = historyLimits.keepMax }: QueueSettings, ended: Ended): void {
+  add(
+    queue: string,
+    { keepMax = historyLimits.keepMax }: Pick<QueueSettings, "keepMax">,
+    ended: Ended,
+  ): void {
     const { time } = this.#group;
     const lane = this.#lanes.get(queue) ?? this.#addLane(queue);
     const isOpen =
@@ -115,6 +122,39 @@ export class Archive {
     if (lane.from >= lane.oldestEnd) this.#lookAt(lane);
   }
 
+  /** Keeps an outcome where no lookup or search finds it. The record's `key` is its queue, and its `worker` is its caller. */
+  addOutcome(id: number, queue: string, caller: string, outcome: StoredOutcome): void {
+    const { state, attempt, result, reason, error, hasChildren } = outcome;
+    const times = {
+      time: this.#group.time,
+      keepMs: historyLimits.outcomeKeepMs,
+      putAt: 0,
+      startedAt: 0,
+      endedAt: 0,
+    };
+    const extras = reason || error ? { reason, error, ...(hasChildren && { hasChildren }) } : undefined;
+    const record = {
+      id,
+      state,
+      attempt,
+      result,
+      body: "" as Body,
+      worker: caller,
+      key: queue,
+      extras,
+      ...times,
+    };
+    this.add(outcomesLane, { keepMax: never }, record);
+  }
+
+  findOutcome(id: number): Ended | undefined {
+    const number = this.postings.blockOf(terms.outcome, id);
+    if (number === undefined) return undefined;
+    const block = new Block(this.blobs.all.get(number)!);
+    const index = block.ids.indexOf(id);
+    return block.keptUntil(index, 0) > this.#group.time ? block.recordOf(index) : undefined;
+  }
+
   #addLane(queue: string): Lane {
     const lane = { count: 0, from: 0, block: 0, blockFrom: 0, blockTime: 0, oldestEnd: 0, dueAt: 0 };
     this.#lanes.set(queue, lane);
@@ -127,6 +167,7 @@ export class Archive {
   }
 
   #index(queue: string, state: EndState, id: number, extras: Extras | undefined, block: number): void {
+    if (queue === outcomesLane) return this.postings.add(terms.outcome, id, block);
     if (this.#terms.queue !== queue || this.#terms.state !== state)
       this.#terms = { queue, state, inQueue: terms.state(state, queue) };
     this.postings.add(terms.state(state), id, block);
@@ -216,7 +257,8 @@ export class Archive {
   *#drop(number: number, block: Block): Steps {
     const { queue, ids } = block;
     const lane = this.#lanes.get(queue)!;
-    for (const state of endStates) {
+    if (queue === outcomesLane) this.postings.deleteAll(terms.outcome, [...ids], number);
+    for (const state of queue === outcomesLane ? [] : endStates) {
       const own = ids.filter((_, i) => block.stateOf(i) === state);
       for (const term of [terms.state(state), terms.state(state, queue)])
         this.postings.deleteAll(term, own, number);

@@ -12,6 +12,8 @@ export interface Extras {
   readonly tags?: readonly string[];
   readonly priority?: number;
   readonly parent?: number;
+  /** Since version 10, for an awaited message that was cancelled. */
+  readonly hasChildren?: true;
   readonly reason?: string;
   readonly error?: string;
   /** Without the attempt that has acknowledged the message. */

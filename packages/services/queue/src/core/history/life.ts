@@ -1,4 +1,5 @@
 // What the history knows of a message. Snapshots and files contain these field names, and the order of `endStates`.
+import type { Body } from "../body.ts";
 
 export const endStates = ["done", "failed", "cancelled", "expired"] as const;
 export type EndState = (typeof endStates)[number];
@@ -50,6 +51,30 @@ export interface Life {
   readonly stream?: Stream;
   /** For a dead letter: the wall-clock time of its failure. */
   readonly failedAt?: number;
+  /** As in the put. */
+  readonly awaitedBy?: string;
+}
+
+export interface StoredOutcome {
+  readonly state: EndState;
+  readonly attempt: number;
+  readonly result: Body;
+  readonly reason: string;
+  readonly error: string;
+  readonly hasChildren?: boolean;
+}
+
+/** What a caller learns about the message that it awaits. Gateways send it to clients, so fields may only be added. */
+export interface MessageNews {
+  readonly id: number;
+  readonly queue: string;
+  readonly progress?: Uint8Array;
+  /** Whether the caller may have got this progress before. */
+  readonly mayRepeat?: true;
+  /** Undefined while the message is queued. Null if it is gone, and its outcome is unknown. */
+  readonly outcome?: StoredOutcome | null;
+  /** The message's `awaitedBy`, if the history does not show the outcome. */
+  readonly onlyFor?: string;
 }
 
 /** The limits of the history. All members must have the same. */
@@ -71,6 +96,8 @@ export const historyLimits = {
   streamBytesMax: 2_097_152,
   /** A message with a stream is kept for at least this time, so that readers get its last chunks. */
   streamKeepMs: 60_000,
+  /** An awaited outcome is kept for at least this time, for a caller that is cut off. */
+  outcomeKeepMs: 300_000,
   /** A block gets no more records beyond these limits. Its age limits how long an outdated record stays on disk. */
   blockRecords: 256,
   blockBytes: 32_768,

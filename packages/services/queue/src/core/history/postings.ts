@@ -14,6 +14,8 @@ export const terms = {
   endedId: (queue: string, id: string): string => `@${queue.length} ${queue}${id}`,
   /** The dead letters with this id that are not superseded. */
   retriableId: (queue: string, id: string): string => `!${queue.length} ${queue}${id}`,
+  /** The outcomes that are kept only for their callers. */
+  outcome: "!",
   /** Lists the blocks of a queue, all under the id 0. */
   blocks: (queue: string): string => `=${queue}`,
 };

@@ -17,6 +17,8 @@ import {
   isDeadLetter,
   keepMsOf,
   type Life,
+  type MessageNews,
+  retentionOf,
   type StoredAttempt,
 } from "./life.ts";
 import { terms } from "./postings.ts";
@@ -68,6 +70,8 @@ export class Recorder {
   readonly clock: HistoryClock = { wall: 0, leadMs: 0 };
   /** The messages that have left a queue during the current command, or whose streams have grown. */
   readonly changed: number[] = [];
+  /** The progress and the outcomes of the current command. No command may depend on them. */
+  readonly news: MessageNews[] = [];
   readonly #state: RecordedState;
 
   constructor(state: RecordedState) {
@@ -80,6 +84,7 @@ export class Recorder {
     const { time, wall, isVersion7 } = this.#state;
     const { clock } = this;
     if (this.changed.length > 0) this.changed.length = 0;
+    if (this.news.length > 0) this.news.length = 0;
     if (!isVersion7 || (wall === 0 && clock.wall === 0)) return;
     if (wall !== 0) clock.leadMs = wall - time;
     const now = time + clock.leadMs;
@@ -96,8 +101,10 @@ export class Recorder {
     if (!this.#state.isVersion7) return { life: null, putAt };
     if (put.keep && queue.settings.keepMs === undefined)
       queue.settings = { ...queue.settings, keepMs: historyLimits.keepMs };
+    const life = withOptions(replaced?.life ?? null, put);
+    const { awaitedBy } = put;
     return {
-      life: withOptions(replaced?.life ?? null, put),
+      life: awaitedBy !== undefined && this.#state.isVersion10 ? { ...life, awaitedBy } : life,
       putAt: replaced?.putAt ?? (putAt && this.clock.wall),
     };
   }
@@ -118,7 +125,9 @@ export class Recorder {
     const { life } = message;
     if (!this.#state.isVersion7 || isDeadLetter(message)) return life;
     const startedAt = this.clock.wall;
-    if (life === null) return keepMsOf(settings) > 0 ? { startedAt } : null;
+    // A caller may wait for the result, even if the queue has `keepMs: 0`.
+    const mayBeAwaited = this.#state.isVersion10 && settings.keepMs === 0;
+    if (life === null) return keepMsOf(settings) > 0 || mayBeAwaited ? { startedAt } : null;
     if (life.stream === undefined) return { ...life, startedAt };
     this.changed.push(message.id);
     const stream = noteJump(life.stream, this.#state.jumpedTo);
@@ -163,6 +172,7 @@ export class Recorder {
     const { blobs } = this.archive;
     let life: Life = { startedAt: this.clock.wall, ...message.life };
     if (progress !== undefined) {
+      this.news.push({ id, queue: message.queue, progress });
       blobs.delete(life.progress);
       life = { ...life, progress: blobs.add(kinds.progress, progress) };
     }
@@ -183,6 +193,7 @@ export class Recorder {
     const state = isDead ? "failed" : how;
     // A consumer that did not know of the history has not sent its result.
     if (!isVersion7 || (state === "done" && life === null)) return;
+    this.#announce(message, state, reason, result);
     // The message has failed in another cluster, or before its queue kept a history.
     if (isDead && life === null) return;
     const queue = queues.get(homeOf(message));
@@ -211,9 +222,30 @@ export class Recorder {
     });
   }
 
+  /** Tells the callers that wait now. If the history may drop an awaited outcome too early, keeps a copy of it. */
+  #announce(message: Message, state: EndState, reason: string, result: Body): void {
+    const { id, life } = message;
+    const death = isDeadLetter(message) ? message.death : null;
+    const outcome = {
+      state,
+      attempt: death?.attempts ?? message.attempt,
+      result: state === "done" ? result : ("" as Body),
+      reason: death?.reason ?? reason,
+      error: state === "done" ? "" : message.error,
+      hasChildren: message.children !== null,
+    };
+    const queue = homeOf(message);
+    const { keepMs: queueMs, keepMax } = retentionOf(this.#state.queues.get(queue)?.settings ?? {});
+    const keepMs = life?.keepMs ?? queueMs;
+    const isShown = keepMs > 0 && keepMax > 0;
+    this.news.push(isShown ? { id, queue, outcome } : { id, queue, outcome, onlyFor: life?.awaitedBy ?? "" });
+    const isBrief = keepMs < historyLimits.outcomeKeepMs || keepMax < historyLimits.keepMax;
+    if (isBrief && life?.awaitedBy !== undefined) this.archive.addOutcome(id, queue, life.awaitedBy, outcome);
+  }
+
   /** Also deletes the message's attempts and progress from the blobs. */
   #takeExtras(
-    { life, priority, parent, error }: Message,
+    { life, priority, parent, error, children }: Message,
     state: EndState,
     reason: string,
   ): Extras | undefined {
@@ -228,6 +260,7 @@ export class Recorder {
       ...(tags && { tags }),
       ...(priority !== 0 && { priority }),
       ...(parent !== 0 && { parent }),
+      ...(children && state === "cancelled" && life?.awaitedBy !== undefined && { hasChildren: true }),
       ...(reason !== "" && { reason }),
       ...(hasError && { error }),
       ...(list.length > 0 && { attempts: list }),

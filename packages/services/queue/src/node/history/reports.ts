@@ -51,9 +51,13 @@ export class Reports {
   }
 
   /** Throws `OptionError`, and an error if a value cannot be encoded. */
-  add(options: ReportOptions, wait: Wait): Promise<boolean> {
+  add(
+    options: ReportOptions,
+    wait: Wait,
+    progressBytesMax: number = historyLimits.progressBytesMax,
+  ): Promise<boolean> {
     warnOfUnknown("report", options, ["progress", "chunks"]);
-    const { progress, chunks } = encoded(options);
+    const { progress, chunks } = encoded(options, progressBytesMax);
     const report: Report = {
       type: "report",
       version: 7,
@@ -91,8 +95,11 @@ export class Reports {
   }
 }
 
-function encoded({ progress, chunks = [] }: ReportOptions): Pick<Report, "progress" | "chunks"> {
-  const { progressBytesMax, reportChunksMax } = historyLimits;
+function encoded(
+  { progress, chunks = [] }: ReportOptions,
+  progressBytesMax: number,
+): Pick<Report, "progress" | "chunks"> {
+  const { reportChunksMax } = historyLimits;
   if (!Array.isArray(chunks) || chunks.length > reportChunksMax)
     throw new OptionError(`chunks must be a list of at most ${reportChunksMax} values.`);
   const report = {

@@ -1,11 +1,15 @@
 import { ifAvailable } from "@coterie/disk-state/internal";
-import type { Clock, Wait } from "@coterie/host";
+import type { Cancel, Clock, Wait } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import type { MessageNews } from "../../core/history/life.ts";
 import { hasNews } from "../../core/history/lookup.ts";
+import { findNews } from "../../core/history/outcomes.ts";
 import type { QueuesMachine } from "../../core/machine.ts";
+import { type NewsListener, NewsListeners } from "./outcomes.ts";
 
 /** Lets callers on this node wait for single messages. A command wakes only the callers whose messages it has changed. */
 export class Watchers {
+  readonly listeners: NewsListeners = new NewsListeners();
   readonly #machine: QueuesMachine;
   readonly #clock: Clock;
   readonly #byId: Map<number, { readonly changes: ChangeWaiter; callers: number }> = new Map();
@@ -39,19 +43,48 @@ export class Watchers {
     }
   }
 
+  /** Tells the listener what the state knows now, and all later news. */
+  follow(id: number, listener: NewsListener): Cancel {
+    this.listeners.add(id, listener);
+    if (this.#closed) this.listeners.fail(this.#closed);
+    else this.#lookUp(id);
+    return () => this.listeners.delete(id, listener);
+  }
+
+  /** Undefined while the state is being repaired. */
+  newsOf(id: number): MessageNews | undefined {
+    return ifAvailable(() => findNews(this.#machine.state, id));
+  }
+
+  #lookUp(id: number): void {
+    // A node without a vote may get the result of a put before it has applied the command.
+    const news = id <= this.#machine.state.lastId && this.newsOf(id);
+    if (news) this.listeners.tell(news);
+  }
+
   /** Must be called after each command. */
   onChange(): void {
-    if (this.#byId.size === 0) return;
-    for (const id of this.#machine.state.history.changed) this.#byId.get(id)?.changes.onChange();
+    const { listeners } = this;
+    if (this.#byId.size + listeners.byId.size === 0) return;
+    const { state } = this.#machine;
+    for (const news of state.history.news) listeners.tell(news);
+    for (const id of state.history.changed) {
+      this.#byId.get(id)?.changes.onChange();
+      // The message may have become a dead letter, or have left for another cluster.
+      if (listeners.byId.has(id) && ifAvailable(() => hasNews(state, id, Number.POSITIVE_INFINITY)))
+        this.#lookUp(id);
+    }
   }
 
   /** Must be called when the state was replaced. */
   onRestored(): void {
     for (const { changes } of this.#byId.values()) changes.onChange();
+    for (const id of this.listeners.byId.keys()) this.#lookUp(id);
   }
 
   close(error: () => Error): void {
     this.#closed = error;
+    this.listeners.fail(error);
     this.onRestored();
   }
 }

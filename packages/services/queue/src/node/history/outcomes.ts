@@ -1,0 +1,111 @@
+import type { Cancel } from "@coterie/host";
+import { values } from "@coterie/state-machine";
+import { bytesOf } from "../../core/body.ts";
+import type { MessageNews, StoredOutcome } from "../../core/history/life.ts";
+import { shownReason } from "../lost-attempts.ts";
+import { awaited } from "../put-commands.ts";
+import { causeOf } from "../stored-error.ts";
+import type { MessageLife } from "./types.ts";
+
+/** The methods may be called while a command is applied, and must not throw. */
+export interface NewsListener {
+  onNews(news: MessageNews): void;
+  onError(error: Error): void;
+}
+
+/** Where the news comes from: this node's state, or a client's gateway. */
+export interface NewsSource {
+  readonly upgrade: { readonly isDone: boolean; request(): Promise<unknown> | undefined };
+  /** `wasPut`: this process has just put the message with `Outcomes.putOptions`. */
+  follow(id: number, listener: NewsListener, wasPut: boolean): Cancel;
+}
+
+export interface MessageOutcome
+  extends Pick<MessageLife, "id" | "queue" | "state" | "attempt" | "result" | "reason" | "cause"> {
+  readonly hasChildren?: boolean;
+}
+
+/** The methods may be called while a command is applied, and must not throw. */
+export interface OutcomeListener {
+  /** Null if the message is gone, and the group does not know how it has ended. */
+  onOutcome(outcome: MessageOutcome | null): void;
+  onError(error: Error): void;
+  readonly onProgress?: ((progress: unknown) => void) | undefined;
+}
+
+const codec = values<unknown>();
+
+/** Tells callers how their messages end, on a node and in a client. */
+export class Outcomes {
+  /** With these options, the group keeps the outcome of a message for its caller, whatever the queue's `keepMs` is. */
+  readonly putOptions: object = { [awaited]: true };
+  /** To version 10, which all other members of this class need. */
+  readonly upgrade: NewsSource["upgrade"];
+  readonly #source: NewsSource;
+
+  constructor(source: NewsSource) {
+    this.#source = source;
+    this.upgrade = source.upgrade;
+  }
+
+  /** The caller must cancel, also after the outcome. */
+  follow(id: number, { onOutcome, onError, onProgress }: OutcomeListener, wasPut: boolean): Cancel {
+    let latest: Uint8Array | undefined;
+    const onNews = ({ queue, progress, mayRepeat, outcome }: MessageNews): void => {
+      try {
+        if (onProgress && progress && !(mayRepeat && latest && Buffer.compare(latest, progress) === 0)) {
+          latest = progress;
+          onProgress(codec.decode(progress));
+        }
+        if (outcome !== undefined) onOutcome(outcome && decoded(id, queue, outcome));
+      } catch (error) {
+        // A client may have sent a result that cannot be decoded.
+        onError(error as Error);
+      }
+    };
+    return this.#source.follow(id, { onNews, onError }, wasPut);
+  }
+}
+
+function decoded(id: number, queue: string, outcome: StoredOutcome): MessageOutcome {
+  const { state, attempt, result, reason, error, hasChildren = false } = outcome;
+  return {
+    id,
+    queue,
+    state,
+    attempt,
+    hasChildren,
+    result: result === "" ? undefined : codec.decode(bytesOf(result)),
+    reason: reason ? shownReason(reason) : undefined,
+    ...causeOf(error),
+  };
+}
+
+/** The listeners of each message. */
+export class NewsListeners {
+  readonly byId: Map<number, Set<NewsListener>> = new Map();
+
+  add(id: number, listener: NewsListener): void {
+    this.byId.set(id, (this.byId.get(id) ?? new Set<NewsListener>()).add(listener));
+  }
+
+  delete(id: number, listener: NewsListener): void {
+    const listeners = this.byId.get(id);
+    if (listeners?.delete(listener) && listeners.size === 0) this.byId.delete(id);
+  }
+
+  /** An outcome is the last news. */
+  tell(news: MessageNews): void {
+    const listeners = this.byId.get(news.id);
+    if (listeners === undefined) return;
+    if (news.outcome !== undefined) this.byId.delete(news.id);
+    for (const listener of listeners) listener.onNews(news);
+  }
+
+  fail(error: () => Error, ids: Iterable<number> = this.byId.keys()): void {
+    for (const id of ids) {
+      for (const listener of this.byId.get(id) ?? []) listener.onError(error());
+      this.byId.delete(id);
+    }
+  }
+}
