@@ -2182,6 +2182,9 @@ importers:
 
   packages/services/ledger:
     dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
@@ -2198,9 +2201,6 @@ importers:
       '@coterie/bft':
         specifier: workspace:^
         version: link:../../teaching/bft
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
@@ -2513,6 +2513,9 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
@@ -2526,9 +2529,6 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation

@@ -1,11 +1,13 @@
 // Rejects import cycles between source files, including type-only imports. In apps/cluster, rejects product files that import
-// the laboratory. Rejects packages that import a tool by its path, and sources that import the code for tests.
+// the laboratory. Rejects packages that import a tool by its path, and sources that import the code for tests or a package
+// that their users do not install.
 //
 //   node tools/ci/imports.ts                  checks all apps, packages and tools
 //   node tools/ci/imports.ts packages/protocols/raft    checks one folder
 import { readFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { root } from "../launch/projects.mjs";
+import type { Project } from "./layers.ts";
 import { pathsToCheck, sourceFiles } from "./source-files.ts";
 
 /** The folder of the product. Its files must not import the laboratory; only `main.ts` imports both. */
@@ -86,21 +88,42 @@ export function findToolImports(from: string, text: string): readonly string[] {
   return found;
 }
 
+type Manifest = Pick<Project, "dependencies" | "devDependencies" | "peerDependencies">;
+
+/** Finds imports of our packages' values that resolve in this repository, but not after an installation. */
+function findDevelopmentImports(from: string, text: string, manifest: Manifest): readonly string[] {
+  const declared = { ...manifest.dependencies, ...manifest.peerDependencies };
+  return [...text.matchAll(/^import (?!type )[^;]* from "(@coterie\/[^"/]+)/gm)]
+    .map((match) => match[1]!)
+    .filter((name) => name in { ...manifest.devDependencies } && !(name in declared))
+    .map((name) => `${from} imports ${name}: move it from devDependencies to dependencies`);
+}
+
+/** The manifest of the package whose source a file is. */
+function manifestOf(from: string): Manifest {
+  const folder = /^(packages\/[^/]+\/[^/]+)\/src\//.exec(from)?.[1];
+  return folder ? JSON.parse(readFileSync(resolve(root, folder, "package.json"), "utf8")) : {};
+}
+
 if (import.meta.main) {
   const imports = new Map<string, Map<string, number>>();
-  const toolImports: string[] = [];
+  const wrongImports: string[] = [];
   for (const path of pathsToCheck(["apps", "packages", "tools"]))
     for (const file of sourceFiles(path, /\.[cm]?[jt]s$/)) {
       const text = readFileSync(file, "utf8");
       imports.set(file, importsOf(file, text));
-      toolImports.push(...findToolImports(pathOf(file), text));
+      const from = pathOf(file);
+      wrongImports.push(
+        ...findToolImports(from, text),
+        ...findDevelopmentImports(from, text, manifestOf(from)),
+      );
     }
   const cycles = findCycles(imports).map((cycle) =>
     cycle
       .map((file, i) => `${relative(root, file)}:${imports.get(file)!.get(cycle[(i + 1) % cycle.length]!)}`)
       .join(" -> "),
   );
-  const found = [...cycles.map((cycle) => `a cycle: ${cycle}`), ...findLabImports(imports), ...toolImports];
+  const found = [...cycles.map((cycle) => `a cycle: ${cycle}`), ...findLabImports(imports), ...wrongImports];
   for (const line of found) console.error(`imports: ${line}`);
   console.log(found.length > 0 ? `imports: ${found.length} found` : "imports: ok");
   process.exitCode = found.length > 0 ? 1 : 0;
