@@ -11,6 +11,7 @@ export {
   type StandardSchema,
   validateInput,
 } from "./input-schema.ts";
+export { type OwningRun, ownerOption, owning } from "./job-owner.ts";
 export { insist } from "./insist.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
 export { LeaseDeadline } from "./lease-deadline.ts";

@@ -26,6 +26,7 @@ import {
   tellParent,
 } from "./state.ts";
 import { describeStep, isWait, Steps } from "./steps.ts";
+import { jobsStopBy, reviewStopping } from "./stopping.ts";
 import { isLimited, type Workflow } from "./workflow.ts";
 
 // One call is one transaction, so it adds only this much to the history. Another call continues.
@@ -89,12 +90,16 @@ class Advance {
     if (schema && run.turns === 0 && !run.continuations && !run.isInputChecked && !hasEnded(run))
       await this.#checkInput(schema);
     this.#steps.attempts.countLost();
+    this.#steps.messages.cancelJobs();
+    reviewStopping(this.#object, this.#steps.now);
     if (!this.#isCancelling) this.#parkIfExhausted();
     const execution = hasEnded(run) || run.isParked ? undefined : await this.#load();
     if (execution !== undefined) await this.#continue(execution);
     this.#settleSlot();
     this.#steps.messages.sendNotices();
-    const hookAt = run.hook && (await continueFailureHook(this.#object, this.#workflow));
+    const hookAt =
+      run.hook &&
+      (jobsStopBy(run, this.#steps.now) ?? (await continueFailureHook(this.#object, this.#workflow)));
     if (!hasEnded(run)) return this.#setAlarm(hookAt);
     const deleteAt = run.endedAt! + this.#workflow.keepMs;
     if (run.outbox.length > 0) this.#object.setAlarm({ afterMs: this.#workflow.recoveryMs });
@@ -272,7 +277,15 @@ class Advance {
     const hasWritten = step.batches ? true : undefined;
     if (isWait(step)) recordWait(this.#object, execution.open.get(step.number)!, error);
     this.#steps.remove(step);
-    return { type: "end", number: step.number, value, step: { ...info, status }, endsCleanup, hasWritten };
+    return {
+      type: "end",
+      number: step.number,
+      alias: step.alias,
+      value,
+      step: { ...info, status },
+      endsCleanup,
+      hasWritten,
+    };
   }
 
   /** Stops all work but cleanup steps. Returns the cancellation once no work runs, so that the function undoes nothing too early. */
@@ -325,8 +338,10 @@ class Advance {
     }
     const mayBeRetried = run.status === "failed" || (run.status === "cancelled" && run.parent);
     if (mayBeRetried && run.open.length + run.events.length > 0) {
-      const steps = run.open.map(({ number, attempts, report, batches }) => ({
+      const steps = run.open.map(({ number, alias, continues, mayBeSent, attempts, report, batches }) => ({
         number,
+        alias,
+        continues: mayBeSent ? undefined : continues,
         attempts,
         report,
         batches,
@@ -345,7 +360,8 @@ class Advance {
     run.endedAt = this.#steps.now;
     run.events = [];
     run.isParked = undefined;
-    run.stopping = undefined;
+    const stopping = run.stopping?.filter(({ job }) => job);
+    run.stopping = stopping?.length ? stopping : undefined;
     // The parent may have failed only after it heard of the retry.
     if (run.isRetriedAlone && run.status === "completed") tellParent(run, "retried");
     tellParent(run, "report");
@@ -361,6 +377,7 @@ class Advance {
     const { alarm } = this.#object;
     const times: number[] = isReadyToMove ? [now] : [];
     if (hookAt !== undefined) times.push(hookAt);
+    for (const { until, job } of this.#run.stopping ?? []) if (job && until > now) times.push(until);
     if (blockedAt === undefined)
       times.push(
         ...open.flatMap(({ until = now, warnAt = now }) => [until, warnAt]).filter((at) => at > now),

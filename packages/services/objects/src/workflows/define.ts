@@ -1,3 +1,4 @@
+import { forgetStopping } from "./stopping.ts";
 import type { NoFaults, Storable } from "@coterie/host";
 import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
@@ -11,6 +12,7 @@ import { allWithIndex, withIndex } from "./run-index.ts";
 import {
   type Address,
   addToStream,
+  aliasOf,
   type HistoryItem,
   hasEnded,
   type Outcome,
@@ -102,15 +104,24 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
       }
       await cancel(object, driver, "The parent no longer waits for this run.", isNew);
     },
-    async _report(object, address: Address, outcome: Outcome) {
+    async _report(object, address: Address, outcome: Outcome, taskId?: number) {
       const { run } = object.state;
-      if (run?.key === address.runKey && run.stopping?.some(({ number }) => number === address.step)) {
-        run.stopping = run.stopping.filter(({ number }) => number !== address.step);
+      const step = stepAt(object, address);
+      if (run?.key === address.runKey && forgetStopping(run, address.step)) {
+        // A retry of the run keeps the output of a job that has completed before its cancellation.
+        const kept = step ?? run.left?.steps.find((left) => aliasOf(left) === address.step);
+        if (kept && !outcome.error) kept.report = { item: object.items.add(outcome), at: object.now };
+        if (step) step.until = object.now;
         return advance(object, workflow);
       }
-      const step = stepAt(object, address);
-      if (step === undefined || step.report !== undefined) return;
+      if (
+        step === undefined ||
+        step.report !== undefined ||
+        (step.isCancelled && step.kind === "task" && step.until! <= object.now)
+      )
+        return;
       step.report = { item: object.items.add(outcome), at: object.now };
+      if (typeof taskId === "number") step.taskId = taskId;
       // The result may be that of the attempt which has parked the run.
       if (step.kind === "step") object.state.run!.isParked = undefined;
       await advance(object, workflow);

@@ -58,6 +58,8 @@ export type Command = Request & {
   readonly number: number;
   /** The wall clock of the turn that has started the step. */
   readonly at: number;
+  /** The function has started the step directly after a failure or a cancellation. */
+  readonly followsFailure: boolean;
   readonly promise: StepPromise;
   resolve(value: never): void;
   reject(error: unknown): void;
@@ -262,7 +264,15 @@ export class Execution {
         `"${name}" exceeds the limit of ${openStepsMax} steps at a time. Start the steps in batches.`,
       );
     const { promise, resolve, reject } = withResolvers();
-    const command = { ...request, number: this.nextNumber++, at: this.#now, promise, resolve, reject };
+    const command = {
+      ...request,
+      number: this.nextNumber++,
+      at: this.#now,
+      followsFailure: this.#isAfterFailure,
+      promise,
+      resolve,
+      reject,
+    };
     this.open.set(command.number, command);
     this.#count++;
     this.#started!.push(command);

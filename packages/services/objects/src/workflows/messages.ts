@@ -10,6 +10,7 @@ import { infoOf } from "./limits.ts";
 import {
   addressOf,
   aliasOf,
+  type JobCancellation,
   jobKeyOf,
   keyOf,
   type Notice,
@@ -19,7 +20,8 @@ import {
   stepKeyOf,
   ticketOf,
 } from "./state.ts";
-import { addTask, tasksOf } from "./tasks.ts";
+import { addStopping, forgetStopping, jobsStopBy } from "./stopping.ts";
+import { addTask, cancelTask } from "./tasks.ts";
 
 type Send = (signal: AbortSignal, objects: Objects) => Promise<unknown>;
 
@@ -41,11 +43,12 @@ export class Messages {
 
   /** Starts the child or adds the task, unless that is done. */
   start(step: OpenStep, command: Command & { kind: "child" | "task" }): void {
-    this.noteSent(step);
-    if (step.isSent) return;
+    const isOnItsWay = this.noteSent(step);
+    if (step.isSent || step.report !== undefined) return;
+    if (command.kind === "task" && !isOnItsWay && this.isInDoubt(step)) step.wasInDoubt = true;
     if (command.kind === "task" && !step.mayBeSent) step.reportsByType = true;
     step.mayBeSent = true;
-    const mayBeShared = !step.reportsByType;
+    const start = { ...step };
     const address = addressOf(this.#object, aliasOf(step));
     const { objects } = this.#object;
     const child = stepKeyOf(this.#run, step);
@@ -54,7 +57,7 @@ export class Messages {
     const { trace } = this.#run;
     this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
       command.kind === "task"
-        ? addTask(objects, address, child, command, signal, trace, mayBeShared)
+        ? addTask(objects, { ...address, key: child }, start, command, trace)
         : callChild(objects, command.type, child, method, args, signal, continuing(trace)),
     );
   }
@@ -70,6 +73,8 @@ export class Messages {
         isSent: true,
         mayBeSent: undefined,
         reportsByType: undefined,
+        wasInDoubt: undefined,
+        continues: undefined,
         error: undefined,
         taskId,
       });
@@ -81,8 +86,7 @@ export class Messages {
   isInDoubt(step: OpenStep): boolean {
     if (step.isSent || !step.mayBeSent || step.report !== undefined) return false;
     const ending = this.#jobs.get(jobKeyOf(this.#run, step))?.ending;
-    if (ending === undefined) return true;
-    return "thrown" in ending && (ending.thrown as { mayCommit?: boolean } | undefined)?.mayCommit === true;
+    return ending === undefined || ("thrown" in ending && (step.wasInDoubt || mayCommit(ending.thrown)));
   }
 
   /** Cancels the child or task of a step, unless it has ended. */
@@ -94,7 +98,23 @@ export class Messages {
     step.isCancelled = true;
     if (type)
       this.#run.outbox.push({ kind: "cancel-child", step: number, type, id: stepKeyOf(this.#run, step) });
-    if (taskId !== undefined) this.#run.outbox.push({ kind: "cancel-task", step: number, taskId });
+    if (step.kind !== "task" || (taskId === undefined && !this.isInDoubt(step))) return;
+    const { name, continues, reportsByType, wasInDoubt } = step;
+    const job = taskId === undefined ? { start: { name, continues, reportsByType, wasInDoubt } } : { taskId };
+    this.#run.outbox.push({ kind: "cancel-task", step: number, ...job });
+    addStopping(this.#run, number, this.#now, "running");
+    Object.assign(step, { mayBeSent: undefined, continues: undefined });
+  }
+
+  /** Forgets the work of a step. The start of a cancelled job goes on, because the cancellation needs the job's id. */
+  drop(step: OpenStep, reason?: Error): void {
+    const isNeeded =
+      step.kind === "task" &&
+      step.isCancelled &&
+      this.#run.outbox.some(
+        (notice) => notice.kind === "cancel-task" && notice.step === aliasOf(step) && notice.start,
+      );
+    if (!isNeeded) this.#jobs.drop(this.#object, jobKeyOf(this.#run, step), reason);
   }
 
   /** Asks for a slot of the workflow's limits, unless the run has one or is in the queue. */
@@ -143,7 +163,11 @@ export class Messages {
   /** Sends the notices of the outbox, and removes those that have arrived or can never arrive. */
   sendNotices(): void {
     const run = this.#run;
+    this.cancelJobs();
     run.outbox = run.outbox.filter((notice) => {
+      if (notice.kind === "cancel-task") return true;
+      // The parent may undo what the jobs of this run still do.
+      if (notice.kind === "report" && run.status !== "completed" && jobsStopBy(run, this.#now)) return true;
       const key = this.#keyOf(notice);
       const ending = this.#jobs.get(key)?.ending;
       const isDone =
@@ -156,11 +180,47 @@ export class Messages {
     });
   }
 
-  #senderOf(notice: Notice): [purpose: string, send: Send] {
-    const { objects, name } = this.#object;
+  /** Like `sendNotices`, but only for the cancellations of jobs. */
+  cancelJobs(): void {
+    const run = this.#run;
+    run.outbox = run.outbox.filter((notice) => {
+      if (notice.kind !== "cancel-task" || !this.#cancelJob(notice)) return true;
+      for (const key of [this.#keyOf(notice), jobKeyOf(run, { number: notice.step })])
+        this.#jobs.drop(this.#object, key);
+      return false;
+    });
+  }
+
+  /** Returns whether the job is cancelled, has ended, or was never added. */
+  #cancelJob(notice: JobCancellation): boolean {
+    const run = this.#run;
+    const key = this.#keyOf(notice);
+    const adding = notice.start && this.#jobs.get(jobKeyOf(run, { number: notice.step }));
+    const added = adding?.ending;
+    if (adding?.hasStarted && added === undefined) return false;
+    if (added && "value" in added) notice.taskId = added.value as number;
+    const ending = this.#jobs.get(key)?.ending;
+    const isNotAdded = added && "thrown" in added && !mayCommit(added.thrown) && !notice.start?.wasInDoubt;
+    if (isNotAdded || (ending && "thrown" in ending && isRefusal(ending.thrown))) {
+      forgetStopping(run, notice.step);
+      return true;
+    }
+    if (ending && "value" in ending) {
+      const stopping = run.stopping?.find(({ number }) => number === notice.step);
+      if (stopping && !ending.value) stopping.job = "gone";
+      return true;
+    }
+    const { objects } = this.#object;
+    const [address, job] = [addressOf(this.#object, notice.step), { ...notice }];
+    this.#repeat(key, `cancel its job ${job.taskId ?? job.start!.name}`, () =>
+      cancelTask(objects, address, job),
+    );
+    return false;
+  }
+
+  #senderOf(notice: Exclude<Notice, JobCancellation>): [purpose: string, send: Send] {
+    const { name } = this.#object;
     const { parent, result: value, error } = this.#run;
-    if (notice.kind === "cancel-task")
-      return [`cancel its task ${notice.taskId}`, () => tasksOf(objects).cancel(notice.taskId)];
     if (notice.kind === "release")
       return ["give back its slot", this.#toLimiter("_release", notice.step, notice.at)];
     if (notice.kind !== "cancel-child") {
@@ -224,6 +284,9 @@ async function callChild(
     throw new Error(`No running node defines the workflow ${type}. Start one that does.`);
   }
 }
+
+const mayCommit = (thrown: unknown): boolean =>
+  (thrown as { mayCommit?: boolean } | undefined)?.mayCommit === true;
 
 /** Whether a message has failed for a reason that a retry does not change. */
 export function isRefusal(error: unknown): boolean {

@@ -1,11 +1,20 @@
-// The methods that retry a run, and that pass a retry on between a parent and its child.
+// The methods that retry a run, and that pass a retry on between a run and its children and jobs.
 import { chooseOptions, type OptionTable } from "@coterie/host";
 import { runtimeOf } from "../core/runtime.ts";
 import { WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
 import { checkName, infoOf } from "./limits.ts";
 import { type Driver, existing, start, storeInput } from "./methods.ts";
-import { rewind, type Target } from "./rewind.ts";
-import { type Address, hasEnded, type RunMethods, type RunObject, type Start, tellParent } from "./state.ts";
+import { type FailedWork, rewind, type Target } from "./rewind.ts";
+import {
+  type Address,
+  aliasOf,
+  hasEnded,
+  type RunMethods,
+  type RunObject,
+  type Start,
+  stepKeyOf,
+  tellParent,
+} from "./state.ts";
 import type { RetryOptions } from "./types.ts";
 import type { Workflow } from "./workflow.ts";
 
@@ -13,6 +22,9 @@ const retryTable: OptionTable<RetryOptions> = {
   from: { default: "" },
   version: { default: 1, min: 1, whole: true },
 };
+
+/** A run's answer to the retry of a job. `later` means that the job's step is open. `done`: the step has its job again. */
+export type Verdict = "later" | "done" | { readonly refusal: string } | { readonly parent: Address };
 
 export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
   /** Returns the reason if the run cannot be retried without a decision. */
@@ -43,6 +55,28 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
       await rewind(object, workflow, { from, version });
       await continueRetried(object);
       return true;
+    },
+
+    /**
+     * An operator retries a job of this run or of a descendant. Any ancestor may have undone the work. So a child only checks
+     * that it could continue, and the retry begins at the top.
+     */
+    async _retryFor(object, runKey: string, needs: FailedWork, isTrial: boolean): Promise<Verdict> {
+      const { run } = object.state;
+      if (run?.key !== runKey) return { refusal: "was deleted. Start a new run." };
+      const step = run.open.find((step) => stepKeyOf(run, step) === needs.key);
+      if (step)
+        return step.kind === "task" && step.isSent && aliasOf(step) !== needs.alias ? "done" : "later";
+      const { status, parent } = run;
+      const outcome =
+        status === "failed" && (await tryRewind(object, { needs, isTrial: isTrial || parent !== undefined }));
+      if (outcome === false)
+        return { refusal: `is ${status}, and has gone on without it. Retry that run, or start a new one.` };
+      if (outcome !== true) return { refusal: `cannot continue. Retry that run. ${outcome.message}` };
+      if (parent) return { parent };
+      if (isTrial) return "done";
+      await continueRetried(object);
+      return "later";
     },
 
     /** The child of a step was retried. If the run has failed with that step, it waits for the child again. */

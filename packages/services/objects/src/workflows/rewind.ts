@@ -13,6 +13,7 @@ import {
   type Output,
   type RunObject,
   type RunState,
+  stepKeyOf,
 } from "./state.ts";
 import { Steps } from "./steps.ts";
 import type { EndedStep, ErrorInfo } from "./types.ts";
@@ -21,11 +22,21 @@ import type { Workflow } from "./workflow.ts";
 /** Each retry may add a range to the state. */
 const retriesMax = 1_000;
 
+/** A failed job or child, by the idempotency key of its step. A job also has the step's number in messages. */
+export interface FailedWork {
+  readonly key: string;
+  readonly alias?: number | undefined;
+}
+
 /** Where a retry begins. Without `from` and `childId`, it begins at the failure or the cancellation. */
 export interface Target {
   readonly from?: string | undefined;
   /** The child that was retried. */
   readonly childId?: string;
+  /** The retry happens only if it continues this step. */
+  readonly needs?: FailedWork;
+  /** Only tells whether the retry is possible. */
+  readonly isTrial?: boolean;
   readonly version?: number | undefined;
 }
 
@@ -35,7 +46,12 @@ interface PastStep {
   readonly name: string;
   readonly isWork: boolean;
   readonly started: number;
-  end?: EndedStep & { readonly ended: number; readonly item: number; readonly hasWritten: boolean };
+  end?: EndedStep & {
+    readonly ended: number;
+    readonly item: number;
+    readonly hasWritten: boolean;
+    readonly alias: number;
+  };
 }
 
 /** The history without its values, which may not fit into memory. */
@@ -49,7 +65,7 @@ interface Past {
 
 /**
  * Lets a run that has ended or is blocked continue from an earlier point. Returns false if the run has no failed step with the
- * target's child. Throws `WorkflowUsageError` and `WorkflowChangedError`, and has then changed nothing.
+ * target's child or `needs`. Throws `WorkflowUsageError` and `WorkflowChangedError`, and has then changed nothing.
  */
 export async function rewind(object: RunObject, workflow: Workflow, target: Target): Promise<boolean> {
   const run = object.state.run!;
@@ -81,10 +97,23 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   }
   if (execution.turns !== cut) ({ execution } = await replay(object, workflow, version, cut));
   const events = eventsAfter(past, cut, run);
+  const { needs } = target;
+  if (needs && !steps.some((step) => execution.open.has(step.number) && isStepOf(run, step, needs)))
+    return false;
+  if (target.isTrial) return true;
   const redone = from !== undefined && step!.end?.status === "completed" ? step : undefined;
   apply(object, workflow, { past, cut, execution, redone, childId });
   Object.assign(run, { version, events, left: undefined });
   return true;
+}
+
+function isStepOf(run: RunState, step: PastStep, { key, alias }: FailedWork): boolean {
+  const { end } = step;
+  return (
+    stepKeyOf(run, step) === key &&
+    end?.status !== "completed" &&
+    (alias === undefined || alias === end?.alias)
+  );
 }
 
 async function readPast(object: RunObject): Promise<Past> {
@@ -100,6 +129,7 @@ async function readPast(object: RunObject): Promise<Past> {
         ...cause.step,
         error: briefly(cause.step.error),
         ended: index,
+        alias: cause.alias ?? cause.number,
         item,
         hasWritten: !!cause.hasWritten,
       };
@@ -214,6 +244,7 @@ function apply(object: RunObject, { recoveryMs }: Workflow, plan: Plan): void {
     if (!execution.open.has(step.number))
       steps.stop(step, new WorkflowCancelledError("A retry has dropped this step."));
   steps.messages.withdrawReport();
+  deleteDroppedJobs(run, plan);
   run.nextNumber = past.nextNumber;
   const unfinished = run.left?.steps ?? run.open;
   run.open = [...execution.open.values()].map(
@@ -235,6 +266,18 @@ function apply(object: RunObject, { recoveryMs }: Workflow, plan: Plan): void {
   Object.assign(run, { blockedAt: undefined, isParked: undefined });
   object.memory.delete(Execution);
 }
+
+/** The failed jobs of dropped steps can never continue. */
+function deleteDroppedJobs(run: RunState, { past, cut }: Plan): void {
+  for (const { started, end } of past.steps.values()) {
+    if (started < cut || end?.status !== "failed" || !end.job || run.outbox.length >= openStepsMax) continue;
+    if (!isBeingCancelled(run, end.alias))
+      run.outbox.push({ kind: "cancel-task", step: end.alias, taskId: end.job.id });
+  }
+}
+
+const isBeingCancelled = ({ outbox }: RunState, alias: number): boolean =>
+  outbox.some(({ kind, step }) => kind === "cancel-task" && step === alias);
 
 /** Tells readers which chunks no longer count. A step that goes on does that with its next attempt. */
 function restartsOf({ open }: RunState, { past, cut }: Plan, writing: ReadonlySet<number>): Output[] {
@@ -258,10 +301,19 @@ function reopen(run: RunState, command: Command, { past, redone, childId }: Plan
   const report = end?.status === "completed" ? { item: end.item, at: end.item } : left?.report;
   const attempts = kind === "step" ? ((end ?? left)?.attempts ?? 1) : 0;
   if (report && !isRedone)
-    return { ...step, attempts, report, isSent: true, batches: end?.hasWritten ? 1 : left?.batches };
+    return {
+      ...step,
+      attempts,
+      report,
+      taskId: end?.job?.id,
+      isSent: true,
+      batches: end?.hasWritten ? 1 : left?.batches,
+    };
   step.alias = run.nextNumber!++;
   if (isRedone) run.redone = { ...run.redone, [number]: step.alias };
   else if (kind === "child") step.restart = end?.child && end.child.id === childId ? "follow" : "retry";
+  else if (kind === "task")
+    step.continues = end && !isBeingCancelled(run, end.alias) ? end.job?.id : left?.continues;
   else if (attempts > 0) Object.assign(step, { attempts, isBackingOff: true, until: now });
   return step;
 }

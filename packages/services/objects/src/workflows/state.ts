@@ -64,6 +64,10 @@ export interface OpenStep {
   /** The unconfirmed start of the task was begun by a release that has a queue of reports for each type. */
   reportsByType?: boolean | undefined;
   taskId?: number | undefined;
+  /** After a retry: the failed job that the step continues, if it still exists. */
+  continues?: number | undefined;
+  /** An earlier try may have added the job, however the latest one ends. */
+  wasInDoubt?: true | undefined;
   /** The outbox has had the cancellation of the child or task. */
   isCancelled?: boolean;
   /** The outcome of a child or a task, or the result of an attempt whose node no longer has the run. */
@@ -72,7 +76,7 @@ export interface OpenStep {
   batches?: number | undefined;
 }
 
-export type LeftStep = Pick<OpenStep, "number" | "attempts" | "report" | "batches">;
+export type LeftStep = Pick<OpenStep, "number" | "alias" | "continues" | "attempts" | "report" | "batches">;
 
 /** A step that can end now. `take` is called only for the step whose end the function gets next. */
 export interface Ready {
@@ -87,10 +91,27 @@ export interface Arrival {
   readonly at: number;
 }
 
+/** A child or job that the run has cancelled, and that has not reported its end. */
+export interface Stopping {
+  readonly number: number;
+  readonly until: number;
+  /** A job that may be `running` holds back cleanup even after `until`. For one that is `gone`, only the report is missing. */
+  job?: "running" | "gone" | undefined;
+  hasWarned?: true;
+}
+
+/** Has either the job's id, or what is needed to find a job whose start is not confirmed. */
+export interface JobCancellation {
+  readonly kind: "cancel-task";
+  readonly step: number;
+  taskId?: number | undefined;
+  readonly start?: Pick<OpenStep, "name" | "continues" | "reportsByType" | "wasInDoubt">;
+}
+
 /** A message that the run repeats until it has arrived. */
 export type Notice =
   | { readonly kind: "cancel-child"; readonly step: number; readonly type: string; readonly id?: string }
-  | { readonly kind: "cancel-task"; readonly step: number; readonly taskId: number }
+  | JobCancellation
   | { readonly kind: "release"; readonly step: number; readonly at: number }
   /** `step` only tells the notices of a run apart. `error` replaces the run's own outcome. */
   | { readonly kind: "report" | "retried"; readonly step?: number; readonly error?: ErrorInfo | undefined };
@@ -119,7 +140,7 @@ export interface RunState {
   digest: string;
   open: OpenStep[];
   /** Children and tasks that the function no longer waits for, and that have not reported their end. */
-  stopping?: readonly { readonly number: number; readonly until: number }[] | undefined;
+  stopping?: readonly Stopping[] | undefined;
   events: (Arrival & { readonly name: string })[];
   outbox: Notice[];
   cancellation?: { readonly reason: string; isDelivered: boolean } | undefined;
@@ -163,6 +184,7 @@ export type Cause =
       readonly number: number;
       readonly value?: unknown;
       readonly step: EndedStep;
+      readonly alias?: number | undefined;
       /** The run winds down, and this step was only assumed to be cleanup. The steps after it are not, so that a retry loop ends. */
       readonly endsCleanup?: true | undefined;
       /** The step has written to the run's stream. */
@@ -198,12 +220,13 @@ export const hasEnded = ({ status }: { status: RunStatus }): boolean =>
   status !== "running" && status !== "blocked";
 
 /** The number of a step in messages. */
-export const aliasOf = (step: OpenStep): number => step.alias ?? step.number;
+export const aliasOf = (step: Pick<OpenStep, "number" | "alias">): number => step.alias ?? step.number;
 
-export const jobKeyOf = (run: RunState, step: OpenStep): string => `${run.key} ${aliasOf(step)}`;
+export const jobKeyOf = (run: RunState, step: Pick<OpenStep, "number" | "alias">): string =>
+  `${run.key} ${aliasOf(step)}`;
 
 /** The idempotency key of a step, which is also the id of its child. */
-export const stepKeyOf = (run: RunState, { number }: OpenStep): string =>
+export const stepKeyOf = (run: RunState, { number }: Pick<OpenStep, "number">): string =>
   keyOf(run.key, run.redone?.[number] ?? number);
 
 export function addToStream(object: RunObject, outputs: readonly Output[]): void {

@@ -18,17 +18,17 @@ import {
   type RunState,
   stepKeyOf,
 } from "./state.ts";
+import { addStopping, jobsStopBy } from "./stopping.ts";
 import type { StepInfo } from "./types.ts";
 
-/** The state remembers this many children and tasks that have not stopped yet. */
-const stoppingMax = 100;
 /** A cleanup step that has waited this long for other work gives a warning. */
 const patienceMs = 60_000;
 
 export function describeStep(run: RunState, step: OpenStep): StepInfo {
   const { name, kind, attempts, lostAttempts, error, childType: type } = step;
   const child = type ? { type, id: stepKeyOf(run, step) } : undefined;
-  return { name, kind, attempts, lostAttempts, error, child };
+  const id = step.taskId ?? step.continues;
+  return { name, kind, attempts, lostAttempts, error, child, ...(id !== undefined && { job: { name, id } }) };
 }
 
 export const isWait = ({ kind }: OpenStep): boolean => kind === "sleep" || kind === "event";
@@ -113,11 +113,13 @@ export class Steps {
 
   /** Starts the work of each step that is due. Without `mayWork`, it starts only children. */
   launch(commands: ReadonlyMap<number, Command>, mayWork: boolean): void {
-    const stopping = this.#run.stopping?.filter(({ until }) => until > this.now);
-    this.#run.stopping = stopping?.length ? stopping : undefined;
     for (const step of this.#run.open) {
       const command = commands.get(step.number)!;
       if (step.isStopping || (command.cleanup === "marked" && this.#holdsBack(step, commands))) continue;
+      if (this.#waitsForJobs(step, command)) {
+        this.#waiting.add(step);
+        continue;
+      }
       const isDue =
         step.kind === "step"
           ? this.attempts.isDue(step)
@@ -128,6 +130,16 @@ export class Steps {
       else if (command.kind === "child" || command.kind === "task") this.messages.start(step, command);
     }
     addToStream(this.#object, this.attempts.restarts);
+  }
+
+  /** Work that follows a failure may undo what a cancelled job still does, and work after a retry may repeat it. */
+  #waitsForJobs(step: OpenStep, { cleanup, followsFailure }: Command): boolean {
+    if (this.#run.stopping === undefined || isWait(step) || step.isSent || step.mayBeSent) return false;
+    const mustWait =
+      step.kind === "step"
+        ? cleanup === "assumed" && step.attempts === 0
+        : followsFailure || step.alias !== undefined;
+    return mustWait && jobsStopBy(this.#run, this.now) !== undefined;
   }
 
   /** A step with the option `cleanup` waits for the work that it may undo. Another branch may have started that work later. */
@@ -144,7 +156,7 @@ export class Steps {
       Object.assign(step, { isFree: true, warnAt: undefined });
       return false;
     }
-    if (work) this.#waiting.add(step);
+    if (work || this.#run.stopping?.some(({ job }) => job)) this.#waiting.add(step);
     step.warnAt ??= this.now + patienceMs;
     if (step.warnAt <= this.now && !step.hasWarned) {
       const { type, name } = this.#object;
@@ -163,7 +175,8 @@ export class Steps {
     step.isStopping = true;
     const job = step.kind === "step" ? this.attempts.jobOf(step) : undefined;
     if (job) runtimeOf(this.#object).afterCommit(() => job.abort(reason));
-    if (command.kind !== "child" && command.kind !== "task") return;
+    if (command.kind === "task") this.messages.cancel(step);
+    if (command.kind !== "child") return;
     // A cancellation that overtakes the start would get no answer, so the start must be confirmed first.
     this.messages.noteSent(step);
     if (step.isSent) this.messages.cancel(step);
@@ -172,6 +185,7 @@ export class Steps {
 
   /** Whether the work of a step that was asked to stop has not ended yet, and is still waited for. */
   isRunning(step: OpenStep): boolean {
+    if (this.#run.stopping?.some(({ number }) => number === aliasOf(step))) return true;
     if (step.until! <= this.now || step.report !== undefined) return false;
     if (step.kind !== "step")
       return this.messages.noteSent(step) || step.isSent === true || this.messages.isInDoubt(step);
@@ -183,15 +197,13 @@ export class Steps {
   stop(step: OpenStep, reason: Error): void {
     if (step.kind === "child" || step.kind === "task") this.messages.cancel(step);
     const mayRun = step.isSent || this.messages.isInDoubt(step);
-    if (mayRun && step.report === undefined && !step.isStopping) {
-      const earlier = this.#run.stopping?.slice(1 - stoppingMax) ?? [];
-      this.#run.stopping = [...earlier, { number: aliasOf(step), until: this.now + stopMs }];
-    }
-    this.#jobs.drop(this.#object, jobKeyOf(this.#run, step), reason);
+    if (step.kind === "child" && mayRun && step.report === undefined && !step.isStopping)
+      addStopping(this.#run, aliasOf(step), this.now);
+    this.messages.drop(step, reason);
   }
 
   remove(step: OpenStep): void {
-    this.#jobs.drop(this.#object, jobKeyOf(this.#run, step));
+    this.messages.drop(step);
     this.#run.open = this.#run.open.filter((other) => other !== step);
   }
 }

@@ -1,19 +1,13 @@
-import { type ErrorInfo, OptionError } from "@coterie/host";
-import { continuing, keyedBy, type TraceContext, untraced } from "@coterie/service-blocks/internal";
+import { OptionError } from "@coterie/host";
+import { continuing, keyedBy, owning, type TraceContext, untraced } from "@coterie/service-blocks/internal";
 import { hooksOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
-import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
+import { WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
-import { infoOf, storable } from "./limits.ts";
+import { type EndedTask, type JobAddress, passOn } from "./job-reports.ts";
+import { infoOf } from "./limits.ts";
 import { reportQueueOf, sharedReportQueue } from "./report-queues.ts";
-import { type Address, keyOf, type Outcome } from "./state.ts";
-
-interface EndedTask {
-  readonly isDone: boolean;
-  readonly output: unknown;
-  readonly error: string | undefined;
-  readonly cause?: ErrorInfo | undefined;
-}
+import { type Address, type JobCancellation, keyOf } from "./state.ts";
 
 /** The part of `Tasks` of `@coterie/tasks` that workflows use. */
 export interface WorkflowTasks {
@@ -34,10 +28,15 @@ export interface WorkflowTasks {
     options: { concurrency: number; retryAfterMs: () => number },
   ): Promise<AsyncDisposable>;
   configure(name: string, options: { attemptsMax: number; lostAttemptsMax?: number }): Promise<void>;
-  cancel(id: number): Promise<boolean>;
+  cancel(id: number, options?: { running: boolean }): Promise<boolean>;
 }
 
-type Connected = Pick<Objects, "call" | "prefix"> & Partial<Pick<Objects, "definitions">>;
+type JobStart = NonNullable<JobCancellation["start"]>;
+
+/** Twenty years. */
+const neverMs = 631_152_000_000;
+
+type Connected = Pick<Objects, "call" | "prefix"> & Partial<Pick<Objects, "definitions" | "host">>;
 
 /** The objects keep their tasks, because `connectTasks` and the workflow may come from different copies of this package. */
 const tasksKey: unique symbol = Symbol.for("coterie.objects.tasks");
@@ -91,13 +90,11 @@ async function passReports(
 ): Promise<AsyncDisposable> {
   // A run would wait for ever for a report that was given up.
   await tasks.configure(queue, { attemptsMax: 1_000_000, lostAttemptsMax: 1_000_000 });
-  return tasks.work(
-    queue,
-    async ({ input: address, children }) => {
-      await objects.call(type ?? address.type, address.id, "_report", [address, outcomeOf(children[0]!)]);
-    },
-    { concurrency: 16, retryAfterMs: () => 1_000, ...untraced },
-  );
+  return tasks.work(queue, (report) => passOn(objects, type, report) as Promise<void>, {
+    concurrency: 16,
+    retryAfterMs: () => 1_000,
+    ...untraced,
+  });
 }
 
 /** If an earlier release may have added the task, only the shared queue knows its id, and prevents a second task. */
@@ -105,16 +102,6 @@ function queueFor(objects: Connected, type: string, mayBeShared: boolean): strin
   const [own, shared] = [reportQueueOf(type, objects.prefix), sharedReportQueue(objects.prefix)];
   const consumed = slotOf(objects)[queuesKey];
   return !consumed?.has(own) || (mayBeShared && consumed.has(shared)) ? shared : own;
-}
-
-function outcomeOf({ isDone, output, error, cause }: EndedTask): Outcome {
-  if (!isDone || error !== undefined)
-    return { error: infoOf({ name: "TaskFailedError", message: error, cause }) };
-  try {
-    return { value: storable(output, "The output of the task") };
-  } catch (thrown) {
-    return { error: infoOf(thrown) };
-  }
 }
 
 export function tasksOf(objects: Connected): WorkflowTasks {
@@ -129,35 +116,50 @@ export function tasksOf(objects: Connected): WorkflowTasks {
  */
 export async function addTask(
   objects: Connected,
-  to: Address,
-  idempotencyKey: string,
+  to: Required<JobAddress>,
+  start: JobStart,
   { name, input, labels, definition }: Command & { kind: "task" },
-  signal: AbortSignal,
   trace: TraceContext | undefined,
-  mayBeShared: boolean,
 ): Promise<number> {
+  const options = definition?.with(input as never, labels as never) ?? labels;
+  return addWithReport(objects, to, start, { name, input, ...options, ...keyedBy(to.key) }, trace);
+}
+
+/**
+ * Returns false if the job has ended already. If its start is not confirmed, this function repeats the start with a job that is never
+ * due. That either finds the real job, or keeps a late start from adding it.
+ */
+export async function cancelTask(
+  objects: Connected,
+  to: Address,
+  { taskId, start }: JobCancellation,
+): Promise<boolean> {
+  const standIn = { input: null, delayMs: neverMs, keepMs: 0, ...untraced };
+  const id = taskId ?? (await addWithReport(objects, to, start!, { name: start!.name, ...standIn }));
+  return tasksOf(objects).cancel(id, { running: true });
+}
+
+async function addWithReport(
+  objects: Connected,
+  to: JobAddress,
+  { continues, reportsByType }: JobStart,
+  job: { name: string; input: unknown },
+  trace?: TraceContext,
+): Promise<number> {
+  const { type, id } = to;
   const { children } = await tasksOf(objects).addFlow(
     {
-      name: queueFor(objects, to.type, mayBeShared),
+      name: queueFor(objects, type, !reportsByType),
       id: keyOf(to.runKey, to.step),
       input: to,
       onChildFailure: "continue",
-      // Searches for tasks should not find this report.
+      // Searches for jobs should not find this report.
       keep: false,
       ...untraced,
-      children: [
-        {
-          name,
-          input,
-          ...(definition?.with(input as never, labels as never) ?? labels),
-          ...keyedBy(idempotencyKey),
-        },
-      ],
+      ...owning({ run: { prefix: objects.prefix, type, id }, continues }),
+      children: [job],
     },
     continuing(trace),
   );
-  const { id } = children[0]!;
-  // The run has stopped waiting before it knew the number.
-  if (signal.reason instanceof WorkflowCancelledError) await tasksOf(objects).cancel(id);
-  return id;
+  return children[0]!.id;
 }

@@ -251,6 +251,8 @@ export interface StepInfo {
   readonly lostAttempts?: number | undefined;
   /** The error of the latest attempt that has failed. */
   readonly error?: ErrorInfo | undefined;
+  /** The job of `run.task`, once it is added. */
+  readonly job?: { readonly name: string; readonly id: number } | undefined;
   /** The run of a child. */
   readonly child?: { readonly type: string; readonly id: string } | undefined;
 }
