@@ -21,6 +21,7 @@ export const features = {
   "debounce-limit": ["queues.propose/command/*/delayMsMax"],
   "key-priority": ["queues.propose/command/*/keyPriority"],
   outcomes: ["queues.outcomes", "queues.follow", "queues.propose/command/*/awaitedBy"],
+  "owned-jobs": ["queues.propose/command/flows/owns"],
 } as const;
 
 export type Feature = keyof typeof features;

@@ -1,6 +1,12 @@
 import { OptionError, type Random } from "@coterie/host";
 import type { ChildOutcome, ErrorInfo, Flow } from "@coterie/queue";
-import { drawKey, keyOption, traceOption } from "@coterie/service-blocks/internal";
+import {
+  drawKey,
+  keyOption,
+  type OwningRun,
+  ownerOption,
+  traceOption,
+} from "@coterie/service-blocks/internal";
 import { checkInput, type DefinedTask, type NewTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
@@ -41,7 +47,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
   const checks: Promise<unknown>[] = [];
   const names = new Set<string>();
   let count = 0;
-  const convert = (list: readonly NewTask[], depth: number): Flow[] => {
+  const convert = (list: readonly NewTask[], depth: number, run?: OwningRun): Flow[] => {
     if (!Array.isArray(list)) throw new OptionError(`Tasks must be given as a list, not ${String(list)}.`);
     count += list.length;
     if (count > tasksMax || (depth > depthMax && list.length > 0))
@@ -71,6 +77,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
       const idempotencyKey = keyOption(task) ?? (random && drawKey(random));
       const body: TaskMessage<unknown> =
         onChildFailure === "fail" ? { input, idempotencyKey } : { input, idempotencyKey, onChildFailure };
+      if (run) Object.assign(body, { run });
       if (isTraced && traceOption(task) !== false) traced.push({ name, body });
       return {
         ...options,
@@ -78,7 +85,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
         keyOrder,
         queue: name,
         body,
-        children: convert(children, depth + 1),
+        children: convert(children, depth + 1, ownerOption(task)?.run),
       };
     });
   };

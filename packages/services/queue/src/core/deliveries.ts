@@ -5,6 +5,7 @@ import type { CommandOf, Ending, Result } from "./commands.ts";
 import { addConsumer, dispatch, removeConsumer, settled, updatePool } from "./dispatch.ts";
 import { limits } from "./limits.ts";
 import { attemptsMaxOf, isExpired, type Message } from "./message.ts";
+import { delayOwner, onOwnerDone } from "./owners.ts";
 import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
 
@@ -64,6 +65,7 @@ function end(state: State, message: Message, ending: Ending): void {
     return postpone(state, message, retryAfterMs!);
   if (how === "refused") return refuse(state, message, reason ?? "refused", retryAfterMs ?? null, error);
   if (how === "released") return state.requeue(message);
+  if (result && message.children?.owned) onOwnerDone(state, message);
   state.acknowledge(message, result ? bodyOf(result) : ("" as Body), reason ?? "");
 }
 
@@ -94,6 +96,7 @@ export function* endTimers(state: State): Steps {
     state.collections.makeRoom();
     if (message.session !== 0) {
       state.overdue.push(message);
+      delayOwner(state, message);
       refuse(state, message, "held for too long", null);
       settled(state, state.sessions.get(message.session)!, message);
     } else if (isExpired(message, state.time)) state.expire(message);

@@ -2,6 +2,7 @@ import type { Body } from "./body.ts";
 import type { Put, Result } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Outcome, sizeOfOutcome } from "./message.ts";
+import { adopt, adoptedBy, isOwning, onRequestEnded } from "./owners.ts";
 import { add, refusalOf } from "./puts.ts";
 import type { Queue } from "./queue.ts";
 import { shapeOf } from "./shapes.ts";
@@ -12,6 +13,8 @@ export interface FlowPut extends Put {
   readonly queue: string;
   /** The position of the parent in the flow, which is before that of the child. The root has no parent. */
   readonly parent?: number;
+  /** For a root with one child: see `owners.ts`. `continues` is an earlier message to use as the child. Ignored before version 10. */
+  readonly owns?: { readonly continues?: number | undefined };
 }
 
 /** Puts all flows or none. Skips a flow if its queue knows the id of its root. Returns the numbers of all messages. */
@@ -39,15 +42,23 @@ export function putFlows(
   );
 }
 
-/** The messages of a flow have consecutive numbers. */
+/** The messages of a flow have consecutive numbers, except for an adopted child. */
 function addFlow(state: State, flow: readonly FlowPut[], at: number): number[] {
   const known = state.queues.get(flow[0]!.queue)!.numberOf(flow[0]!.id);
-  if (known !== undefined && !flow[0]!.replace) return flow.map((_, i) => known + i);
+  if (known !== undefined && !flow[0]!.replace)
+    return flow.map((_, i) => (i === 1 && adoptedBy(state, flow, known)) || known + i);
   const first = state.lastId + 1;
   const counts = flow.map(() => 0);
   for (const { parent } of flow) if (parent !== undefined) counts[parent]!++;
   const shape = flow[0]!.id === undefined ? "" : shapeOf(flow);
+  const owns = isOwning(state, flow);
+  const adopted = owns ? adopt(state, flow, first) : undefined;
   return flow.map((put, i) => {
+    if (i === 1 && adopted !== undefined) {
+      // The number stays unused, so that a repeated put cannot return that of another message.
+      state.lastId++;
+      return adopted;
+    }
     const left = counts[i]!;
     return add(state, state.queues.get(put.queue)!, put, at, {
       putId: put.id ?? "",
@@ -55,7 +66,8 @@ function addFlow(state: State, flow: readonly FlowPut[], at: number): number[] {
       // A parent that held its key would wait for ever for a child with the same key.
       isAside: left > 0 || put.isAside === true,
       parent: put.parent === undefined ? 0 : first + put.parent,
-      children: left > 0 ? { left, outcomes: [], bytes: 0 } : null,
+      children:
+        left > 0 ? { left, outcomes: [], bytes: 0, ...(owns && { owned: adopted ?? first + 1 }) } : null,
     });
   });
 }
@@ -66,6 +78,10 @@ export function tellParents(state: State): void {
   for (const [id, ended] of Map.groupBy(state.ended.splice(0), ({ parent }) => parent)) {
     const parent = state.messages.get(id);
     if (!parent?.children) continue;
+    if (parent.children.asking) {
+      for (const { outcome } of ended) onRequestEnded(state, parent, outcome);
+      continue;
+    }
     let { bytes } = parent.children;
     const outcomes = parent.children.outcomes.concat(
       ended.map(({ outcome }) => {

@@ -10,6 +10,8 @@ export interface Death {
   readonly attempts: number;
   /** For a copy in a `failureQueue`: the id of the message that has failed. */
   readonly id?: number;
+  /** The message is the job of a workflow's run, which has handled the failure. Only a retry of the run continues it. */
+  readonly isFinal?: true;
   /** Whether a later put has replaced the message. It can then no longer return to its queue. */
   readonly isSuperseded?: true;
 }
@@ -17,6 +19,8 @@ export interface Death {
 export interface StoredDeath extends Death {
   /** Since version 7: the message that waited for the dead letter, and waits again if the dead letter is retried. */
   readonly parent?: number;
+  /** Since version 10: the message that asks the dead letter's owner for a retry. `owners.ts` has the rules. */
+  readonly owner?: Pick<Message, "queue" | "body">;
 }
 
 /** Fields that an outgoing message will have in the other cluster. In this cluster, outgoing messages are ordered by number. */
@@ -46,6 +50,13 @@ export interface Children {
   readonly bytes: number;
   /** Whether a child was retried while a consumer held the parent. That attempt has seen outdated outcomes. */
   readonly isOutdated?: true;
+  /** Since version 10: the child that this parent owns. */
+  readonly owned?: number;
+  /** Since version 10: the only child is a request for a retry. Unless the owner agrees, the message gets these fields back. */
+  readonly asking?: {
+    readonly request: number;
+    readonly dead: Pick<Message, "queue" | "death" | "error" | "expiresAt">;
+  };
 }
 
 /** The attempts in a row that a message has lost with their sessions. `suspects.ts` has the rules. */

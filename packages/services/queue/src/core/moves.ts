@@ -1,9 +1,10 @@
 import { type Message, sizeOfOutcome } from "./message.ts";
+import { askOwner } from "./owners.ts";
 import { fresh, type State } from "./state.ts";
 
-/** A superseded dead letter must not return to its queue. */
+/** A superseded or final dead letter must not return to its queue. */
 export function mayMove({ death }: Message, to: string): boolean {
-  return !(death?.isSuperseded && death.queue === to);
+  return !((death?.isSuperseded || death?.isFinal) && death.queue === to);
 }
 
 /**
@@ -11,6 +12,7 @@ export function mayMove({ death }: Message, to: string): boolean {
  * wait again. If the parent has failed meanwhile, it returns too, and so on up to the root of the flow.
  */
 export function moveMessage(state: State, first: Message, firstQueue: string): void {
+  if (first.death?.owner && first.death.queue === firstQueue) return askOwner(state, first);
   for (let [message, queue] = [first, firstQueue]; ; ) {
     const parent = message.death?.queue === queue ? parentOf(state, message) : undefined;
     state.add(message, {

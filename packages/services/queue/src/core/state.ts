@@ -380,7 +380,9 @@ export class State {
       return this.change(message, undefined);
     }
     const queue = settings.deadLetters;
-    const { ttlMs } = this.queue(queue, forDeadLetters(settings)).settings;
+    const { ttlMs, forwards } = this.queue(queue, forDeadLetters(settings)).settings;
+    const root =
+      forwards === undefined && message.parent !== 0 ? this.messages.get(message.parent) : undefined;
     const expiresAt = this.reserveStart !== undefined && Number.isFinite(ttlMs) ? this.time + ttlMs : 0;
     this.add(message, {
       ...message,
@@ -388,7 +390,7 @@ export class State {
       ...givingUpId(this, message),
       queue,
       expiresAt,
-      death,
+      death: root?.children?.owned ? { ...death, owner: { queue: root.queue, body: root.body } } : death,
       error,
       life,
       parent: 0,

@@ -192,7 +192,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#lostAttempts = message.lost;
     this.#storedError = message.error;
     this.#parent = message.parent;
-    this.#wantsResult = message.parent !== 0 || Boolean(message.life);
+    this.#wantsResult = message.parent !== 0 || Boolean(message.life ?? message.children?.owned);
     this.#awaitedBytesMax = message.life?.awaitedBy === undefined ? undefined : limits.awaitedBytesMax;
     this.#outcomes = message.children?.outcomes ?? [];
     this.#acks = acks;

@@ -12,6 +12,6 @@ export function shownReason(reason: string): string {
 
 export function shownDeath(stored: StoredDeath | null): Death | undefined {
   if (!stored) return undefined;
-  const { parent: _, ...death } = stored;
+  const { parent: _, owner: __, ...death } = stored;
   return { ...death, reason: shownReason(death.reason) };
 }

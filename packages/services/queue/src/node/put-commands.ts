@@ -1,4 +1,5 @@
 import { OptionError } from "@coterie/host";
+import { ownerOption } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 import type { Command, CommandOf, Put } from "../core/commands.ts";
 import type { FlowPut } from "../core/flows.ts";
@@ -75,6 +76,9 @@ export function flowPutsOf(flows: readonly Flow[], wall: number | undefined): Fl
       for (const child of children.toReversed()) todo.push([child, puts.length]);
       puts.push({ ...putsOf([body], options, wall)[0]!, queue, ...(parent !== undefined && { parent }) });
     }
+    const owner = ownerOption(root);
+    if (owner)
+      puts[0] = { ...puts[0]!, owns: owner.continues === undefined ? {} : { continues: owner.continues } };
     return puts;
   });
 }
@@ -91,12 +95,14 @@ function wantsVersion7(messages: readonly Put[]): boolean {
 
 /** Tries the upgrades that the messages want. Returns a promise if all puts should wait for that, so that they stay in order. */
 export function upgradeFor(
-  { upgrade, upgradeTo7 }: Upgrades,
+  { upgrade, upgradeTo7, upgradeTo10 }: Upgrades,
   messages: readonly Put[],
 ): Promise<unknown> | undefined {
   const to3 = !upgrade.isDone && wantsVersion3(messages) ? upgrade.request() : undefined;
   const to7 = wantsVersion7(messages) ? upgradeTo7?.request() : undefined;
-  return to3 && to7 ? Promise.all([to3, to7]) : (to3 ?? to7);
+  const to10 =
+    !upgradeTo10?.isDone && messages.some((put) => "owns" in put) ? upgradeTo10?.request() : undefined;
+  return (to3 ?? to7 ?? to10) && Promise.all([to3, to7, to10]);
 }
 
 /** Whether the messages have options that do not work without version 7. */

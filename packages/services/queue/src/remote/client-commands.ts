@@ -136,6 +136,10 @@ export class ClientCommands {
       if (put.awaitedBy !== undefined) Object.assign(put, { awaitedBy: caller.id });
       if (put.tags) Object.assign(put, { tags: put.tags.length > 0 ? [...new Set(put.tags)] : undefined });
     }
+    // A token that may only add gets a new message instead of the earlier one.
+    for (const [root, child] of command.type === "put-flows" ? command.flows : [])
+      if (root!.owns && child && !this.#permissions.allows(caller, child.queue, "change"))
+        Object.assign(root!, { owns: {} });
     const complete = (): Command => {
       const queues = [...view.queuesOf(command)];
       if (command.type === "publish")
@@ -149,7 +153,7 @@ export class ClientCommands {
       this.#quotas.demandIds(command);
       return versioned(command, messages, view.upgrade.isDone);
     };
-    if (!view.upgradeTo7.isDone) this.#upgrade(caller, () => upgradeFor(view, messages));
+    if (!view.upgradeTo10.isDone) this.#upgrade(caller, () => upgradeFor(view, messages));
     return this.#upgrading ? this.#upgrading.then(complete) : complete();
   }
 

@@ -1,4 +1,5 @@
-import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
+import type { Addition } from "../core/operations.ts";
+import { Link, RemoteLog } from "@coterie/client-protocol/internal";
 import { type Cancel, chooseOptions, type Host, StoppedError, type Wait, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
@@ -33,6 +34,14 @@ const upgrade = { isDone: true, request: (): undefined => undefined };
 const puts: ReadonlySet<string> = new Set(["put", "publish", "put-flows"]);
 const isRepeatable = ({ type }: Command): boolean => type === "renew" || type === "close";
 
+/** For a gateway of an earlier release. A retry of a run then adds a new job with the same idempotency key. */
+function withoutOwners(command: Command): Command {
+  const any = command as Command | Addition;
+  if (any.type !== "put-flows") return command;
+  const flows = any.flows.map((flow) => flow.map(({ owns: _, ...put }) => put));
+  return { ...any, flows } as unknown as Command;
+}
+
 class QueuesClient extends BaseQueues {
   readonly log: QueuesLog;
   readonly history: HistoryReader;
@@ -64,7 +73,8 @@ class QueuesClient extends BaseQueues {
       errors: { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError },
     });
     const log: QueuesLog = {
-      propose: (command, wait) => this.#propose(command, wait),
+      propose: (command, wait) =>
+        this.#propose(Link.supports(link, "owned-jobs") ? command : withoutOwners(command), wait),
       read: (query, read) => this.#read(query, read),
       barrier: async (wait) => this.#open.barrier(wait),
       status: () => remote.status(),

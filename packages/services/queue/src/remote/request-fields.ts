@@ -83,7 +83,8 @@ const put = {
   rememberMs: optional(duration),
 };
 
-const flowPuts = listOf(record({ ...put, queue, parent: optional(whole) }), limits.putMax);
+const owns = optional(record({ continues: optional(whole) }));
+const flowPuts = listOf(record({ ...put, queue, parent: optional(whole), owns }), limits.putMax);
 
 const flows: Check = (name, value) => {
   let total = 0;
