@@ -66,3 +66,4 @@ export {
 } from "./tracing/trace-context.ts";
 export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
 export { waitForGroup } from "./wait-for-group.ts";
+export { checkTags } from "./job-tags.ts";

@@ -11,7 +11,7 @@ export interface Services {
   readonly tasks?: { add(name: string, input: unknown, options: PutOptions): Promise<number> } | undefined;
 }
 
-type Settings = Required<Pick<QueueOptions, "rememberMs" | "bytesMax">>;
+type Settings = Required<Pick<QueueOptions, "rememberMs" | "bytesMax">> & { readonly freesIds?: true };
 
 export type Outcome =
   /** `rememberMs`: how long the queue remembers the ids of puts. */
@@ -64,7 +64,8 @@ export class Destination {
     let settings: Settings | undefined;
     try {
       settings = await this.#settingsOf(row.queue, left);
-      await this.#put(row, body, { ...row.options, id: row.uid, whenFull: "refuse", ...left() });
+      const own = settings.freesIds && { rememberMs: settings.rememberMs };
+      await this.#put(row, body, { ...row.options, ...own, id: row.uid, whenFull: "refuse", ...left() });
       return { is: "delivered", rememberMs: settings.rememberMs };
     } catch (cause) {
       const error = isError(cause) ? cause : new Error(String(cause));
@@ -103,6 +104,9 @@ export class Destination {
     const { settings } = (await queues.log.read({ type: "queue", queue: name }, left())) as {
       settings: Settings;
     };
+    // The application's ids must stay free, so only those of the rows are remembered.
+    if (settings.rememberMs === 0)
+      return { rememberMs: this.#rememberMs, bytesMax: settings.bytesMax, freesIds: true };
     const rememberMs = Math.max(settings.rememberMs, this.#rememberMs);
     if (rememberMs > settings.rememberMs) await queues.open(queue, { rememberMs, ...left() });
     return { rememberMs, bytesMax: settings.bytesMax };

@@ -1,4 +1,5 @@
 import { isDate, OptionError, type OptionTable, warnOfUnknown } from "@coterie/host";
+import { checkTags } from "@coterie/service-blocks/internal";
 
 export interface OutboxOptions {
   /**
@@ -62,6 +63,8 @@ export interface MessageOptions {
   readonly at?: Date | undefined;
   /** How long the message may wait in its queue before it is deleted. Default: the queue's `ttlMs`. */
   readonly ttlMs?: number | undefined;
+  /** Up to 10 texts of 100 characters, by which a search finds the job or message. Default: none. */
+  readonly tags?: readonly string[] | undefined;
 }
 
 export interface ListOptions {
@@ -95,7 +98,8 @@ export function checkMessage(call: string, queue: string, options: MessageOption
     typeof options === "object" && options !== null,
     'an object such as { key: "a" }',
   );
-  warnOfUnknown(call, options, ["key", "priority", "delayMs", "at", "ttlMs"]);
+  warnOfUnknown(call, options, ["key", "priority", "delayMs", "at", "ttlMs", "tags"]);
+  if (options.tags !== undefined) checkTags(options.tags);
   const { key, priority = 0, delayMs = 0, at, ttlMs = 1 } = options;
   if (key !== undefined) checkText("key", key);
   check("priority", priority, Number.isSafeInteger(priority), "a whole number");

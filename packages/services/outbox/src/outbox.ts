@@ -1,4 +1,4 @@
-import { chooseOptions, emitWarning, type Host } from "@coterie/host";
+import { chooseOptions, emitWarning, type Host, OptionError } from "@coterie/host";
 import {
   activeTracer,
   parseInput,
@@ -22,6 +22,7 @@ import {
   type OutboxCounts,
   type Statement,
   Table,
+  tagsColumn,
   traceColumn,
 } from "./table.ts";
 
@@ -86,9 +87,16 @@ function taskWrite(
     return { statement: layout.insert("task", task as string, input, options, trace) };
   const { name, defaults } = task;
   checkMessage("add", name, options);
-  const { key = defaults.key, priority = defaults.priority, ttlMs = defaults.ttlMs, delayMs, at } = options;
+  const {
+    key = defaults.key,
+    priority = defaults.priority,
+    ttlMs = defaults.ttlMs,
+    delayMs,
+    at,
+    tags,
+  } = options;
   // Like `tasks.add`, this stores the caller's value. The worker parses it again.
-  const statement = layout.insert("task", name, input, { key, priority, ttlMs, delayMs, at }, trace);
+  const statement = layout.insert("task", name, input, { key, priority, ttlMs, delayMs, at, tags }, trace);
   const parsed = task.input && parseInput(task.input, input, `The input of ${name}`);
   return { statement, checked: parsed instanceof Promise ? parsed : undefined };
 }
@@ -101,7 +109,15 @@ export async function openOutbox<Client, Done>(
 ): Promise<OutboxWrites<Client, Done> & Outbox<Client, Done>> {
   const table = new Table(database, layout);
   await table.check(queryMs);
-  const hasTraceColumn = await table.hasTraceColumn(queryMs);
+  const columns = await table.columns(queryMs);
+  const hasTraceColumn = columns.includes(traceColumn);
+  // A statement that fails would end the caller's transaction in PostgreSQL.
+  const storable = (options: MessageOptions): MessageOptions => {
+    if (!options?.tags?.length || columns.includes(tagsColumn)) return options;
+    throw new OptionError(
+      `This outbox cannot store tags. Run ALTER TABLE ${layout.name} ADD COLUMN ${tagsColumn} TEXT, then open the outbox again.`,
+    );
+  };
   let hasWarned = false;
   const activeTrace = (): TraceContext | undefined => {
     const trace = activeTracer()?.activeContext;
@@ -118,11 +134,11 @@ export async function openOutbox<Client, Done>(
   return {
     add(client: Client, task: string | OutboxTask, input: unknown, options: MessageOptions = {}) {
       wake();
-      return insert(client, () => taskWrite(layout, task, input, options, activeTrace()));
+      return insert(client, () => taskWrite(layout, task, input, storable(options), activeTrace()));
     },
     put(client: Client, queue: string, body: unknown, options: MessageOptions = {}) {
       wake();
-      return insert(client, () => ({ statement: layout.insert("message", queue, body, options) }));
+      return insert(client, () => ({ statement: layout.insert("message", queue, body, storable(options)) }));
     },
     relay(host, services, options = {}) {
       const relay: TableRelay = new TableRelay(host, table, services, options, () => relays.delete(relay));

@@ -75,8 +75,9 @@ export interface OutboxCounts {
 
 const columns =
   "id, uid, kind, queue, key, priority, delay_ms, ttl_ms, body, created_at, attempts, tried_at, held_until, failed_at, error";
-/** The tables of earlier releases lack this column, and work without it. */
+/** The tables of earlier releases lack these columns, and work without them. */
 export const traceColumn = "trace_context";
+export const tagsColumn = "tags";
 
 /** The layout of the table, which is a stored format, and the statements that need no relay. */
 export class Layout {
@@ -109,7 +110,8 @@ export class Layout {
   held_until BIGINT NOT NULL DEFAULT 0,
   failed_at BIGINT,
   error TEXT,
-  ${traceColumn} TEXT
+  ${traceColumn} TEXT,
+  ${tagsColumn} TEXT
 );
 CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
   }
@@ -130,10 +132,14 @@ CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
       ttlMs,
       Buffer.from(buffer, byteOffset, length),
     ];
-    const [column, mark] = trace ? [`, ${traceColumn}`, ", ?"] : ["", ""];
+    const optional = Object.entries({
+      ...(trace && { [traceColumn]: trace }),
+      ...(options.tags?.length && { [tagsColumn]: options.tags }),
+    });
+    const [column, mark] = [optional.map(([name]) => `, ${name}`).join(""), ", ?".repeat(optional.length)];
     return [
       `INSERT INTO ${this.name} (kind, queue, key, priority, delay_ms, ttl_ms, body${column}) VALUES (?, ?, ?, ?, ${delay}, ?, ?${mark})`,
-      trace ? [...given, JSON.stringify(trace)] : given,
+      [...given, ...optional.map(([, value]) => JSON.stringify(value))],
     ];
   }
 }
@@ -167,10 +173,10 @@ export class Table {
   }
 
   /** The join returns one row with all columns, even if the table is empty. */
-  async hasTraceColumn(timeoutMs: number): Promise<boolean> {
+  async columns(timeoutMs: number): Promise<readonly string[]> {
     const sql = `SELECT own.* FROM (SELECT 1) AS one LEFT JOIN (SELECT * FROM ${this.#name} LIMIT 0) AS own ON 1 = 1`;
     const [row] = await this.#database.query([sql, []], timeoutMs);
-    return row?.[traceColumn] !== undefined;
+    return Object.keys(row ?? {});
   }
 
   /**
@@ -360,6 +366,7 @@ function rowOf(row: Rows[number], attempts: number): Row {
       priority: Number(row.priority),
       delayMs: Math.max(0, Math.ceil(Number(row.delay_ms) - waitedMs)),
       ttlMs: row.ttl_ms === null ? undefined : Number(row.ttl_ms),
+      ...(typeof row[tagsColumn] === "string" && { tags: tagsOf(row[tagsColumn]) }),
     },
     attempts,
     triedMs: now - Number(row.tried_at),
@@ -373,5 +380,14 @@ function traceOf(text: unknown): TraceContext | undefined {
     return typeof text === "string" ? validTraceContext(JSON.parse(text)) : undefined;
   } catch {
     return undefined;
+  }
+}
+
+/** The queue refuses damaged tags, so that only their row fails. */
+function tagsOf(text: string): readonly string[] {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return [""];
   }
 }

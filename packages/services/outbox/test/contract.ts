@@ -105,6 +105,33 @@ export function contract(kind, database) {
     t.is(warnings.filter((text) => text.includes("ADD COLUMN trace_context")).length, 1);
   });
 
+  it("a job gets its tags, and only its id is remembered in a queue that frees ids", async (t, {
+    database,
+    name,
+    outbox,
+    relay,
+  }) => {
+    await tasks.configure(name, { rememberMs: 0 });
+    const add = async (to, tags) => database.transaction((client) => to.add(client, name, 1, { tags }));
+    await t.throwsAsync(add(outbox, [""]), { message: /^tags must be/ });
+    await add(outbox, ["user:7"]);
+    const seen = [];
+    await using _ = await tasks.work(name, (job) => void seen.push(job));
+    const first = relay();
+    await until(() => seen.length > 0);
+    await first.close();
+    const [{ id, customId }] = seen;
+    await tasks.result(id);
+    t.deepEqual((await tasks.get(id)).tags, ["user:7"]);
+    t.is(await tasks.add(name, 1, { id: customId }), id);
+    const own = await tasks.add(name, 2, { id: "own" });
+    await tasks.result(own);
+    t.not(await tasks.add(name, 2, { id: "own" }), own);
+
+    await database.run(`ALTER TABLE ${name} DROP COLUMN tags`);
+    await t.throwsAsync(add(await database.open({ table: name }), ["a"]), { message: /ADD COLUMN tags/ });
+  });
+
   it("a task arrives when its transaction commits, and never if it rolls back", async (t, {
     name,
     outbox,

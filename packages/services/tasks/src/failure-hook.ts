@@ -29,6 +29,7 @@ export function consumeFailures<Input>(
       onFailure({
         id,
         idempotencyKey: idempotencyKeyOf(message),
+        ...(message.customId && { customId: message.customId }),
         input: body.input,
         error: new TaskFailedError(name, id, reason, attempts, "failed", cause),
       });

@@ -7,6 +7,7 @@ import {
   type Wait,
 } from "@coterie/host";
 import type { Delivery, NotifyOptions, Queues } from "@coterie/queue";
+import { checkTags } from "@coterie/service-blocks/internal";
 import type { Policy } from "./assignment/policies.ts";
 import type { TaskFailedError } from "./errors.ts";
 
@@ -48,6 +49,8 @@ export interface FailedTask<Input = unknown> {
 
 /** A failed task, as the library passes it to `onFailure`. A release may add members. */
 export interface FailedTaskContext<Input = unknown> extends FailedTask<Input> {
+  /** The option `id` with which the job was added. */
+  readonly customId?: string;
   /** The key that the task's handler has got. For a request of the hook itself, such as a refund, add a suffix. */
   readonly idempotencyKey: string;
 }
@@ -88,6 +91,8 @@ export interface ScheduleOptions {
   readonly priority?: number | undefined;
   /** How long each task may wait before it is deleted. Default: the queue's `ttlMs`. */
   readonly ttlMs?: number | undefined;
+  /** The tags of each job, by which `search` finds it. Default: none. */
+  readonly tags?: readonly string[] | undefined;
   /** Whether the cluster keeps the schedule, and fires it after this process has ended. Default: only in a client. */
   readonly stored?: boolean | undefined;
 }
@@ -111,25 +116,34 @@ const scheduleTable: OptionTable<ScheduleOptions> = {
   key: optionalText,
   priority: { default: 0, is: [Number.isSafeInteger, "be a whole number"] },
   ttlMs: { default: Number.POSITIVE_INFINITY },
+  tags: { default: [], is: [Array.isArray, "be a list of strings"] },
   stored: { default: false },
 };
 
 /** Warns about unknown options. Throws `OptionError`. */
 export function chooseScheduleOptions(given: ScheduleOptions): ChosenSchedule {
-  const { timeZone, id, key, ...chosen } = chooseOptions(
+  const { timeZone, id, key, tags, ...chosen } = chooseOptions(
     "every",
     { ...given, timeZone: given.timeZone ?? undefined },
     scheduleTable,
   );
+  checkTags(tags);
   const texts = { timeZone: timeZone || undefined, id: id || undefined, key: key || undefined };
-  return { ...chosen, ...texts, ttlMs: given.ttlMs, stored: given.stored };
+  return {
+    ...chosen,
+    ...texts,
+    ...(tags.length > 0 && { tags: [...tags] }),
+    ttlMs: given.ttlMs,
+    stored: given.stored,
+  };
 }
 
 /** Whether a value has properties, all of which are named like options of `every`. */
 export function looksLikeScheduleOptions(value: unknown): boolean {
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return false;
   const names = Object.keys(value);
-  return names.length > 0 && names.every((name) => Object.hasOwn(scheduleTable, name));
+  // Many inputs have tags.
+  return names.some((name) => name !== "tags") && names.every((name) => Object.hasOwn(scheduleTable, name));
 }
 
 export interface BalancerOptions {

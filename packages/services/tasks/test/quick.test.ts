@@ -7,6 +7,7 @@ import "./balancer.cases.ts";
 import "./batches.cases.ts";
 import "./controller.cases.ts";
 import "./control.cases.ts";
+import "./custom-ids.cases.ts";
 import "./definitions.cases.ts";
 import "./every.cases.ts";
 import "./failures.cases.ts";

@@ -39,6 +39,7 @@ export function compact(declaration: Declaration): Declaration {
     key,
     priority,
     ttlMs,
+    ...(declaration.tags && { tags: declaration.tags }),
   };
 }
 
@@ -53,8 +54,18 @@ export function identityOfId(name: string, id: string): string {
 
 /** Differs if any argument differs. */
 export function versionOf(declaration: Declaration): string {
-  const { pattern, input, overlap, catchUp, key, priority, ttlMs } = declaration;
-  return fingerprintOf([pattern, input, zoneOf(declaration), overlap, catchUp, key, priority, ttlMs]);
+  const { pattern, input, overlap, catchUp, key, priority, ttlMs, tags = [] } = declaration;
+  return fingerprintOf([
+    pattern,
+    input,
+    zoneOf(declaration),
+    overlap,
+    catchUp,
+    key,
+    priority,
+    ttlMs,
+    ...tags,
+  ]);
 }
 
 /** Undefined: the time zone of this process. */

@@ -54,6 +54,8 @@ export function scheduleParts(
   };
 }
 
+/** Several processes add each run, so its id must outlast its job, whatever the queue's `rememberMs`. */
+const runIdMs = 600_000;
 /** A run that is at most this late is added, whatever the queue's `rememberMs`. */
 const lateMsMin = 60_000;
 /** A run that is later than this follows a gap: the processes were down, or a clock has jumped. */
@@ -194,7 +196,7 @@ export class ScheduledRuns implements Timed, Due {
     const id = await this.#idOf(at);
     if (this.#wall() - at > lateMsMin) {
       const { rememberMs } = await queue.options({ consistency: "stale" });
-      const oldest = this.#wall() - Math.max(lateMsMin, rememberMs / 2);
+      const oldest = this.#wall() - Math.max(lateMsMin, (rememberMs || runIdMs) / 2);
       if (at < oldest) {
         this.#warn(
           `has skipped its runs from ${iso(at)} to ${iso(oldest)} in this process. The process had no majority, was suspended, or its clock was set forward. ${lostAdvice}`,
@@ -263,12 +265,12 @@ export class ScheduledRuns implements Timed, Due {
   }
 
   async #add(queue: Queue<TaskMessage<unknown>>, id: string, about: { scheduledAt?: Date }): Promise<void> {
-    const { input, overlap, priority, ttlMs, key: given } = this.declaration;
+    const { input, overlap, priority, ttlMs, tags, key: given } = this.declaration;
     const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
     if (overlap === "skip" && (await queue.list({ key, limit: 1 })).messages.length > 0) return;
     const span = startSend(queue.name, null);
     const body = withTrace({ input, idempotencyKey: drawKey(this.#parts.random), ...about }, span?.context);
-    await endSend(span, queue.put(body, { id, key, priority, ttlMs, keep: true }));
+    await endSend(span, queue.put(body, { id, key, priority, ttlMs, tags, rememberMs: runIdMs, keep: true }));
   }
 
   /**

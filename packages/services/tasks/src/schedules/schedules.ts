@@ -30,7 +30,7 @@ export interface ScheduleInfo {
 /** A schedule that the cluster fires, whether or not a process declares it. */
 export interface StoredScheduleInfo
   extends ScheduleInfo,
-    Pick<Declaration, "overlap" | "catchUp" | "key" | "priority" | "ttlMs"> {
+    Pick<Declaration, "overlap" | "catchUp" | "key" | "priority" | "ttlMs" | "tags"> {
   /** The option `id`, or a generated text if the schedule has none. `removeSchedule` takes either. */
   readonly id: string;
   /** When this version of the schedule was stored. */
@@ -228,6 +228,7 @@ export class Schedules {
             key,
             priority,
             ttlMs,
+            ...(declaration.tags && { tags: declaration.tags }),
             storedAt,
           });
         }

@@ -1,0 +1,59 @@
+import { join } from "node:path";
+import { seededRandom } from "@coterie/host";
+import { temporaryFolder } from "@coterie/test-support";
+import test from "ava";
+import { DiskMachine } from "../src/node/disk-machine.ts";
+import { snapshotOf } from "./disk-model.ts";
+import { Scene } from "./scene.ts";
+
+const ids = ["a", "b", "語".repeat(255)];
+const lives = (machine) => ids.map((customId) => machine.query({ type: "life-of-id", queue: "q", customId }));
+
+test("the ids of puts survive snapshots and restarts, and leave nothing behind", async (t) => {
+  const random = seededRandom(1);
+  const path = join(temporaryFolder(t), "ids.sqlite");
+  const scene = new Scene({ attemptsMax: 1 });
+  let disk = new DiskMachine(path);
+  await disk.open();
+  await disk.restore(scene.machine.snapshot(), new Map());
+  let index = 1;
+  scene.do = (command) => {
+    const at = { index: ++index, time: scene.time };
+    const result = scene.machine.apply(command, at);
+    t.deepEqual(disk.apply(command, at), result);
+    return result;
+  };
+  scene.do({ type: "upgrade", version: 10 });
+  scene.open("q", { rememberMs: 0, keepMs: 400, deadLetters: "dead" });
+  const session = scene.session("x");
+  scene.consume(session, 1);
+  const put = (own) => (id) => scene.do({ type: "put", version: 10, queue: "q", messages: [{ body: Uint8Array.of(1), id, ...own }] });
+  const end = (how) => () => scene.do({ type: "settle", session, endings: scene.held.map(({ id, attempt }) => ({ id, attempt, how })) });
+  const cancel = (customId) => scene.do({ type: "cancel-id", version: 10, queue: "q", customId, held: true });
+  const retry = () => scene.do({ type: "move", version: 1, queue: "dead", to: "q" });
+  const acts = [put({}), put({ replace: true }), put({ rememberMs: 50 }), end("acknowledged"), end("refused"), cancel, retry];
+  const states = new Set();
+  for (let i = 1; i <= 300; i++) {
+    scene.time += 10;
+    acts[Math.floor(random.float() * acts.length)](ids[Math.floor(random.float() * ids.length)]);
+    if (i % 30 === 0) {
+      await scene.restore();
+      await disk.store(new Map());
+      await disk.close();
+      disk = new DiskMachine(path);
+      await disk.open();
+      t.deepEqual(snapshotOf(disk), snapshotOf(scene.machine));
+    }
+    t.deepEqual(lives(disk), lives(scene.machine));
+    for (const life of lives(disk)) states.add(life?.state);
+  }
+  for (const state of ["waiting", "held", "done", "failed", "cancelled"]) t.true(states.has(state), state);
+  ids.forEach(cancel);
+  end("acknowledged")();
+  scene.do({ type: "purge", version: 1, queue: "dead" });
+  scene.pass(20_000);
+  scene.do({ type: "forget-ids", version: 4 });
+  for (const { messages, idBytes, history } of [disk.state, scene.machine.state])
+    t.deepEqual([messages.size, idBytes, history.archive.postings.size, history.archive.blobs.bytes], [0, 0, 0, 0]);
+  await disk.close();
+});
