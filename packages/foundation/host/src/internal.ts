@@ -1,5 +1,4 @@
 // For Coterie's own packages. Any release may change these exports.
 
 export * from "@coterie/node-kit/internal";
-export { backoffOf } from "./backoff.ts";
 export { PartStack } from "./part-stack.ts";
