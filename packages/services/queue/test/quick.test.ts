@@ -10,6 +10,7 @@ import "./history.cases.ts";
 import "./inbox.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";
+import "./owners.cases.ts";
 import "./planted.cases.ts";
 import "./producer.cases.ts";
 import "./quotas.cases.ts";

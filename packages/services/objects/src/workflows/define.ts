@@ -114,12 +114,9 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
         if (step) step.until = object.now;
         return advance(object, workflow);
       }
-      if (
-        step === undefined ||
-        step.report !== undefined ||
-        (step.isCancelled && step.kind === "task" && step.until! <= object.now)
-      )
-        return;
+      if (step === undefined || step.report !== undefined) return;
+      // A repeated report of a cancellation would fail the step after a retry.
+      if (step.kind === "task" && step.isCancelled && step.until! <= object.now) return;
       step.report = { item: object.items.add(outcome), at: object.now };
       if (typeof taskId === "number") step.taskId = taskId;
       // The result may be that of the attempt which has parked the run.
