@@ -71,6 +71,22 @@ test("HTTP: the caller's id reads and cancels a job, and rememberMs: 0 frees it"
   t.is((await ask("DELETE /jobs/a/ids/none")).status, 404);
 });
 
+test("HTTP: a job can replace another, and go first within its key", async (t) => {
+  const { cluster, ask } = await start(t);
+  const debounce = "POST /jobs/a?id=page&key=k&replace=true&delayMs=600000";
+  const { id } = (await ask(debounce, "1")).value;
+  t.like((await ask(`${debounce}&delayMsMax=0`, "2")).value, { id, status: "waiting" });
+  await ask("POST /jobs/a?key=k&priority=1&keyOrder=priority", "3");
+  for (const query of ["replace=true", "replace=1&id=x", "delayMsMax=5", "keyOrder=time"])
+    t.is((await ask(`POST /jobs/a?${query}`)).status, 400, query);
+  const { token } = (await ask("POST /tokens", { name: "web", scopes: ["jobs:add"] })).value;
+  t.is((await ask(debounce, "4", { token })).status, 403);
+  const [tasks, inputs] = [await cluster.tasks(), []];
+  await tasks.work("a", ({ input }) => inputs.push(input));
+  await tasks.result(id);
+  t.deepEqual(inputs, [3, 2]);
+});
+
 test("HTTP: a job is added once, and keeps its output, its error or its cancellation", async (t) => {
   const { cluster, ask } = await start(t);
   const tasks = await cluster.tasks();

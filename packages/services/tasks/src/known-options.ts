@@ -21,7 +21,14 @@ const message = {
 } as const;
 const addAll = { whenFull: true, ...wait } as const;
 
-const add: Names<PutOptions> = { id: true, rememberMs: true, replace: true, ...message, ...addAll };
+const add: Names<PutOptions> = {
+  id: true,
+  rememberMs: true,
+  replace: true,
+  delayMsMax: true,
+  ...message,
+  ...addAll,
+};
 
 const task = {
   name: true,

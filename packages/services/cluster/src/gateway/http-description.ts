@@ -33,7 +33,7 @@ const named = (place: Parameter["in"], description: string, schema: object = tex
 });
 
 export const parameters: Readonly<
-  Record<"timeoutMs" | "waitMs" | "delayMs" | "keepMs" | "priority" | "limit", Bounded>
+  Record<"timeoutMs" | "waitMs" | "delayMs" | "delayMsMax" | "keepMs" | "priority" | "limit", Bounded>
 > = {
   timeoutMs: bounded(1, 60_000, 5_000, "How long each step may wait for the cluster."),
   waitMs: bounded(
@@ -43,6 +43,12 @@ export const parameters: Readonly<
     "How long to wait for the end. After that, or after 54 seconds, the answer has the current status.",
   ),
   delayMs: bounded(0, 3_650 * dayMs, 0, "How long the job waits before it may start."),
+  delayMsMax: bounded(
+    0,
+    3_650 * dayMs,
+    3_650 * dayMs,
+    "With replace: the longest delay, counted from the first request.",
+  ),
   keepMs: bounded(1_000, 30 * dayMs, dayMs, "How long the job is kept after its end."),
   priority: bounded(-(2 ** 31), 2 ** 31 - 1, 0, "Jobs with a higher priority start first."),
   limit: bounded(1, 1_000, 100, "The maximum number of jobs, runs or queues in the answer."),
@@ -73,6 +79,11 @@ const all = {
     "query",
     "Jobs with the same key run one at a time, in order. Runs with the same key share its limits.",
   ),
+  keyOrder: named("query", "With priority, the job's priority also counts within its key.", {
+    enum: ["put", "due", "priority"],
+    default: "due",
+  }),
+  replace: named("query", "Replaces the job with the same id.", { ...flag, default: false }),
   tags: named("query", "Tags of up to 100 characters, separated by commas: nine for a job, ten for a run."),
   state: { ...named("query", "Use status.", { enum: jobStates }), deprecated: true },
   since: named(
@@ -228,7 +239,18 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     post: operation(
       "addJob",
       "Adds a job.",
-      [...once, "waitMs", "delayMs", "keepMs", "priority", "key", "tags"],
+      [
+        ...once,
+        "waitMs",
+        "delayMs",
+        "keepMs",
+        "priority",
+        "key",
+        "keyOrder",
+        "tags",
+        "replace",
+        "delayMsMax",
+      ],
       { 201: json("The job, or the earlier job with this idempotency key.", schema("Job")) },
       json("The job's input."),
     ),

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Access } from "@coterie/client-protocol/internal/gateway";
 import { errorText, type Wait } from "@coterie/host";
-import type { ChildOutcome, LifeState, MessageLife, Queues } from "@coterie/queue";
+import type { ChildOutcome, LifeState, MessageLife, PutOptions, Queues } from "@coterie/queue";
 import { recordsHistory } from "@coterie/queue/remote";
 import {
   type ApiAnswer,
@@ -76,7 +76,8 @@ export class HttpJobs {
 
   async add(access: Access, request: ApiRequest): Promise<ApiAnswer> {
     const { name } = request;
-    if (!access.allows(addingService, "write", name)) access.demand("queues", "write", name);
+    if (flagOf(request, "replace") || !access.allows(addingService, "write", name))
+      access.demand("queues", "write", name);
     if (name.length > nameLengthMax || /^(coterie|replies)\./.test(name))
       throw malformed(
         `A job's name has at most ${nameLengthMax} characters, and begins with neither coterie. nor replies.`,
@@ -103,14 +104,16 @@ export class HttpJobs {
       delayMs: numberOf(request, "delayMs"),
       priority: numberOf(request, "priority"),
       key: query.key,
+      keyOrder: query.keyOrder as PutOptions["keyOrder"],
     };
+    const replacing = replacingOf(request);
     const input = await jsonBody(request);
     const sending = { ...wait, ...continuing(request.trace) };
     const [tasks, queues] = [await this.#cluster.tasks(wait), await this.#cluster.queues(wait)];
-    if (tags.length === 0 && !(await recordsHistory(queues)))
+    if (!replacing && tags.length === 0 && !(await recordsHistory(queues)))
       return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, sending);
     const isKey = key !== undefined && !(await isFreedAtEnd(queues, request));
-    if (isKey) {
+    if (isKey && !replacing) {
       const known = (await lifeOfKey(queues, name, key, wait))?.id ?? jobOfReceipt(queues, name, key);
       if (known !== undefined) return known;
     }
@@ -120,7 +123,7 @@ export class HttpJobs {
       keepMs,
       ...(isKey && { tags: [...tags, tagOf(key)], rememberMs: keyMs }),
     };
-    return tasks.add(name, input, { ...options, ...kept, ...sending, whenFull: "refuse" });
+    return tasks.add(name, input, { ...options, ...kept, ...replacing, ...sending, whenFull: "refuse" });
   }
 
   async get(access: Access, request: ApiRequest): Promise<ApiAnswer> {
@@ -198,7 +201,7 @@ export class HttpJobs {
       until: timeOf(request, "until"),
     };
     const page = { after: query.after, limit: numberOf(request, "limit") };
-    const hasDetails = wantsDetails(request);
+    const hasDetails = flagOf(request, "details");
     if (isReserved(name)) return json({ jobs: [] });
     const { history } = await this.#cluster.queues(wait);
     const { messages, next } = await history!.search({ ...filter, ...page, ...wait });
@@ -214,7 +217,7 @@ export class HttpJobs {
 
   async #read(id: number, waitMs: number, request: ApiRequest): Promise<Job | undefined> {
     const { name, wait, disconnected } = request;
-    const hasDetails = wantsDetails(request);
+    const hasDetails = flagOf(request, "details");
     const queues = await this.#cluster.queues(wait);
     const find = async (): Promise<Job | undefined> => {
       const life = await lifeOf(queues, name, id, wait);
@@ -317,9 +320,22 @@ function timeOf({ query }: ApiRequest, name: "since" | "until"): Date | undefine
     : new Date(wholeNumber(name, text, [0, 8.64e15], "MALFORMED_REQUEST"));
 }
 
-function wantsDetails({ query: { details = "false" } }: ApiRequest): boolean {
-  if (details !== "true" && details !== "false") throw malformed("details must be true or false.");
-  return details === "true";
+function replacingOf(request: ApiRequest): PutOptions | undefined {
+  const { query, header } = request;
+  const delayMsMax = query.delayMsMax === undefined ? undefined : numberOf(request, "delayMsMax");
+  if (!flagOf(request, "replace")) {
+    if (delayMsMax !== undefined) throw malformed("delayMsMax limits a debounce, so it needs replace=true.");
+    return undefined;
+  }
+  if (query.id === undefined || header("idempotency-key") !== undefined)
+    throw malformed("replace needs the parameter id, and takes no Idempotency-Key.");
+  return { replace: true, delayMsMax };
+}
+
+function flagOf({ query }: ApiRequest, name: "details" | "replace"): boolean {
+  const value = query[name] ?? "false";
+  if (value !== "true" && value !== "false") throw malformed(`${name} must be true or false.`);
+  return value === "true";
 }
 
 const notFound = (name: string, id: number | string): Problem =>

@@ -25,7 +25,7 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
   const { key, priority, at, ttlMs, id, keyOrder, attemptsMax } = options;
   const dueAt = wall === undefined ? at?.getTime() : undefined;
   const delayMs = at === undefined || wall === undefined ? options.delayMs : Math.max(0, at.getTime() - wall);
-  const isAside = keyOrder === "due" && key !== undefined && (delayMs || dueAt) ? true : undefined;
+  const isAside = (keyOrder ?? "put") !== "put" && key !== undefined ? true : undefined;
   const about = {
     key,
     priority,
@@ -36,6 +36,8 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
     isAside,
     attemptsMax,
     replace: options.replace || undefined,
+    delayMsMax: Number.isFinite(options.delayMsMax) ? options.delayMsMax : undefined,
+    keyPriority: (keyOrder === "priority" && key !== undefined && priority) || undefined,
     tags: options.tags?.length ? [...new Set(options.tags)] : undefined,
     keep: options.keep || undefined,
     keepMs: options.keepMs,
@@ -111,7 +113,7 @@ export function needsVersion7(messages: readonly Put[]): boolean {
 }
 
 /** The fields of a put that do not work without version 10. */
-const version10Fields: readonly (keyof Put)[] = [];
+const version10Fields: readonly (keyof Put)[] = ["delayMsMax", "keyPriority"];
 
 export function needsVersion10(messages: readonly Put[]): boolean {
   return messages.some(

@@ -228,9 +228,9 @@ function messagesOf(command: PutCommand): readonly Put[] {
   return command.type === "publish" ? [command.message] : command.flows.flat();
 }
 
-/** Turns a date into a delay. Only a delayed message with a key can be set aside. */
+/** Turns a date into a delay. Only a message with a key can be set aside. */
 function setDelay(put: { -readonly [Field in keyof DatedPut]?: DatedPut[Field] }, wall: number): void {
   if (put.dueAt !== undefined) put.delayMs = Math.max(0, put.dueAt - wall);
   if ("dueAt" in put) delete put.dueAt;
-  if ("isAside" in put && !(put.delayMs && put.key !== undefined)) delete put.isAside;
+  if ("isAside" in put && put.key === undefined) delete put.isAside;
 }

@@ -76,6 +76,8 @@ const put = {
   isAside: optional(oneOf(true)),
   attemptsMax: optional(is("a whole number from 1", isAttemptsMax)),
   replace: optional(oneOf(true)),
+  delayMsMax: optional(duration),
+  keyPriority: optional(wholeNumber),
   tags: optional(tags),
   keep: optional(oneOf(true)),
   awaitedBy: optional(anyText),
