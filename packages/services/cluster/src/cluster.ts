@@ -210,7 +210,7 @@ export interface Cluster extends AsyncDisposable {
     listener: (event: ClusterEvents[Name]) => void,
   ): () => void;
   /**
-   * Stops this node within about `timeoutMs`, by default 8,000. Running tasks, steps and methods get all but the last three
+   * Stops this node within about `timeoutMs`, by default 8,000. Running jobs, steps and methods get all but the last three
    * seconds of it, and at least half. Then their signal is aborted, and other nodes run them again. Disposing of the node does
    * the same.
    */

@@ -66,7 +66,7 @@ export async function closeServices(
   const close = async (): Promise<void> => {
     const until = clock.now() + timeoutMs - reserveMs;
     const left = (): Wait => ({ signal, timeoutMs: Math.max(0, until - clock.now()) });
-    // Tasks and steps may use each other and the queues until they have ended.
+    // Jobs and steps may use each other and the queues until they have ended.
     await Promise.all([tasks?.drain?.(left()), objects.drain(timeoutMs - reserveMs, signal)]);
     await tasks?.close(left());
     await drain(left());

@@ -20,7 +20,7 @@ export type Outcome =
 
 /** How long the settings of queues are cached. */
 const settingsMs = 10_000;
-/** A queue counts 300 bytes for each message, and a task wraps its input. */
+/** A queue counts 300 bytes for each message, and a job wraps its input. */
 const overheadBytes = 320;
 
 /** Errors that the same row would get again. After any other error, a row must not be given up. */
@@ -81,7 +81,7 @@ export class Destination {
     if (kind === "message") return queues.existing(queue).put(body, options);
     if (kind !== "task")
       throw new Error(`This release does not know rows of the kind ${kind}: upgrade the relay.`);
-    if (tasks === undefined) throw new Error("The row is a task: pass { queues, tasks } to the relay.");
+    if (tasks === undefined) throw new Error("The row is a job: pass { queues, tasks } to the relay.");
     // A row that is relayed again, for example after a restore, is the same work.
     const key = createHash("sha256").update(uid).digest("hex").slice(0, 32);
     return tasks.add(queue, body, { ...options, ...keyedBy(key), ...continuing(trace) });

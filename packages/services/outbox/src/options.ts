@@ -51,7 +51,7 @@ export const relayTable: OptionTable<RelayOptions> = {
   onError: { default: null, is: [(value) => value === null || typeof value === "function", "be a function"] },
 };
 
-/** Options of a task or message. They mean the same as in a queue's `put`. */
+/** Options of a job or message. They mean the same as in a queue's `put`. */
 export interface MessageOptions {
   /** Messages with the same key are delivered one after another, in order. Default: none. */
   readonly key?: string | undefined;

@@ -29,9 +29,9 @@ import {
 /** The time limit of queries that are not a relay's. */
 export const queryMs = 10_000;
 
-/** A table of tasks and messages in the application's database. `Done` is what a write returns: a promise, or nothing. */
+/** A table of jobs and messages in the application's database. `Done` is what a write returns: a promise, or nothing. */
 export interface Outbox<Client, Done> {
-  /** Writes a task in the client's transaction. Throws `OptionError`, `NotKeptError`, and the database's errors. */
+  /** Writes a job in the client's transaction. Throws `OptionError`, `NotKeptError`, and the database's errors. */
   add(client: Client, name: string, input: unknown, options?: MessageOptions): Done;
   /** Writes a message for a queue in the client's transaction. Throws like `add`. */
   put(client: Client, queue: string, body: unknown, options?: MessageOptions): Done;
@@ -57,7 +57,7 @@ export interface OutboxTask<Input = unknown> {
 /** The writes of an outbox through one kind of client. */
 export interface OutboxWrites<Client, Done> {
   /**
-   * Writes a task in the client's transaction. A definition checks the input, and supplies `key`, `priority` and `ttlMs`. Throws
+   * Writes a job in the client's transaction. A definition checks the input, and supplies `key`, `priority` and `ttlMs`. Throws
    * `OptionError`, `InvalidInputError`, `NotKeptError`, and the database's errors.
    */
   add<Input = unknown>(
@@ -122,7 +122,7 @@ export async function openOutbox<Client, Done>(
   const activeTrace = (): TraceContext | undefined => {
     const trace = activeTracer()?.activeContext;
     if (trace === undefined || hasTraceColumn) return trace;
-    const text = `The tasks of this outbox do not continue their traces. Run ALTER TABLE ${layout.name} ADD COLUMN ${traceColumn} TEXT, then open the outbox again.`;
+    const text = `The jobs of this outbox do not continue their traces. Run ALTER TABLE ${layout.name} ADD COLUMN ${traceColumn} TEXT, then open the outbox again.`;
     if (!hasWarned) emitWarning(text);
     hasWarned = true;
     return undefined;

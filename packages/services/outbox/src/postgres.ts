@@ -17,7 +17,7 @@ export interface PostgresPool {
 
 export type PostgresOutbox = Outbox<PostgresClient, Promise<void>>;
 
-/** What `openPostgresOutbox` resolves with. It also takes adapters and the definitions of tasks. */
+/** What `openPostgresOutbox` resolves with. It also takes adapters and the definitions of jobs. */
 export type OpenedPostgresOutbox = OutboxWrites<PostgresClient | TransactionAdapter, Promise<void>> &
   PostgresOutbox;
 

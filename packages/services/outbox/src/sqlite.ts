@@ -20,7 +20,7 @@ export interface SqliteDatabase {
 /** Its writes are synchronous, so they work in the transaction functions of `better-sqlite3`. */
 export type SqliteOutbox = Outbox<SqliteDatabase, void>;
 
-/** What `openSqliteOutbox` resolves with. It also takes the definitions of tasks, and adapters, whose writes may be asynchronous. */
+/** What `openSqliteOutbox` resolves with. It also takes the definitions of jobs, and adapters, whose writes may be asynchronous. */
 export type OpenedSqliteOutbox = OutboxWrites<TransactionAdapter, Promise<void>> &
   OutboxWrites<SqliteDatabase | TransactionAdapter<unknown>, void> &
   SqliteOutbox;
@@ -120,7 +120,7 @@ function insert(
   if (checked) {
     checked.catch(() => {});
     throw new OptionError(
-      "In SQLite, the task's schema must be synchronous. Check the input before the transaction, and pass the task's name.",
+      "In SQLite, the job's schema must be synchronous. Check the input before the transaction, and pass the job's name.",
     );
   }
   const [sql, values] = statement;

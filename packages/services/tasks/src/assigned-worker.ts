@@ -14,11 +14,11 @@ import { occupySlot } from "@coterie/queue/remote";
 import type { Report } from "./assignment/controller.ts";
 import { checkOptions, type WorkOptions, workerTable } from "./options.ts";
 
-/** How long a worker pauses after a turn in which it got no task. The pause doubles with each such turn. */
+/** How long a worker pauses after a turn in which it got no job. The pause doubles with each such turn. */
 const pauseMs = 50;
 const pauseMsMax = 1_000;
 
-/** Takes a task from the queue whenever the controller gives the worker a turn. */
+/** Takes a job from the queue whenever the controller gives the worker a turn. */
 export class AssignedWorker<Body> implements Consumer {
   readonly #clock: Clock;
   readonly #queue: Queue<Body>;
@@ -40,7 +40,7 @@ export class AssignedWorker<Body> implements Consumer {
   #reign = 0;
   #heard = 0;
   #used = 0;
-  /** Turns that wait until a running task has ended. */
+  /** Turns that wait until a running job has ended. */
   #turns = 0;
   #misses = 0;
 
@@ -70,7 +70,7 @@ export class AssignedWorker<Body> implements Consumer {
     return this.#closing.signal.aborted;
   }
 
-  /** Whether the worker is closed, and all its tasks have ended. */
+  /** Whether the worker is closed, and all its jobs have ended. */
   get isOver(): boolean {
     return this.#closing.signal.aborted && this.#working.size === 0;
   }
@@ -100,7 +100,7 @@ export class AssignedWorker<Body> implements Consumer {
     this.#next();
   }
 
-  /** Takes as many tasks as the worker can do at a time, because there is no controller. */
+  /** Takes as many jobs as the worker can do at a time, because there is no controller. */
   workUnassigned(): void {
     [this.#reign, this.#heard, this.#used] = [0, 0, 0];
     this.#turns = this.#concurrency - this.#working.size;
@@ -146,13 +146,13 @@ export class AssignedWorker<Body> implements Consumer {
     }
   }
 
-  /** Pauses after a turn without a task. Other workers were faster, or the queue has only suspects that must wait. */
+  /** Pauses after a turn without a job. Other workers were faster, or the queue has only suspects that must wait. */
   #pause(): Promise<void> {
     const ms = Math.min(pauseMsMax, pauseMs * 2 ** this.#misses++);
     return sleep(this.#clock, ms, this.#closing.signal).catch(() => {});
   }
 
-  /** Handles a task like a queue's `notify` method. The queue repeats acknowledgements until the group has applied them. */
+  /** Handles a job like a queue's `notify` method. The queue repeats acknowledgements until the group has applied them. */
   async #handle(message: Delivery<Body>): Promise<void> {
     if (this.#isInterrupted) return void message.requeue().catch(() => {});
     this.#started.add(message);
@@ -171,12 +171,12 @@ export class AssignedWorker<Body> implements Consumer {
     }
   }
 
-  /** Takes no more tasks, and waits for the running tasks. */
+  /** Takes no more jobs, and waits for the running jobs. */
   async close(wait: Wait = {}): Promise<void> {
     checkOptions("close", wait, "{ timeoutMs: 8_000 }");
     this.#closing.abort();
     this.report();
-    // Another call may interrupt the tasks first.
+    // Another call may interrupt the jobs first.
     const done = Promise.race([Promise.all(this.#working), this.#interrupted.promise]);
     if (!(await endsWithin(this.#clock, done, wait))) {
       this.#isInterrupted = true;

@@ -7,7 +7,7 @@ import { Controller, checkedPolicy, type Report } from "./assignment/controller.
 import { oneQueue, type Policy } from "./assignment/policies.ts";
 import { isPolicy, type WorkOptions } from "./options.ts";
 
-/** Identifies a worker: the name of its tasks, and a number that is unique on its node. */
+/** Identifies a worker: the name of its jobs, and a number that is unique on its node. */
 interface WorkerAddress {
   readonly task: string;
   readonly worker: number;
@@ -17,18 +17,18 @@ interface WorkerAddress {
 type Message = WorkerAddress & (Report | { readonly reign: number; readonly turns: number });
 
 const tickMs = 1_000;
-/** After this many ticks without a message from a controller, workers take tasks without turns. */
+/** After this many ticks without a message from a controller, workers take jobs without turns. */
 const silentTicksMax = 10;
 
-/** The controller for tasks with one name, and their queue once it is open. */
+/** The controller for jobs with one name, and their queue once it is open. */
 interface Assigned {
   readonly controller: Controller;
   queue?: Queue;
 }
 
 /**
- * Assigns tasks to workers. Manages the workers of this process. While this process is the leader of the queues' log, it also
- * runs the controllers of all tasks, because the leader sees each new task first.
+ * Assigns jobs to workers. Manages the workers of this process. While this process is the leader of the queues' log, it also
+ * runs the controllers of all jobs, because the leader sees each new job first.
  */
 export class Assigner implements Disposable {
   readonly #host: Host;
@@ -64,7 +64,7 @@ export class Assigner implements Disposable {
     return this.#queues.log.status().leader;
   }
 
-  /** Starts a worker, which takes a task whenever the controller gives it a turn. Throws `OptionError`. */
+  /** Starts a worker, which takes a job whenever the controller gives it a turn. Throws `OptionError`. */
   work<Body>(
     queue: Queue<Body>,
     handler: (message: Delivery<Body>) => unknown,
@@ -93,7 +93,7 @@ export class Assigner implements Disposable {
       if (reason === warned) return;
       warned = reason;
       this.#host.warn?.(
-        `The handler of ${task} threw an error for task ${id}. Pass onError to work to handle each error. ${reason}`,
+        `The handler of ${task} threw an error for job ${id}. Pass onError to work to handle each error. ${reason}`,
       );
     };
   }
@@ -106,12 +106,12 @@ export class Assigner implements Disposable {
     );
   }
 
-  /** The leader may not know the policy of tasks that only other processes work on. */
+  /** The leader may not know the policy of jobs that only other processes work on. */
   #policyHere(task: string): Policy {
     try {
       return this.#policyOf(task);
     } catch (error) {
-      this.#host.warn?.(`${task}: any free worker takes the next task. ${(error as Error).message}`);
+      this.#host.warn?.(`${task}: any free worker takes the next job. ${(error as Error).message}`);
       return oneQueue();
     }
   }
@@ -153,7 +153,7 @@ export class Assigner implements Disposable {
     if (known !== undefined) return known.controller;
     const controller = new Controller(
       checkedPolicy(this.#policyHere(task), (what) =>
-        this.#host.warn?.(`${task}: any free worker takes the next task, as ${what}`),
+        this.#host.warn?.(`${task}: any free worker takes the next job, as ${what}`),
       ),
       this.#host.random.fork(`assign ${task}`),
       () => this.#nextNumber(),
@@ -166,7 +166,7 @@ export class Assigner implements Disposable {
     return controller;
   }
 
-  /** Tells the controllers how many tasks are waiting. */
+  /** Tells the controllers how many jobs are waiting. */
   async #updateControllers(): Promise<void> {
     for (const [task, assigned] of this.#controllers)
       try {
@@ -193,7 +193,7 @@ export class Assigner implements Disposable {
     if (!isWaiting || ++this.#silentTicks <= silentTicksMax) return;
     if (this.#silentTicks === silentTicksMax + 1)
       this.#host.warn?.(
-        `No process assigns tasks: the leader of the queues, ${this.#leader ?? "of which there is none"}, has no controller. Call createTasks with assign on all voters of the queues. Until then, any free worker takes the next task.`,
+        `No process assigns jobs: the leader of the queues, ${this.#leader ?? "of which there is none"}, has no controller. Call createTasks with assign on all voters of the queues. Until then, any free worker takes the next job.`,
       );
     for (const worker of this.#workers.values()) worker.workUnassigned();
   }

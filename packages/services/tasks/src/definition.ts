@@ -4,16 +4,16 @@ import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/serv
 import { knownOptions } from "./known-options.ts";
 import { checkOptions, type FailedTaskContext } from "./options.ts";
 
-/** The options that each task gets unless its call sets them. */
+/** The options that each job gets unless its call sets them. */
 export type TaskDefaults = Pick<PutOptions, "key" | "priority" | "ttlMs">;
 
-/** Options of `defineTask`: schemas, the options of the queue, and defaults for each task. */
+/** Options of `defineTask`: schemas, the options of the queue, and defaults for each job. */
 export interface DefineTaskOptions<In = unknown, Out = unknown, Parsed = In>
   extends Omit<QueueOptions, "ttlMs">,
     TaskDefaults {
-  /** Checks the input when a task is added, and again in the worker. The handler gets the schema's output. */
+  /** Checks the input when a job is added, and again in the worker. The handler gets the schema's output. */
   readonly input?: StandardSchema<In, Parsed> | undefined;
-  /** Checks what the handler returns. The schema's output is the task's output. */
+  /** Checks what the handler returns. The schema's output is the job's output. */
   readonly output?: StandardSchema<Out> | undefined;
   /** A worker calls it at least once for each job that has failed permanently, and again if it throws. Default: none. */
   readonly onFailure?: FailureHook<NoInfer<In>> | undefined;
@@ -22,17 +22,17 @@ export interface DefineTaskOptions<In = unknown, Out = unknown, Parsed = In>
 /** The compiler compares methods loosely, so that each definition still fits `AnyTaskDefinition`. */
 type FailureHook<In> = { hook(job: FailedTaskContext<In>): unknown }["hook"];
 
-/** A task for `addAll`, `addFlow` or `runFlow`, with the options of `add`. A child cannot have an `id`. */
+/** A job for `addAll`, `addFlow` or `runFlow`, with the options of `add`. A child cannot have an `id`. */
 export interface NewTask extends Omit<PutOptions, keyof Wait | "whenFull"> {
   readonly name: string;
   readonly input?: unknown;
-  /** The task starts when all these tasks have ended, and gets their outputs. */
+  /** The job starts when all these jobs have ended, and gets their outputs. */
   readonly children?: readonly NewTask[] | undefined;
-  /** If a child fails, is cancelled or expires, the task can `fail` without starting, or `continue`. Default: `fail`. */
+  /** If a child fails, is cancelled or expires, the job can `fail` without starting, or `continue`. Default: `fail`. */
   readonly onChildFailure?: "fail" | "continue" | undefined;
 }
 
-/** A task for `addAll`, `addFlow` or `runFlow`, as `with` of a definition returns it. */
+/** A job for `addAll`, `addFlow` or `runFlow`, as `with` of a definition returns it. */
 export interface DefinedTask<Out = unknown> extends NewTask {
   readonly definition: TaskDefinition<unknown, Out>;
 }
@@ -46,7 +46,7 @@ export interface TaskDefinition<In = unknown, Out = unknown, Parsed = In> {
   /** `work` and `configure` set these options of the queue. */
   readonly queueOptions: QueueOptions;
   readonly defaults: TaskDefaults;
-  /** Describes one task for `addAll`, `addFlow` or `runFlow`. Adds nothing by itself. */
+  /** Describes one job for `addAll`, `addFlow` or `runFlow`. Adds nothing by itself. */
   with<Check = NoFaults>(
     input: Storable<In, Check>,
     options?: Omit<NewTask, "name" | "input">,
@@ -58,14 +58,14 @@ export interface TaskDefinition<In = unknown, Out = unknown, Parsed = In> {
 /** Any definition, whatever its types. */
 export interface AnyTaskDefinition extends Omit<TaskDefinition, "with"> {}
 
-/** What the callers of a defined task pass: `TaskInput<typeof email>`. */
+/** What the callers of a defined job pass: `TaskInput<typeof email>`. */
 export type TaskInput<Definition extends AnyTaskDefinition> = NonNullable<Definition["types"]>["input"];
-/** What the handler of a defined task returns: `TaskOutput<typeof email>`. */
+/** What the handler of a defined job returns: `TaskOutput<typeof email>`. */
 export type TaskOutput<Definition extends AnyTaskDefinition> = NonNullable<Definition["types"]>["output"];
 export type ParsedInput<Definition extends AnyTaskDefinition> = NonNullable<Definition["types"]>["parsed"];
 
 /**
- * Defines a kind of task once, for the processes that add it and those that work on it. Pass the result in place of the name. The
+ * Defines a kind of job once, for the processes that add it and those that work on it. Pass the result in place of the name. The
  * types come from the schemas, or from `defineTask<Input, Output>(name)`. Throws `OptionError`.
  */
 export function defineTask<In = unknown, Out = unknown, Parsed = In>(

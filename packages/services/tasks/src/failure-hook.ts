@@ -12,7 +12,7 @@ export function failureQueueOf(name: string): string {
   return `${name}.failures`;
 }
 
-/** The command that fails a task also puts a copy into `queue`. So the hook runs at least once, whichever process crashes. */
+/** The command that fails a job also puts a copy into `queue`. So the hook runs at least once, whichever process crashes. */
 export function consumeFailures<Input>(
   host: Host,
   queue: Queue<TaskMessage<Input>>,
@@ -47,7 +47,7 @@ export function consumeFailures<Input>(
     } catch (error) {
       span?.fail(error);
       warn(`onFailure of ${name} has thrown an error, and is called again later: ${reasonOf(error)}`);
-      // The next call must get the task's error again, not the hook's.
+      // The next call must get the job's error again, not the hook's.
       reject({ reason: reasonOf(error), cause }).catch(() => {});
     }
   };

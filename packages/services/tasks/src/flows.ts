@@ -11,7 +11,7 @@ import { checkInput, type DefinedTask, type NewTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 
-/** The ids of a task and its children, in the order in which they were given. */
+/** The ids of a job and its children, in the order in which they were given. */
 export interface AddedTask {
   readonly id: number;
   readonly children: readonly AddedTask[];
@@ -31,7 +31,7 @@ export interface ChildResult {
 const tasksMax = 10_000;
 const depthMax = 1_000;
 
-/** The messages of some tasks. */
+/** The messages of some jobs. */
 export interface Converted {
   readonly flows: Flow[];
   readonly names: Set<string>;
@@ -41,21 +41,21 @@ export interface Converted {
   readonly traced: { readonly name: string; readonly body: object }[];
 }
 
-/** Converts tasks to messages. `random` draws their idempotency keys. Throws `OptionError` and `InvalidInputError`. */
+/** Converts jobs to messages. `random` draws their idempotency keys. Throws `OptionError` and `InvalidInputError`. */
 export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: Random): Converted {
   const traced: Converted["traced"] = [];
   const checks: Promise<unknown>[] = [];
   const names = new Set<string>();
   let count = 0;
   const convert = (list: readonly NewTask[], depth: number, run?: OwningRun): Flow[] => {
-    if (!Array.isArray(list)) throw new OptionError(`Tasks must be given as a list, not ${String(list)}.`);
+    if (!Array.isArray(list)) throw new OptionError(`Jobs must be given as a list, not ${String(list)}.`);
     count += list.length;
     if (count > tasksMax || (depth > depthMax && list.length > 0))
-      throw new OptionError(`One call takes at most ${tasksMax} tasks, in at most ${depthMax} levels.`);
+      throw new OptionError(`One call takes at most ${tasksMax} jobs, in at most ${depthMax} levels.`);
     return Array.from(list, (task: NewTask & Partial<DefinedTask>) => {
       if (typeof task?.name !== "string")
         throw new OptionError(
-          'Each task must have a name: { name: "resize", input }. For a definition, write resize.with(input).',
+          'Each job must have a name: { name: "resize", input }. For a definition, write resize.with(input).',
         );
       const known = knownOptions("A task of a batch or flow", task);
       const {
@@ -71,7 +71,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
         throw new OptionError(`onChildFailure must be "fail" or "continue", not ${String(onChildFailure)}.`);
       names.add(name);
       const check = definition && checkInput(definition, input);
-      // A later task may throw before the caller waits for this check.
+      // A later job may throw before the caller waits for this check.
       check?.catch(() => {});
       if (check) checks.push(check);
       const idempotencyKey = keyOption(task) ?? (random && drawKey(random));

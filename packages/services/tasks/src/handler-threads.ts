@@ -84,7 +84,7 @@ const program = `
         postpone(due) {
           if (isOver) throw new Error(late("postpone"));
           post("postpone", due);
-          throw new Error("The task was postponed.");
+          throw new Error("The job was postponed.");
         },
       });
       report();
@@ -253,7 +253,7 @@ export class HandlerThreads {
       this.#all.delete(thread);
       if (this.#idle.delete(thread))
         this.#host.warn?.(
-          `A thread of ${this.#name} has crashed between two tasks: ${errorText(unreported, "stack")}`,
+          `A thread of ${this.#name} has crashed between two jobs: ${errorText(unreported, "stack")}`,
         );
     });
     this.#all.add(thread);

@@ -30,7 +30,7 @@ export function openQueue<Body>(
   return awaitQueues(time, shared.get(key) as Promise<Queue<Body>>);
 }
 
-/** Waits for a step that comes before a task is added. */
+/** Waits for a step that comes before a job is added. */
 export function awaitQueues<Value>(time: Deadline, step: Promise<Value>): Promise<Value> {
-  return time.race(step, `The queues have not responded within ${time.timeoutMs} ms. No task was added.`);
+  return time.race(step, `The queues have not responded within ${time.timeoutMs} ms. No job was added.`);
 }

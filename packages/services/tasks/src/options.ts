@@ -16,7 +16,7 @@ export const isPolicy = (value: unknown): boolean => typeof (value as Policy | n
 export interface TasksOptions {
   /**
    * A function that creates the controller's assignment policy, such as `leastLoaded`. All processes must use the same
-   * policy. Default: none; any free worker takes the next task.
+   * policy. Default: none; any free worker takes the next job.
    */
   readonly assign?: ((name: string) => Policy) | null;
 }
@@ -47,11 +47,11 @@ export interface FailedTask<Input = unknown> {
   readonly error: TaskFailedError;
 }
 
-/** A failed task, as the library passes it to `onFailure`. A release may add members. */
+/** A failed job, as the library passes it to `onFailure`. A release may add members. */
 export interface FailedTaskContext<Input = unknown> extends FailedTask<Input> {
   /** The option `id` with which the job was added. */
   readonly customId?: string;
-  /** The key that the task's handler has got. For a request of the hook itself, such as a refund, add a suffix. */
+  /** The key that the job's handler has got. For a request of the hook itself, such as a refund, add a suffix. */
   readonly idempotencyKey: string;
 }
 
@@ -85,11 +85,11 @@ export interface ScheduleOptions {
   readonly overlap?: "allow" | "wait" | "skip" | undefined;
   /** Which missed runs to add later, even if all processes were down. `all` adds up to 1,000. Default: `none`. */
   readonly catchUp?: "none" | "latest" | "all" | undefined;
-  /** The key of each task. Tasks with the same key run one at a time. Default: none. */
+  /** The key of each job. Jobs with the same key run one at a time. Default: none. */
   readonly key?: string | undefined;
-  /** The priority of each task. Default: 0. */
+  /** The priority of each job. Default: 0. */
   readonly priority?: number | undefined;
-  /** How long each task may wait before it is deleted. Default: the queue's `ttlMs`. */
+  /** How long each job may wait before it is deleted. Default: the queue's `ttlMs`. */
   readonly ttlMs?: number | undefined;
   /** The tags of each job, by which `search` finds it. Default: none. */
   readonly tags?: readonly string[] | undefined;

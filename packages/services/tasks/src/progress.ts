@@ -2,7 +2,7 @@ import { type Clock, OptionError, withoutContext } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 
-/** Large reports are sent less often, so that one task cannot fill the log. */
+/** Large reports are sent less often, so that one job cannot fill the log. */
 const bytesPerMs = 100;
 /** Smaller reports need no pause. */
 const smallBytesMax = 1_000;

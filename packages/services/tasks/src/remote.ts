@@ -1,4 +1,4 @@
-// Tasks in clients, and the parts of a node that serve them.
+// Jobs in clients, and the parts of a node that serve them.
 
 export { nodeTasks } from "./node-tasks.ts";
 export { type RemoteTasksParts, remoteTasks } from "./remote/remote-tasks.ts";

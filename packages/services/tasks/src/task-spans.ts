@@ -1,4 +1,4 @@
-// The spans of tasks, by OpenTelemetry's conventions for messaging.
+// The spans of jobs, by OpenTelemetry's conventions for messaging.
 import type { Delivery } from "@coterie/queue";
 import {
   activeTracer,
@@ -18,7 +18,7 @@ function attributesOf(operation: "send" | "process", name: string | undefined): 
 }
 
 /**
- * Starts the span of a call that adds tasks. `name` is undefined if they have different names. Without a `parent`, the span is a
+ * Starts the span of a call that adds jobs. `name` is undefined if they have different names. Without a `parent`, the span is a
  * child of the active one. With null, it begins a trace.
  */
 export function startSend(
@@ -34,7 +34,7 @@ export function startSend(
   return parent === undefined ? tracer.start(title, options) : tracer.startFrom(parent, title, options);
 }
 
-/** Ends the span when the tasks are stored. A number is the id of the only task. */
+/** Ends the span when the jobs are stored. A number is the id of the only job. */
 export function endSend<Result>(span: Span | undefined, stored: Promise<Result>): Promise<Result> {
   if (span === undefined) return stored;
   stored.then(
@@ -52,7 +52,7 @@ export function failWith<Result>(span: Span | undefined, act: () => Promise<Resu
   return result;
 }
 
-/** Starts the span of one attempt. Its parent is the span that has added the task, which has ended even if an attempt was killed. */
+/** Starts the span of one attempt. Its parent is the span that has added the job, which has ended even if an attempt was killed. */
 export function startProcess({ queue, id, attempt, body }: Delivery<TaskMessage<unknown>>): Span | undefined {
   return activeTracer()?.startFrom(body?.trace, `process ${queue}`, {
     kind: "consumer",

@@ -3,14 +3,14 @@ import type { Consumer } from "@coterie/queue";
 import type { Attempts } from "./attempts.ts";
 import { checkOptions } from "./options.ts";
 
-/** How long running tasks may continue before their signals are aborted, if `close` has no limit. */
+/** How long running jobs may continue before their signals are aborted, if `close` has no limit. */
 const graceMs = 5_000;
 
-/** The result of `work`: a consumer that tells long tasks to stop when it is disposed of. */
+/** The result of `work`: a consumer that tells long jobs to stop when it is disposed of. */
 export class TaskWorker implements Consumer {
   readonly closed: Promise<void>;
   readonly #host: Host;
-  /** The consumer of the tasks, and perhaps that of their failures. */
+  /** The consumer of the jobs, and perhaps that of their failures. */
   readonly #consumers: readonly Consumer[];
   readonly #attempts: Attempts;
   readonly #onClosed: () => Promise<void>;
@@ -49,7 +49,7 @@ export class TaskWorker implements Consumer {
     this.#attempts.abortSignals();
     if ((await endsInTime()) || !this.#attempts.areRunning) return;
     this.#host.warn?.(
-      `A worker is stopping, and still waits for tasks of ${this.#attempts.name}. To limit the wait, let the handler watch its signal, or call close({ timeoutMs }).`,
+      `A worker is stopping, and still waits for jobs of ${this.#attempts.name}. To limit the wait, let the handler watch its signal, or call close({ timeoutMs }).`,
     );
   }
 

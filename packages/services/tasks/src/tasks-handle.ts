@@ -29,7 +29,7 @@ import type { RunOptions, Tasks } from "./tasks.ts";
  */
 type Either<Definition, Defined, Named> = AnyTaskDefinition extends Definition ? Named : Defined;
 
-/** The handler of a defined task, for a function in another file: `const handler: HandlerOf<typeof email> = …`. */
+/** The handler of a defined job, for a function in another file: `const handler: HandlerOf<typeof email> = …`. */
 export type HandlerOf<Definition extends AnyTaskDefinition> = (
   task: TaskContext<ParsedInput<Definition>>,
 ) => TaskOutput<Definition> | Promise<TaskOutput<Definition>>;
@@ -40,7 +40,7 @@ export type HandlerOf<Definition extends AnyTaskDefinition> = (
  */
 export interface TasksHandle extends Tasks {
   /**
-   * Starts a worker. If the handler throws, the task is retried according to its queue's options. A task may run twice if a
+   * Starts a worker. If the handler throws, the job is retried according to its queue's options. A job may run twice if a
    * process crashes while working on it. With a definition, the call also sets the definition's options of the queue. With a URL as
    * the handler, worker threads run the default export of that module.
    */
@@ -54,13 +54,13 @@ export interface TasksHandle extends Tasks {
       Either<Definition, TaskOutput<Definition>, NoInfer<Output>>
     >,
   ): Promise<Consumer>;
-  /** Adds a task, and resolves with its id once it is stored. Throws `InvalidInputError`, and like a queue's `put`. */
+  /** Adds a job, and resolves with its id once it is stored. Throws `InvalidInputError`, and like a queue's `put`. */
   add<Input, Check = NoFaults, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
     task: string | Definition,
     input: Storable<Either<Definition, TaskInput<Definition>, Input>, Check>,
     options?: PutOptions,
   ): Promise<number>;
-  /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
+  /** Adds a job, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
   run<
     Output,
     Progress = unknown,
@@ -72,13 +72,13 @@ export interface TasksHandle extends Tasks {
     input: Storable<Either<Definition, TaskInput<Definition>, Input>, Check>,
     options?: RunOptions<Progress>,
   ): Promise<Either<Definition, TaskOutput<Definition>, Output>>;
-  /** Like `addFlow`, but resolves with the task's output. Throws like `run`. */
+  /** Like `addFlow`, but resolves with the job's output. Throws like `run`. */
   runFlow<Output, Progress = unknown>(
     task: Omit<NewTask, "id"> & Partial<Pick<DefinedTask<Output>, "definition">>,
     options?: AddAllOptions & Pick<RunOptions<Progress>, "onProgress">,
   ): Promise<Output>;
   /**
-   * Adds a task at the times of a cron pattern. If several processes call this method with the same arguments, each run starts
+   * Adds a job at the times of a cron pattern. If several processes call this method with the same arguments, each run starts
    * once. On a node, the schedule ends with its process. A client stores it: see the option `stored`. Throws `OptionError`,
    * `InvalidInputError`, and `NotKeptError` if the input cannot be encoded.
    */
@@ -89,7 +89,7 @@ export interface TasksHandle extends Tasks {
     options?: ScheduleOptions,
   ): Schedule;
   /**
-   * Sets options of the task's queue for all processes. The given ones hold until the definition changes them. Without
+   * Sets options of the job's queue for all processes. The given ones hold until the definition changes them. Without
    * options, the definition's values apply again. Other options are kept.
    * `holdMsMax` limits the duration of each attempt; `timeoutMs` only limits how long this call waits.
    */
@@ -106,7 +106,7 @@ export interface TasksHandle extends Tasks {
     options: ListTasksOptions,
   ): Promise<TasksPage<Either<Definition, TaskInput<Definition>, Input>>>;
   counts(task: string | AnyTaskDefinition, options?: TaskReadOptions): Promise<TaskCounts>;
-  /** Returns a task in any state; null if it is unknown, or has ended and is no longer kept. */
+  /** Returns a job in any state; null if it is unknown, or has ended and is no longer kept. */
   get(id: number, options?: TaskReadOptions): Promise<FoundTask | null>;
   /**
    * Also returns null if the job has another name. A string is the option `id` of `add`, also in `result`, `stream` and `cancel`.
@@ -118,7 +118,7 @@ export interface TasksHandle extends Tasks {
     options?: TaskReadOptions,
   ): Promise<FoundTask<TaskInput<Definition>, TaskOutput<Definition>> | null>;
   /**
-   * Waits until a task has ended, by default without a time limit, and resolves with its output. Throws `TaskFailedError`,
+   * Waits until a job has ended, by default without a time limit, and resolves with its output. Throws `TaskFailedError`,
    * `TaskCancelledError`, `TaskNotFoundError` and `TimeoutError`.
    */
   result(id: number, wait?: Wait): Promise<unknown>;
@@ -127,12 +127,12 @@ export interface TasksHandle extends Tasks {
     id: number | string,
     wait?: Wait,
   ): Promise<TaskOutput<Definition>>;
-  /** Finds queued and finished tasks, newest first, in pages. */
+  /** Finds queued and finished jobs, newest first, in pages. */
   search<Definition extends AnyTaskDefinition>(
     options?: SearchTasksOptions<Definition>,
   ): Promise<FoundTasks<TaskInput<Definition>, TaskOutput<Definition>>>;
   /**
-   * Reads what a task's handler writes, until the task has ended in any way. The stream's `status` then says how. The
+   * Reads what a job's handler writes, until the job has ended in any way. The stream's `status` then says how. The
    * iteration throws `TaskNotFoundError`, and the signal's reason.
    */
   stream<Chunk = unknown>(id: number, options?: StreamOptions): OutputStream<StreamEvent<Chunk>>;
@@ -142,17 +142,17 @@ export interface TasksHandle extends Tasks {
     options?: StreamOptions,
   ): OutputStream<StreamEvent<Chunk>>;
   /**
-   * Deletes a task, and returns whether it did. It cancels a running task only with `running: true`. Callers of `run` and
-   * `result` get a `TaskCancelledError`. The queue still remembers the task's option `id` for its `rememberMs`.
+   * Deletes a job, and returns whether it did. It cancels a running job only with `running: true`. Callers of `run` and
+   * `result` get a `TaskCancelledError`. The queue still remembers the job's option `id` for its `rememberMs`.
    */
   cancel(task: string | AnyTaskDefinition, id: number | string, options?: CancelOptions): Promise<boolean>;
   /** The same, for a job of any name. */
   cancel(id: number, options?: CancelOptions): Promise<boolean>;
-  /** Retries all failed tasks with this name, and returns their number. */
+  /** Retries all failed jobs with this name, and returns their number. */
   retryAll(task: string | AnyTaskDefinition, wait?: Wait): Promise<number>;
-  /** Pauses delivery of tasks with this name until `resume`. Running tasks continue, and you can still add tasks. */
+  /** Pauses delivery of jobs with this name until `resume`. Running jobs continue, and you can still add jobs. */
   pause(task: string | AnyTaskDefinition, wait?: Wait): Promise<void>;
   resume(task: string | AnyTaskDefinition, wait?: Wait): Promise<void>;
-  /** The first half of `close`: stops schedules and workers, and waits for the running tasks. `add` and `run` still work. */
+  /** The first half of `close`: stops schedules and workers, and waits for the running jobs. `add` and `run` still work. */
   drain(wait?: Wait): Promise<void>;
 }

@@ -9,7 +9,7 @@ import type { ListTasksOptions, TaskCounts, TaskInfo, TaskReadOptions, TasksPage
 import type { AddAllOptions } from "./task-producer.ts";
 
 export interface StoredSchedulesOptions extends Wait {
-  /** Lists only the schedules of tasks with this name. Default: all that the client's token may read. */
+  /** Lists only the schedules of jobs with this name. Default: all that the client's token may read. */
   readonly name?: string | undefined;
 }
 
@@ -21,37 +21,37 @@ export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id" | 
 /** @deprecated Use `TasksHandle`, which also takes definitions, and has `get`, `result`, `stream` and `search`. */
 export interface Tasks extends AsyncDisposable {
   /**
-   * Starts a worker for tasks with this name. If the handler throws, the task is retried according to its queue's options. The
-   * handler's result is sent to the caller of `run`. A task may run twice if a process crashes while working on it.
+   * Starts a worker for jobs with this name. If the handler throws, the job is retried according to its queue's options. The
+   * handler's result is sent to the caller of `run`. A job may run twice if a process crashes while working on it.
    */
   work<Input, Output>(
     name: string,
     handler: TaskHandler<Input, Output>,
     options?: WorkOptions,
   ): Promise<Consumer>;
-  /** Adds a task, and resolves with its number once the task is stored. Throws the same errors as a queue's `put`. */
+  /** Adds a job, and resolves with its number once the job is stored. Throws the same errors as a queue's `put`. */
   add<Input, Check = NoFaults>(
     name: string,
     input: Storable<Input, Check>,
     options?: PutOptions,
   ): Promise<number>;
-  /** Adds up to 10,000 tasks, all or none. Each has its own name and options, and may have children. Throws like `addFlow`. */
+  /** Adds up to 10,000 jobs, all or none. Each has its own name and options, and may have children. Throws like `addFlow`. */
   addAll(tasks: readonly NewTask[], options?: AddAllOptions): Promise<readonly AddedTask[]>;
-  /** Adds a task that waits for its children, together with the children. Throws `FlowConflictError`, and like `add`. */
+  /** Adds a job that waits for its children, together with the children. Throws `FlowConflictError`, and like `add`. */
   addFlow(task: NewTask, options?: AddAllOptions): Promise<AddedTask>;
-  /** Like `addFlow`, but resolves with the task's output. Throws like `run`. */
+  /** Like `addFlow`, but resolves with the job's output. Throws like `run`. */
   runFlow<Output, Progress = unknown>(
     task: Omit<NewTask, "id">,
     options?: AddAllOptions & Pick<RunOptions<Progress>, "onProgress">,
   ): Promise<Output>;
-  /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
+  /** Adds a job, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
   run<Output, Progress = unknown, Input = unknown, Check = NoFaults>(
     name: string,
     input: Storable<Input, Check>,
     options?: RunOptions<Progress>,
   ): Promise<Output>;
   /**
-   * Adds a task at the times of a cron pattern. If several processes call this method with the same arguments, each run starts
+   * Adds a job at the times of a cron pattern. If several processes call this method with the same arguments, each run starts
    * once. On a node, the schedule ends with its process. A client stores it: see the option `stored`. Throws `OptionError`, and
    * `NotKeptError` if the input cannot be encoded.
    */
@@ -81,31 +81,31 @@ export interface Tasks extends AsyncDisposable {
   /** @deprecated Use `get`, which also finds jobs that have ended. */
   inspect(id: number, options?: TaskReadOptions): Promise<TaskInfo | null>;
   /**
-   * Deletes a task that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. The queue
-   * still remembers the option `id` of the task for its `rememberMs`: `add` with that `id` returns the old number, and adds
-   * nothing. To change the time, call `reschedule` instead. To replace the task, add it with `replace`.
+   * Deletes a job that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. The queue
+   * still remembers the option `id` of the job for its `rememberMs`: `add` with that `id` returns the old number, and adds
+   * nothing. To change the time, call `reschedule` instead. To replace the job, add it with `replace`.
    */
   cancel(id: number, wait?: Wait): Promise<boolean>;
   /**
-   * Makes a waiting or delayed task due at a date, or after a delay in milliseconds. Returns whether it did. A number is always
+   * Makes a waiting or delayed job due at a date, or after a delay in milliseconds. Returns whether it did. A number is always
    * a delay; the process warns about a number that looks like a timestamp.
    */
   reschedule(id: number, due: Date | number, wait?: Wait): Promise<boolean>;
-  /** Retries a failed task with a fresh set of attempts. Returns false if there is no such failed task. */
+  /** Retries a failed job with a fresh set of attempts. Returns false if there is no such failed job. */
   retry(id: number, wait?: Wait): Promise<boolean>;
-  /** Retries all failed tasks with this name, and returns their number. */
+  /** Retries all failed jobs with this name, and returns their number. */
   retryAll(name: string, wait?: Wait): Promise<number>;
-  /** Pauses delivery of tasks with this name until `resume`. Running tasks continue, and you can still add tasks. */
+  /** Pauses delivery of jobs with this name until `resume`. Running jobs continue, and you can still add jobs. */
   pause(name: string, wait?: Wait): Promise<void>;
   resume(name: string, wait?: Wait): Promise<void>;
   /**
-   * Stops workers and the schedules that are not stored, and waits for the running tasks, like disposing. After `timeoutMs`, or when the signal is
+   * Stops workers and the schedules that are not stored, and waits for the running jobs, like disposing. After `timeoutMs`, or when the signal is
    * aborted, it interrupts them and resolves: their signals are aborted, and they go back to the queue without a failure.
    * Without `timeoutMs` and `signal`, it aborts the signals after five seconds, and waits until the handlers have ended.
    */
   close(wait?: Wait): Promise<void>;
   /**
-   * The first half of `close`: stops schedules and workers, and waits for the running tasks in the same way. Calls such as
+   * The first half of `close`: stops schedules and workers, and waits for the running jobs in the same way. Calls such as
    * `add` and `run` work until `close`. The result of `createTasks` always has this method.
    */
   drain?(wait?: Wait): Promise<void>;

@@ -5,7 +5,7 @@ import { isTaskMessage } from "./stored-tasks.ts";
 const warnEveryMs = 60_000;
 const namesMax = 10;
 
-/** Reports tasks that wait for a name that no process works on, such as a misspelled name. */
+/** Reports jobs that wait for a name that no process works on, such as a misspelled name. */
 export class UnservedTasks implements Disposable {
   readonly #host: Host;
   readonly #queues: Queues;
@@ -56,7 +56,7 @@ export class UnservedTasks implements Disposable {
     const listed = names.slice(0, namesMax).map((name) => JSON.stringify(name));
     const more = names.length > namesMax ? ` and ${names.length - namesMax} more names` : "";
     this.#host.warn?.(
-      `Tasks of ${listed.join(", ")}${more} are waiting, but no worker takes them. Check that a process calls work with exactly that name.`,
+      `Jobs of ${listed.join(", ")}${more} are waiting, but no worker takes them. Check that a process calls work with exactly that name.`,
     );
   }
 

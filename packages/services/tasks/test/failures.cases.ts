@@ -109,7 +109,7 @@ test("tasks without a worker are reported, but not paused tasks, slow tasks or p
   });
   await world.runFor(80_000);
   t.is(warnings.length, 1);
-  t.regex(warnings[0], /^Tasks of "mial" are waiting, but no worker takes them/);
+  t.regex(warnings[0], /^Jobs of "mial" are waiting, but no worker takes them/);
   t.deepEqual(sources.tasks(), { unserved: 2 });
   await ask(() => sources.tasksNode.work("mial", () => {}));
   await world.runFor(6_000);

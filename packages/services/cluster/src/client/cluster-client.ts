@@ -126,12 +126,12 @@ export class ClusterClient implements ClusterHandle {
     return this.#tasks;
   }
 
-  /** A policy needs the nodes' transport. It decides only which worker gets a task, so the program also works without it. */
+  /** A policy needs the nodes' transport. It decides only which worker gets a job, so the program also works without it. */
   #tasksOptions(): ServicesOptions["tasks"] {
     const { tasks } = this.#options;
     if (typeof tasks?.assign !== "function") return tasks;
     this.host.warn?.(
-      "The option tasks.assign applies only to the workers of a node. This handle is a client, so its workers take tasks whenever they are free.",
+      "The option tasks.assign applies only to the workers of a node. This handle is a client, so its workers take jobs whenever they are free.",
     );
     return { ...tasks, assign: null };
   }

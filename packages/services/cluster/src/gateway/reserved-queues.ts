@@ -4,7 +4,7 @@ import { isReservedQueue as isReserved } from "@coterie/service-blocks/internal"
 
 export { isReserved };
 
-/** Reports belong to their workflow. The other queues concern tasks of all names, so they need a token for all names. */
+/** Reports belong to their workflow. The other queues concern jobs of all names, so they need a token for all names. */
 export const guardReservedQueues: QueuesGuard = ({ caller: { access }, queue, use }) => {
   if (!isReserved(queue)) return undefined;
   const right = use === "read" ? "read" : "write";

@@ -59,7 +59,7 @@ export const gauges: Readonly<Record<string, string>> = {
   queue_bytes_max: "The limit for queue_used_bytes. Puts that would exceed it wait or fail.",
   queue_fullest_ratio:
     "Size of the fullest queue as a fraction of that queue's size limit. When the value reaches 1, put calls on that queue wait or fail.",
-  tasks_unserved: "Tasks that are ready, but that no worker takes.",
+  tasks_unserved: "Jobs that are ready, but that no worker takes.",
   queue_sessions: "Number of processes that have a session for consuming messages.",
   queue_held: "Messages that have been delivered but not yet acknowledged.",
   queue_abandoned_handlers: "Handlers in this process that still run after their attempt has ended.",
@@ -137,7 +137,7 @@ export const counters: Readonly<Record<string, string>> = {
   objects_step_failures: "Attempts of workflow steps that have thrown an error or timed out.",
   objects_steps_lost: "Attempts of workflow steps that were lost with their node.",
   objects_delivery_failures:
-    "Messages from a run to its parent, child or task that have failed and are sent again.",
+    "Messages from a run to its parent, child or job that have failed and are sent again.",
   objects_alarms: "Alarms that have run.",
   objects_alarm_failures: "Alarms that have failed.",
   membership_stalls_total:

@@ -79,7 +79,7 @@ function errorOf({ failure, story }: SimulatedRun, seed: number, headline: strin
   if (isMisuse) return new SimulationFailedError(text, seed);
   const repeats = [...story.repeats.values()].slice(0, 5);
   const advice =
-    "Work runs at least once, so it must be safe to repeat. Give outside systems an idempotency key that is the same in every attempt, such as the idempotencyKey of the task or step. Put writes to the store that belong together into one txn.";
+    "Work runs at least once, so it must be safe to repeat. Give outside systems an idempotency key that is the same in every attempt, such as the idempotencyKey of the job or step. Put writes to the store that belong together into one txn.";
   const paragraphs = [
     headline,
     text.trim(),

@@ -1,4 +1,4 @@
-// Unlike `searchRuns`, these scans need no definitions, look into inputs and errors, and stop after a bounded amount of work.
+// Unlike `runs.search`, these scans need no definitions, look into inputs and errors, and stop after a bounded amount of work.
 import { OptionError } from "@coterie/host";
 import { timeMax } from "../core/limits.ts";
 import { ObjectVersionError } from "../errors.ts";

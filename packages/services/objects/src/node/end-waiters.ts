@@ -4,7 +4,7 @@ import type { Cancel, Clock } from "@coterie/host";
 const holdMsMax = 400;
 const countMax = 16;
 
-/** The calls of `resultOf` that wait for a working run. If the run ends soon, they need no subscription and no read. */
+/** The calls of `runs.result` that wait for a working run. If the run ends soon, they need no subscription and no read. */
 export class EndWaiters<Job extends { readonly deadline: number }> {
   readonly #clock: Clock;
   readonly #release: (job: Job) => void;

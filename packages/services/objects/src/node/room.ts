@@ -80,7 +80,7 @@ export class Room {
     }
   }
 
-  /** `resultOf` asks for a summary with the result. */
+  /** `runs.result` asks for a summary with the result. */
   #noteWaiters(keys: ObjectKeys, commit: Commit, calls: Calls): void {
     for (const { job } of calls)
       if (job.request?.method === "_summary" && job.request.values[1] === "true")

@@ -329,7 +329,7 @@ class Advance {
       return this.#end({ thrown: new WorkflowCancelledError(cancellation.reason) });
     } else {
       try {
-        run.result = storable(ending.value, "The result of the run");
+        run.result = storable(ending.value, "The output of the run");
         run.status = "completed";
         report("runs_completed");
       } catch (thrown) {

@@ -205,7 +205,7 @@ export class Attempts {
 
 function resultOf(name: string, value: unknown): unknown {
   try {
-    return storable(value, `The result of step "${name}"`);
+    return storable(value, `The output of step "${name}"`);
   } catch (error) {
     throw new WorkflowUsageError(`The work was done, and is not repeated. ${(error as Error).message}`);
   }

@@ -221,7 +221,7 @@ export class Execution {
       task: (task: string | TaskLike, given?: unknown, options: ChildStartOptions = {}) => {
         const definition = typeof (task as TaskLike)?.with === "function" ? (task as TaskLike) : undefined;
         const name = definition?.name ?? (task as string);
-        const input = storable(given, `The input of task "${name}"`);
+        const input = storable(given, `The input of job "${name}"`);
         return this.#start({ kind: "task", name, input, definition, ...childOf("task", options) });
       },
       continueAsNew: (...[given]) => {

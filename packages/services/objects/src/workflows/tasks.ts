@@ -46,7 +46,7 @@ const slotOf = (
   objects: Connected,
 ): { [tasksKey]?: WorkflowTasks | undefined; [queuesKey]?: ReadonlySet<string> } => objects as never;
 
-/** Lets the workflows on this node call `run.task`, and passes the outputs of tasks to their runs. Call it on every node. */
+/** Lets the workflows on this node call `run.task`, and passes the outputs of jobs to their runs. Call it on every node. */
 export async function connectTasks(objects: Connected, tasks: WorkflowTasks): Promise<AsyncDisposable> {
   if (typeof objects?.call !== "function" || typeof tasks?.addFlow !== "function")
     throw new OptionError("connectTasks takes the objects and the tasks of a node.");
@@ -97,7 +97,7 @@ async function passReports(
   });
 }
 
-/** If an earlier release may have added the task, only the shared queue knows its id, and prevents a second task. */
+/** If an earlier release may have added the job, only the shared queue knows its id, and prevents a second job. */
 function queueFor(objects: Connected, type: string, mayBeShared: boolean): string {
   const [own, shared] = [reportQueueOf(type, objects.prefix), sharedReportQueue(objects.prefix)];
   const consumed = slotOf(objects)[queuesKey];
@@ -111,8 +111,8 @@ export function tasksOf(objects: Connected): WorkflowTasks {
 }
 
 /**
- * Adds the task as the child of a second task, which reports to the run. So the queue stores the output until the run has it,
- * and no process has to wait for it. Returns the number of the task.
+ * Adds the job as the child of a second job, which reports to the run. So the queue stores the output until the run has it,
+ * and no process has to wait for it. Returns the number of the job.
  */
 export async function addTask(
   objects: Connected,

@@ -21,7 +21,7 @@ export interface WorkflowStep extends StepContext {
    * of a failed run or a restore. No other step has it, in any cluster.
    */
   readonly idempotencyKey: string;
-  /** Adds a chunk to the run's stream, for `streamOf`. Await the promise to wait while chunks are written faster than stored. */
+  /** Adds a chunk to the run's stream, for `runs.stream`. Await the promise to wait while chunks are written faster than stored. */
   write(chunk: unknown): Promise<void>;
   /** Ends this attempt by throwing. The step runs again after these milliseconds, or at this time. That uses up no retry. */
   postpone(due: number | Date): never;
@@ -60,7 +60,7 @@ export interface WaitOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The options of a child or a task. */
+/** The options of a child or a job. */
 export interface ChildOptions extends WaitOptions {
   /** Marks work that undoes other steps, as for a step. Default: false. */
   readonly cleanup?: boolean;
@@ -88,7 +88,7 @@ export interface Run {
     input?: Storable<Input, Check>,
     options?: ChildOptions,
   ): Promise<Result>;
-  /** Adds a task of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
+  /** Adds a job of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
   task<Result = unknown, Input = unknown, Check = NoFaults>(
     name: string,
     input?: Storable<Input, Check>,
@@ -99,7 +99,7 @@ export interface Run {
 /** @deprecated Use `WorkflowFunction`. */
 export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Result>;
 
-/** The options of a child or a task, with those of its start. */
+/** The options of a child or a job, with those of its start. */
 export interface ChildStartOptions extends ChildOptions, StartOptions {}
 
 /** The part of a result of `defineTask` that workflows use. */
@@ -149,7 +149,7 @@ export interface WorkflowRun<Input = never, Events = AnyEvents> extends Omit<Run
     input?: Storable<ChildInput, Check>,
     options?: ChildStartOptions,
   ): Promise<Result>;
-  /** Adds a task of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
+  /** Adds a job of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
   task<TaskInput, Output>(
     task: TaskLike<TaskInput, Output>,
     ...args: NoInfer<InputArguments<TaskInput, ChildStartOptions>>
@@ -172,7 +172,7 @@ export type WorkflowFunction<Input, Result, Events = AnyEvents> = (
 ) => Promise<Result>;
 
 export interface StartOptions {
-  /** For `searchRuns`: at most 10 tags of 100 characters. */
+  /** For `runs.search`: at most 10 tags of 100 characters. */
   readonly tags?: readonly string[] | undefined;
   /** Runs with the same key, such as those of one tenant, share the limits of a key. */
   readonly key?: string | undefined;
@@ -194,7 +194,7 @@ export interface WorkflowOptions {
   readonly keepMs?: number;
   /** While a step runs, an alarm checks this often that the step's node is alive. Each check is a write. Default: 2,000. */
   readonly recoveryMs?: number;
-  /** The most steps of one run, including sleeps, waits, children and tasks. Default: 10,000. */
+  /** The most steps of one run, including sleeps, waits, children and jobs. Default: 10,000. */
   readonly stepsMax?: number;
 }
 
@@ -216,7 +216,7 @@ export interface WorkflowSettings<Input = unknown, Given = Input> extends Omit<W
   readonly onFailure?:
     | ((failure: RunFailure<NoInfer<Input>> & Pick<WorkflowStep, "idempotencyKey">) => unknown)
     | undefined;
-  /** How many runs may execute steps or tasks at a time, in the whole cluster. Default: no limit. */
+  /** How many runs may execute steps or jobs at a time, in the whole cluster. Default: no limit. */
   readonly concurrencyMax?: number | undefined;
   /** How often runs may begin or resume their work within `rateWindowMs`. Default: no limit. */
   readonly rateMax?: number | undefined;

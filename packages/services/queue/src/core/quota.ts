@@ -13,7 +13,7 @@ interface Named {
   readonly settings: QueueSettings;
 }
 
-/** The queues in which callers wait for the outputs of tasks. A full group must not keep workers from sending them. */
+/** The queues in which callers wait for the outputs of jobs. A full group must not keep workers from sending them. */
 export function isForReplies(queue: string): boolean {
   return queue.startsWith("replies.") || queue === "coterie.replies";
 }

@@ -14,6 +14,7 @@ import type { ReportOptions } from "./history/types.ts";
 import { shownDeath, shownReason } from "./lost-attempts.ts";
 import { reasonOf } from "./reason.ts";
 import { causeOf, encodeError } from "./stored-error.ts";
+import { nounOf } from "./nouns.ts";
 
 /** How a child of a flow has ended. */
 export interface ChildOutcome {
@@ -292,7 +293,9 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#handlers?.forget(this);
     this.#lost ??= new AbortController();
     withoutContext(() =>
-      this.#lost?.abort(new StoppedError(`The work on message ${this.id} of ${this.queue} was interrupted.`)),
+      this.#lost?.abort(
+        new StoppedError(`The work on ${nounOf(this)} ${this.id} of ${this.queue} was interrupted.`),
+      ),
     );
     return requeued;
   };
@@ -380,7 +383,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   cancel(): void {
     this.#isCancelled = true;
     this.#lost ??= new AbortController();
-    withoutContext(() => this.#lost?.abort(new DeliveryCancelledError(this.queue, this.id)));
+    withoutContext(() => this.#lost?.abort(new DeliveryCancelledError(this.queue, this.id, nounOf(this))));
   }
 
   /** Resolves when the handler's `work` has ended, or was abandoned. */
@@ -396,7 +399,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   }
 
   #error(): Error {
-    return new DeliveryLostError(this.queue, this.id, this.attempt, false, this.#isLostToLimit);
+    return new DeliveryLostError(this.queue, this.id, this.attempt, false, this.#isLostToLimit, nounOf(this));
   }
 }
 

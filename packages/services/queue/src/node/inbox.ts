@@ -11,6 +11,7 @@ import { Handlers } from "./handlers.ts";
 import { lostAttemptsMaxDefault, lostReason } from "./lost-attempts.ts";
 import type { InboxView } from "./views.ts";
 import { WorkerPools } from "./worker-pool.ts";
+import { capitalized, nounOf, nounOfStored } from "./nouns.ts";
 
 /** A consumer on this node: a call that waits for one message, or a handler. */
 export interface Receiver extends Wanted {
@@ -192,7 +193,7 @@ export class Inbox {
     message.reject({ reason: lostReason, retryAfterMs }).catch(() => {});
     if (isKept)
       this.warn(
-        `Message ${message.id} stays in ${message.queue}, and is not processed: ${lostReason}`,
+        `${capitalized(nounOf(message))} ${message.id} stays in ${message.queue}, and is not processed: ${lostReason}`,
         message.queue,
       );
     return true;
@@ -383,12 +384,13 @@ export class Inbox {
     receiver.receive(held);
   }
 
-  #onLostBefore({ id, queue }: Delivered, count: number): void {
+  #onLostBefore({ id, queue, body }: Delivered, count: number): void {
     this.#renewSoon();
     if (count < 2 || this.clock.now() < this.#warnedAt + warnEveryMs) return;
     this.#warnedAt = this.clock.now();
+    const noun = nounOfStored(body);
     this.warn(
-      `Message ${id} of ${queue} was lost with its process ${count} times in a row. Such messages start one after another, to find out whether one of them causes the crashes.`,
+      `${capitalized(noun)} ${id} of ${queue} was lost with its process ${count} times in a row. Such ${noun}s start one after another, to find out whether one of them causes the crashes.`,
       queue,
     );
   }

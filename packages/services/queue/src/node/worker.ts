@@ -15,6 +15,7 @@ import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
 import { rejectionOf, warningOf } from "./reason.ts";
 import type { PoolMember, WorkerPool } from "./worker-pool.ts";
+import { nounOf } from "./nouns.ts";
 
 /** The longest time for which a message with a time limit waits on this node for a handler to end. */
 const patienceMs = 1_000;
@@ -127,10 +128,10 @@ export class Worker<Body> implements Consumer {
         if (isSingle) this.#number = undefined;
         this.#receive(message as HeldMessage<Body>);
       },
-      overdue: ({ id }) =>
+      overdue: (message) =>
         this.#warn(
           "overdue",
-          `The handler of ${this.#queue} has exceeded holdMsMax with message ${id}, which counts as a failure. Its signal has been aborted.`,
+          `The handler of ${this.#queue} has exceeded holdMsMax with ${nounOf(message)} ${message.id}, which counts as a failure. Its signal has been aborted.`,
         ),
       fail: (error) => {
         if (error instanceof StoppedError) return this.stop();
@@ -236,7 +237,7 @@ export class Worker<Body> implements Consumer {
     const what = warningOf(error);
     this.#warn(
       what,
-      `The handler of ${queue} threw an error for message ${id}, which is rejected. To handle these errors yourself, pass the option onError. ${what}`,
+      `The handler of ${queue} threw an error for ${nounOf(message)} ${id}, so this attempt has failed. To handle these errors yourself, pass the option onError. ${what}`,
     );
   }
 

@@ -4,7 +4,7 @@ import type { Queues } from "@coterie/queue";
 import { dayMs } from "./plain-pattern.ts";
 import { RecordQueue } from "./record-queue.ts";
 
-/** A message in `lastRunsQueue`: the schedule has added all its tasks up to this time. */
+/** A message in `lastRunsQueue`: the schedule has added all its jobs up to this time. */
 export interface LastRun {
   readonly schedule: string;
   readonly at: number;

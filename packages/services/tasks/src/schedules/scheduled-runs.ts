@@ -65,7 +65,7 @@ const catchUpMax = { latest: 1, all: 1_000 } as const;
 /** The queue's limit for an id, less the other parts of a shared id. */
 const patternLengthMax = 224;
 
-/** Adds the tasks of one schedule, in order. Every process that fires the schedule does so, with the same ids. */
+/** Adds the jobs of one schedule, in order. Every process that fires the schedule does so, with the same ids. */
 export class ScheduledRuns implements Timed, Due {
   readonly declaration: Declaration;
   readonly times: CronTimes;
@@ -164,7 +164,7 @@ export class ScheduledRuns implements Timed, Due {
     if (error instanceof StoppedError) this.stop();
     else if (!(this.#hasWarnedOfError || error instanceof TimeoutError || error instanceof BusyError)) {
       this.#hasWarnedOfError = true;
-      this.#warn(`cannot add its task, and keeps trying: ${reasonOf(error)}`);
+      this.#warn(`cannot add its job, and keeps trying: ${reasonOf(error)}`);
     }
     if (this.isStopped) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -275,7 +275,7 @@ export class ScheduledRuns implements Timed, Due {
 
   /**
    * Earlier releases build the id from the pattern and the time alone. One schedule for each name and pattern keeps this id, so
-   * that its tasks are added once while processes of both releases run.
+   * that its jobs are added once while processes of both releases run.
    */
   async #idOf(at: number): Promise<string> {
     const { records, firstLike } = this.#parts;
@@ -291,7 +291,7 @@ export class ScheduledRuns implements Timed, Due {
     this.#parts.warn(() => `The ${titleOf(this.declaration)} ${what}`);
   }
 
-  /** A task that is being added may still be stored. */
+  /** A job that is being added may still be stored. */
   stop(): void {
     this.isStopped = true;
     this.#parts.timetable.delete(this);

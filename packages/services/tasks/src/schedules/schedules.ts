@@ -58,7 +58,7 @@ interface Declared {
   readonly runs: ScheduledRuns | undefined;
 }
 
-/** How long `stop` waits for a schedule that is adding a task. */
+/** How long `stop` waits for a schedule that is adding a job. */
 const addingMsMax = 1_000;
 const timeoutMs = 10_000;
 /** How many next runs `list` calculates at once. It calculates the others when they are read. */
@@ -255,7 +255,7 @@ export class Schedules {
     return wasStored || own.some(({ runs }) => runs);
   }
 
-  /** Stops the schedules that this process fires, and waits for the tasks and schedules that it is storing. */
+  /** Stops the schedules that this process fires, and waits for the jobs and schedules that it is storing. */
   async stop(time: Deadline): Promise<void> {
     const { clock, due } = this.#parts;
     for (const { runs } of this.#all) runs?.stop();
