@@ -66,7 +66,7 @@ test("work problems: no worker, then a worker that hangs, with one warning for e
   await expectAfter(4);
   for (let i = 0; i < 3; i++) await expectAfter(2, "stuck mail");
   t.regex(problems()[0].text, /^2 jobs of mail .* 11 minutes\. Job \d+ has been running for (9|10) minutes/);
-  t.is(warnings.filter((text) => /no worker|been waiting/.test(text)).length, 2);
+  t.is(warnings.filter((text) => /The queue mail has no worker|been waiting/.test(text)).length, 2);
   release();
   await expectAfter(0.2);
 });

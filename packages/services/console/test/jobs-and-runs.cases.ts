@@ -39,6 +39,26 @@ async function declined(t: ExecutionContext, isCaught: boolean) {
   return { cluster, tasks, user, bank, id };
 }
 
+test("a job and its run link to each other, and have one retry", async (t) => {
+  const { cluster, user, bank, id } = await declined(t, false);
+  t.is((await user.open()).html.match(/>Retry<\/button>/g)?.length, 1);
+  await user.open("Runs", { item: "order/1" });
+  t.regex((await user.follow(`job #${id}`)).text, /also continues its run.*Input 5 /);
+  t.notRegex(user.text, /Parent|Flow/);
+  bank.isDown = false;
+  await user.press("Retry");
+  await cluster.advance(5_000);
+  await user.open("All jobs", { item: `${id}` });
+  t.regex((await user.follow("order 1")).text, new RegExp(`1 completed.*completed charge job #${id}`));
+  t.is(bank.charges, 1);
+});
+
+test("a failure that the run has handled has no retry", async (t) => {
+  const { user, id } = await declined(t, true);
+  t.regex((await user.open("All jobs", { item: `${id}` })).text, /Its run has handled this failure/);
+  t.notRegex(user.html, />Retry</);
+});
+
 test("internal queues are neither listed nor counted, unlike a job with a similar name", async (t) => {
   const { cluster, tasks, user } = await declined(t, false);
   await tasks.work("count.failures", () => {});
@@ -82,6 +102,7 @@ test("a stored schedule is found and removed", async (t) => {
   const { cluster, tasks, user } = await started(t);
   for (const id of ["ann", "bob"]) tasks.every("digest", "0 8 * * *", id, { id, stored: true });
   await cluster.advance(1_000);
+  t.is((await user.open("Schedules")).rows.length, 2);
   t.is((await user.open("Schedules", { search: "bob" })).rows.length, 1);
   await (await user.press("Remove digest: bob")).press("Remove");
   t.deepEqual(

@@ -141,7 +141,15 @@ test("a stream tells a program and a browser how its job has ended", async (t) =
     await tasks.work(render, ({ input }) => input && Promise.reject(new Error("secret")), quiet);
     const cancelled = await tasks.add("unserved", null);
     await tasks.cancel(cancelled);
+    const held = Promise.withResolvers<void>();
+    const replaced = Promise.withResolvers<void>();
+    await tasks.work("index", ({ input }) => input && (held.resolve() ?? replaced.promise), quiet);
+    const superseded = await tasks.add("index", true, { id: "a", replace: true });
+    await held.promise;
+    await tasks.add("index", false, { id: "a", replace: true });
+    replaced.reject(new Error("busy"));
     return {
+      superseded,
       cancelled,
       completed: await tasks.add(render, false),
       failed: await tasks.add(render, true, { attemptsMax: 1 }),

@@ -2,8 +2,9 @@ import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
 import { counted, distanceText } from "../format.ts";
 import type { Action, Panel, Problem, Row } from "../panel.ts";
 import { errorCell, jobRow } from "./job-cells.ts";
-import { handledText, isHandled, ownerOf } from "./job-run.ts";
+import { ownerOf } from "./job-run.ts";
 import { type Job, jobFilters, jobSearch, jobsPage } from "./job-search.ts";
+import { refusalOf } from "./job-text.ts";
 import { moveAction, moveAll, nameFor, outcome, removeAction, stillThere, timeOf } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { here, isOpen, pageFrom } from "./services.ts";
@@ -20,7 +21,7 @@ function rowOf(job: Job, now: number): Row {
   const added = putAt ? `added ${distanceText(putAt.getTime(), now)}`.replaceAll(" ", "\u00a0") : "";
   const time = endedAt ? timeOf(endedAt) : ({ text: added, tone: "quiet" } as const);
   const row = jobRow(job, [errorCell(job), { text: attempt }, time]);
-  return isHandled(job.message) ? { ...row, actions: ["Delete"] } : row;
+  return refusalOf(job.message) ? { ...row, actions: ["Delete"] } : row;
 }
 
 /** The dead-letter queues that have messages. `within` names one of them, or a queue that uses it. */
@@ -43,11 +44,12 @@ export function retryAction(reader: QueueReader): Action {
     async run(ids, signal, context) {
       const queues = await reader.queues(signal);
       const messages = await stillThere(queues, ids, signal, context);
-      const handled = messages.filter(isHandled).length;
-      if (handled > 0 && handled === messages.length) throw new Error(`Nothing was changed. ${handledText}`);
+      const refused = messages.filter(refusalOf).length;
+      if (refused > 0 && refused === messages.length)
+        throw new Error(`The job was not retried. ${refusalOf(messages[0])}`);
       const moved = await moveAll(queues, messages, originOf, signal);
-      const rest = handled > 0 ? ` Runs have handled the failure of ${counted(handled, "other job")}.` : "";
-      return outcome(moved, ids.slice(handled), "job", "queued again") + rest;
+      const rest = refused > 0 ? ` ${counted(refused, "job")} cannot be retried; a job's page says why.` : "";
+      return outcome(moved, ids.slice(refused), "job", "queued again") + rest;
     },
   };
 }

@@ -5,10 +5,10 @@ import { counted, numberIn, shortened, spanText } from "../format.ts";
 import type { Tone } from "../panel.ts";
 import { fractionOf, linkToJob, progressCell, stateCell, stateNames } from "./job-cells.ts";
 import { flowSection } from "./job-flow.ts";
-import { handledText, isHandled, ownerIn, ownerOf, runCells } from "./job-run.ts";
+import { ownerIn, ownerOf, runCell } from "./job-run.ts";
 import { type Job, type JobState, jobsTitle, readJob } from "./job-search.ts";
 import { streamSection } from "./job-stream.ts";
-import { patternOf, stackOf } from "./job-text.ts";
+import { patternOf, refusalOf, stackOf, supersededText } from "./job-text.ts";
 import { identityOf, inputOf } from "./messages.ts";
 import type { KnownQueue, QueueReader } from "./queue-reader.ts";
 import { isOpen, pageFrom } from "./services.ts";
@@ -41,14 +41,15 @@ const textOf = (value: unknown): string =>
 /** Says why the job is in its state. */
 function summaryOf({ state, reason, message }: Job, queue: KnownQueue | undefined): string | undefined {
   const hasRun = message !== undefined && ownerOf(message) !== undefined;
-  if (isHandled(message)) return `This job has failed. ${handledText}`;
+  const refusal = refusalOf(message);
+  if (refusal) return `This job has failed. ${refusal}`;
   if (state === "failed" && hasRun) return "This job has failed for good. “Retry” also continues its run.";
   if (hasRun && message.childrenLeft) return "This job waits for its run to continue.";
   if (state === "failed")
     return message
       ? "This job has failed for good. It stays here until you retry or delete it."
       : "This job has failed, and is no longer queued. It cannot be retried.";
-  if (state === "cancelled" && reason === "superseded") return "A later job has replaced this job.";
+  if (state === "cancelled" && reason === "superseded") return supersededText;
   if (state !== "waiting" && state !== "delayed") return undefined;
   if (message?.childrenLeft) return `This job waits for ${counted(message.childrenLeft, "job")} of its flow.`;
   if (message?.state === "blocked") return "This job waits for an earlier job with the same key.";
@@ -186,11 +187,11 @@ export async function jobPage(
       { text: `All jobs named ${name}`, link: { panel: jobsTitle, within: name } },
     ],
     actions: identity
-      ? (isHandled(message) ? ["Delete"] : actions).map((label) => ({ label, ids: [identity.id] }))
+      ? (refusalOf(message) ? ["Delete"] : actions).map((label) => ({ label, ids: [identity.id] }))
       : [],
     revision: identity?.revision,
     facts: [
-      { label: "Run", value: run && (await runCells(cluster, run, signal)) },
+      { label: "Run", value: run && runCell(run) },
       ...factsOf(isAlone ? { ...job, parent: undefined } : job, cluster.host.clock.wall()),
     ],
     sections: sections.filter((section) => section !== undefined),

@@ -1,5 +1,5 @@
 // The text of a job: what a search looks through, which errors count as equal, and how an error is shown.
-import type { ErrorInfo, MessageLife } from "@coterie/queue";
+import type { ErrorInfo, MessageInfo, MessageLife } from "@coterie/queue";
 import { shortened } from "../format.ts";
 import { inputOf } from "./messages.ts";
 
@@ -55,6 +55,14 @@ export function namesIn(id: string): readonly string[] {
   } catch {
     return [id];
   }
+}
+
+export const supersededText = "A later job has replaced this job.";
+
+/** Why a failed job cannot be retried; undefined if it can. */
+export function refusalOf(message: MessageInfo | undefined): string | undefined {
+  if (message?.death?.isSuperseded) return supersededText;
+  return message?.death?.isFinal ? "Its run has handled this failure. Retry the run instead." : undefined;
 }
 
 /** The error with its stack and its causes. */

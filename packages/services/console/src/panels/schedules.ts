@@ -13,7 +13,11 @@ type Schedule = ReturnType<Awaited<ReturnType<ConsoleCluster["tasks"]>>["schedul
 async function schedulesOf(cluster: ConsoleCluster, signal: AbortSignal): Promise<Schedule[]> {
   const tasks = await cluster.tasks({ signal });
   const stored = (await tasks.storedSchedules?.({ signal })) ?? [];
-  return [...tasks.schedules(), ...stored.map((schedule) => ({ ...schedule, storedAs: schedule.id }))];
+  // The process also lists the stored schedules that it declares.
+  const keyOf = ({ name, pattern, input }: Schedule): string => `${name} ${pattern} ${detailsOf(input)}`;
+  const own = Map.groupBy(tasks.schedules(), keyOf);
+  if (own.size > 0) for (const schedule of stored) own.get(keyOf(schedule))?.pop();
+  return [...[...own.values()].flat(), ...stored.map((schedule) => ({ ...schedule, storedAs: schedule.id }))];
 }
 
 function rowOf([i, { name, pattern, timeZone, nextRun, input, storedAs }]: [number, Schedule]): Row {

@@ -101,7 +101,7 @@ function stepView(prefix: string, run: RunState, step: PastStep, isLastOfName: b
     error: errorView(error),
     result: valueText(step.value, stepValueMax),
     child: child && { prefix, type: child.type, name: child.id },
-    taskId: open?.taskId,
+    taskId: end?.job?.id ?? open?.taskId,
   };
 }
 

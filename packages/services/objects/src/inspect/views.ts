@@ -116,7 +116,7 @@ export interface StepView {
   readonly error: ErrorView | undefined;
   readonly result: string | undefined;
   readonly child: ObjectAddress | undefined;
-  /** The id of a task that the run still waits for. */
+  /** The id of the step's job. */
   readonly taskId: number | undefined;
   /** A retry names its first step, and takes the latest step with that name. */
   readonly isLastOfName: boolean;

@@ -15,6 +15,7 @@ import type { HistoryAnswers, HistoryQuery } from "../../core/history/queries.ts
 import { type Search, sizeOf } from "../../core/history/search.ts";
 import type { StoredEvent } from "../../core/history/streams.ts";
 import { limits } from "../../core/limits.ts";
+import { supersededReason } from "../../core/message.ts";
 import { NoMessageError } from "../../errors.ts";
 import { checkCustomId, checkId, checkName, checkTags, checkWait, pageTable } from "../../options.ts";
 import { shownReason } from "../lost-attempts.ts";
@@ -210,7 +211,7 @@ export class HistoryReader implements History {
 /** Undefined if the message is queued, for example after a retry by hand. */
 function statusOf(found: FoundLife | null): StreamStatus | undefined {
   if (found === null) return "unknown";
-  if (found.state === "cancelled" && found.reason === "superseded") return "superseded";
+  if (found.state === "cancelled" && found.reason === supersededReason) return "superseded";
   const state = endStates.find((one) => one === found.state);
   return state === "done" ? "completed" : state;
 }
