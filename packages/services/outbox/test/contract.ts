@@ -106,7 +106,6 @@ export function contract(kind, database) {
   });
 
   it("a job gets its tags, and only its id is remembered in a queue that frees ids", async (t, {
-    database,
     name,
     outbox,
     relay,
