@@ -41,7 +41,7 @@ export class TaskFailedError extends Error {
 }
 
 /**
- * The job was cancelled before it completed.
+ * The job was cancelled before it completed, or a later job has replaced it.
  * - May have happened: check `mayCommit`
  * - What to do: If `mayCommit` is true, an attempt had already started, or the job has children, which continue. Check what
  *   they did before you add the job again.
@@ -51,8 +51,9 @@ export class TaskCancelledError extends Error {
   override readonly name = "TaskCancelledError";
   /** Whether some of the job's work may have been done in an earlier attempt, or by its children. */
   readonly mayCommit: boolean;
-  constructor(task: string, id: number, attempts: number, hasChildren = false) {
-    super(`Task ${id} of ${task} was cancelled.`);
+  constructor(task: string, id: number, attempts: number, hasChildren = false, reason?: string) {
+    const why = reason === "superseded" ? " It was superseded by a later job with the same id." : "";
+    super(`Task ${id} of ${task} was cancelled.${why}`);
     this.mayCommit = attempts > 0 || hasChildren;
   }
 }
@@ -84,7 +85,7 @@ export class TaskPostponedError extends Error {
 
 /** Why a job that has ended has no output. Undefined if it has one. */
 export function errorOf({ queue, id, state, reason, attempt, cause }: MessageLife): Error | undefined {
-  if (state === "cancelled") return new TaskCancelledError(queue, id, attempt);
+  if (state === "cancelled") return new TaskCancelledError(queue, id, attempt, false, reason);
   if (state !== "done")
     return new TaskFailedError(
       queue,
