@@ -171,6 +171,7 @@ export {
   TaskNotFoundError,
   type TaskOutput,
   TaskPostponedError,
+  TaskTimeoutError,
   type TaskRecord,
   type TaskRecordState,
   type TaskRecordsPage,

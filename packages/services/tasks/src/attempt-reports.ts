@@ -4,7 +4,7 @@ import { ChunkWriter } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 import { ProgressReports } from "./progress.ts";
 
-/** The least time between two stored reports of progress. */
+/** The least time between two stored reports of progress, unless a caller listens. */
 const progressMs = 500;
 
 const chunks = values<unknown>();
@@ -16,10 +16,12 @@ export class AttemptReports {
   readonly #clock: Clock;
   readonly #message: Delivery;
   readonly #warn: (text: string) => void;
+  readonly #pauseMs: number;
   #progress: ProgressReports | undefined;
   #writer: ChunkWriter<unknown> | undefined;
 
-  constructor(clock: Clock, message: Delivery, warn: (text: string) => void) {
+  constructor(clock: Clock, message: Delivery, warn: (text: string) => void, hasListener = false) {
+    this.#pauseMs = hasListener ? 0 : progressMs;
     this.#clock = clock;
     this.#message = message;
     this.#warn = warn;
@@ -28,7 +30,7 @@ export class AttemptReports {
   progress(latest: unknown): void {
     const message = this.#message;
     this.#progress ??= new ProgressReports(this.#clock, async (progress) => message.report?.({ progress }), {
-      pauseMs: progressMs,
+      pauseMs: this.#pauseMs,
       onInvalid: (error) => this.#warn(`The progress of ${message.queue} is dropped: ${reasonOf(error)}`),
     });
     this.#progress.add(latest);

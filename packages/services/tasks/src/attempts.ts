@@ -11,7 +11,7 @@ import { AttemptReports } from "./attempt-reports.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "./definition.ts";
 import { TaskPostponedError } from "./errors.ts";
 import { type ChildResult, childResultOf } from "./flows.ts";
-import type { Replies } from "./replies.ts";
+import { awaitsProgress, needsReply, type Replies } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 import { startProcess } from "./task-spans.ts";
 
@@ -167,12 +167,13 @@ export class Attempts {
       ? ((await parsed(schemas.input, body.input, `The input of ${this.name}`, message)) as Input)
       : body.input;
     const own = new AttemptSignal(message);
-    const reports = replyTo && this.#replies.reportsTo(replyTo, this.name);
+    const reports = needsReply(replyTo) ? this.#replies.reportsTo(replyTo, this.name) : undefined;
     const { clock } = this.#host;
     let stored: AttemptReports | undefined;
     let dueAt: number | undefined;
     let isOver = false;
-    const store = (): AttemptReports => (stored ??= new AttemptReports(clock, message, this.warn));
+    const store = (): AttemptReports =>
+      (stored ??= new AttemptReports(clock, message, this.warn, awaitsProgress(replyTo)));
     const late = (call: string): string =>
       `A handler of ${this.name} has called ${call} after it had ended. Is an await missing?`;
     const task: TaskContext<Input> = {
@@ -235,16 +236,10 @@ export class Attempts {
       return void message.requeue().catch(() => {});
     }
     if (schemas.output) output = await parsed(schemas.output, output, `The output of ${this.name}`, message);
-    if (replyTo === undefined || message.signal.reason instanceof StoppedError || isCancelled(message))
+    if (!needsReply(replyTo) || message.signal.reason instanceof StoppedError || isCancelled(message))
       return output;
     // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
-    const hasArrived = await this.#replies.sendOutput(replyTo, output, {
-      task: this.name,
-      id,
-      attempts: attempt,
-    });
-    // Otherwise the acknowledgement's commit would delay the caller's next task.
-    if (hasArrived) message.acknowledge({ result: output, lazy: true }).catch(() => {});
+    await this.#replies.sendOutput(replyTo, output, { task: this.name, id, attempts: attempt });
     return output;
   }
 

@@ -1,5 +1,5 @@
-import { type ErrorInfo, rebuildError } from "@coterie/host";
-import type { MessageLife } from "@coterie/queue";
+import { type ErrorInfo, rebuildError, TimeoutError } from "@coterie/host";
+import type { MessageOutcome } from "@coterie/queue/internal";
 
 /** What is known about a job without an output. */
 export type Outcome = "failed" | "done" | "unknown";
@@ -74,6 +74,23 @@ export class TaskNotFoundError extends Error {
 }
 
 /**
+ * `run`, `runFlow` or `result` has stopped waiting, and the job continues. The name and the code are those of `TimeoutError`.
+ * - May have happened: check `mayCommit`
+ * - What to do: Pass the error's `id` to `result` to wait longer, or to `cancel`.
+ */
+export class TaskTimeoutError extends TimeoutError {
+  /** The job's id. */
+  readonly id: number;
+  constructor(task: string, id: number, timeoutMs: number, mayCommit: boolean) {
+    super(
+      `Job ${id} of ${task} was not done within ${timeoutMs} ms. The job continues: wait with result(${id}), or call cancel(${id}).`,
+      { mayCommit },
+    );
+    this.id = id;
+  }
+}
+
+/**
  * `postpone` throws this error to end the handler.
  * - May have happened: not applicable
  * - What to do: Nothing. The job is postponed even if the handler catches the error.
@@ -84,8 +101,9 @@ export class TaskPostponedError extends Error {
 }
 
 /** Why a job that has ended has no output. Undefined if it has one. */
-export function errorOf({ queue, id, state, reason, attempt, cause }: MessageLife): Error | undefined {
-  if (state === "cancelled") return new TaskCancelledError(queue, id, attempt, false, reason);
+export function errorOf(outcome: MessageOutcome): Error | undefined {
+  const { queue, id, state, reason, attempt, cause, hasChildren } = outcome;
+  if (state === "cancelled") return new TaskCancelledError(queue, id, attempt, hasChildren, reason);
   if (state !== "done")
     return new TaskFailedError(
       queue,

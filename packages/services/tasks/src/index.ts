@@ -26,7 +26,13 @@ export {
   type TaskInput,
   type TaskOutput,
 } from "./definition.ts";
-export { TaskCancelledError, TaskFailedError, TaskNotFoundError, TaskPostponedError } from "./errors.ts";
+export {
+  TaskCancelledError,
+  TaskFailedError,
+  TaskNotFoundError,
+  TaskPostponedError,
+  TaskTimeoutError,
+} from "./errors.ts";
 export type { AddedTask, ChildResult } from "./flows.ts";
 export { createTasks } from "./node-tasks.ts";
 export type {

@@ -1,10 +1,9 @@
 import { chooseOptions, type Host } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { Assigner } from "./assigner.ts";
-import { DirectOutputs } from "./direct-outputs.ts";
 import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
 import { QueuedTasks } from "./queued-tasks.ts";
-import { ReplyQueue } from "./reply-queues.ts";
+import { ReplyQueue } from "./replies.ts";
 import type { Scheduler } from "./schedules/scheduler.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
 
@@ -23,7 +22,7 @@ export function nodeTasks(
   const { assign } = chooseOptions("createTasks", options, tasksTable);
   checkParts(host, queues);
   return new QueuedTasks(host, queues, {
-    replies: new ReplyQueue(host, queues, new DirectOutputs(host, queues)),
+    replies: new ReplyQueue(host, queues),
     assigner: assign && new Assigner(host, queues, assign),
     storing: scheduler && { store: scheduler.storeFor(), isDefault: false },
   });

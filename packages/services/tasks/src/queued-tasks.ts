@@ -51,6 +51,7 @@ import {
   type FoundTask,
   type FoundTasks,
 } from "./task-history.ts";
+import { TaskOutcomes } from "./task-outcomes.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
 import { TaskWorker } from "./task-worker.ts";
 import type { RunOptions } from "./tasks.ts";
@@ -71,6 +72,8 @@ export class QueuedTasks implements TasksHandle {
   readonly #host: Host;
   readonly #queues: Queues;
   readonly #replies: Replies;
+  readonly #route: ReplyRoute;
+  readonly #outcomes: TaskOutcomes;
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
   readonly #history: TaskHistory;
@@ -89,9 +92,11 @@ export class QueuedTasks implements TasksHandle {
     this.#queues = queues;
     this.#unserved = new UnservedTasks(host, queues);
     this.#replies = new Replies(host, queues, replies);
+    this.#route = replies;
+    this.#outcomes = new TaskOutcomes(host, queues, this.#replies);
     this.#stored = new StoredTasks(host.clock, queues, this.#replies);
-    this.#history = new TaskHistory(host.clock, queues);
-    this.#producer = new TaskProducer(host, queues, this.#replies);
+    this.#history = new TaskHistory(host.clock, queues, this.#outcomes);
+    this.#producer = new TaskProducer(host, queues, this.#outcomes);
     this.#schedules = new Schedules(host, queues, (text) => this.#warn(text), storing);
   }
 
@@ -335,7 +340,8 @@ export class QueuedTasks implements TasksHandle {
     await this.drain(wait);
     this.#isClosed = true;
     this.#assigner?.[Symbol.dispose]();
-    await this.#replies.dispose(stopped, time);
+    this.#outcomes.close();
+    await this.#route.close(time);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

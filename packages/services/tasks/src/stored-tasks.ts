@@ -12,7 +12,7 @@ import { type TraceContext, traceIdIn } from "@coterie/service-blocks/internal";
 import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";
 import { ignoreMissing } from "./queue-tail.ts";
-import type { Replies, ReplyTo } from "./replies.ts";
+import { needsReply, type Replies, type ReplyTo } from "./replies.ts";
 
 /** The message for a task in its queue. */
 export interface TaskMessage<Input> {
@@ -166,7 +166,7 @@ export class StoredTasks {
         attempts: message.attempt,
         hasChildren: message.childrenLeft !== undefined,
       };
-      if (replyTo !== undefined)
+      if (needsReply(replyTo))
         await endsWithin(this.#clock, this.#replies.sendCancelled(replyTo, done), time.left);
       return true;
     }

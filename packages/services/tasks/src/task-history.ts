@@ -6,6 +6,7 @@ import { errorOf, TaskNotFoundError } from "./errors.ts";
 import { knownOptions } from "./known-options.ts";
 import { checkOptions } from "./options.ts";
 import { isTaskMessage, type TaskMessage, type TaskReadOptions, type TaskState } from "./stored-tasks.ts";
+import type { TaskOutcomes } from "./task-outcomes.ts";
 
 /** The status of a job that is queued or has ended. */
 export type TaskStatus = TaskState | "completed" | "cancelled" | "expired";
@@ -104,8 +105,10 @@ const isQueued = ({ state }: MessageLife): boolean => ["waiting", "delayed", "he
 export class TaskHistory {
   readonly #clock: Clock;
   readonly #queues: Queues;
+  readonly #outcomes: TaskOutcomes;
 
-  constructor(clock: Clock, queues: Queues) {
+  constructor(clock: Clock, queues: Queues, outcomes: TaskOutcomes) {
+    this.#outcomes = outcomes;
     this.#clock = clock;
     this.#queues = queues;
   }
@@ -124,8 +127,8 @@ export class TaskHistory {
   async result(args: Lookup<Wait>): Promise<unknown> {
     const { name, id, options } = lookupOf("result", args);
     const time = new Deadline(this.#clock, options);
-    let life = await this.#find(name, id, time.left);
-    if (life && isQueued(life)) life = await this.#history.waitFor(life.id, time.left);
+    const found = await this.#find(name, id, time.left);
+    const life = found && isQueued(found) ? await this.#outcomes.waitFor(found.queue, found.id, time) : found;
     if (life === null) throw new TaskNotFoundError(id, name);
     const error = errorOf(life);
     if (error) throw error;

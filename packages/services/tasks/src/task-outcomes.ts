@@ -1,4 +1,12 @@
-import { type Deadline, guarded, type Host, StoppedError, Waiting, withoutContext } from "@coterie/host";
+import {
+  type Deadline,
+  guarded,
+  type Host,
+  StoppedError,
+  TimeoutError,
+  Waiting,
+  withoutContext,
+} from "@coterie/host";
 import { type Queues, reasonOf } from "@coterie/queue";
 import type { MessageOutcome, Outcomes } from "@coterie/queue/internal";
 import { errorOf, TaskFailedError, TaskTimeoutError } from "./errors.ts";
@@ -21,6 +29,7 @@ function stoppedBy(cause: unknown): Error {
 /** The calls that wait for jobs. They take the outcome from the command that ends the job, which every node applies. */
 export class TaskOutcomes {
   readonly #host: Host;
+  readonly #queues: Queues;
   /** Queues that a program has implemented itself have none. */
   readonly #outcomes: Outcomes | undefined;
   readonly #replies: Replies;
@@ -30,6 +39,7 @@ export class TaskOutcomes {
 
   constructor(host: Host, queues: Queues, replies: Replies) {
     this.#host = host;
+    this.#queues = queues;
     this.#outcomes = (queues as { readonly outcomes?: Outcomes }).outcomes;
     this.#replies = replies;
     this.#calls = new Waiting(host.clock);
@@ -45,7 +55,7 @@ export class TaskOutcomes {
   }
 
   /** False until all members run a release that reports outcomes. */
-  async areReported(time: Deadline): Promise<boolean> {
+  async #areReported(time: Deadline): Promise<boolean> {
     const attempt = this.#outcomes?.upgrade.request();
     if (attempt) await awaitQueues(time, attempt);
     return this.#outcomes?.upgrade.isDone === true && this.#stopped === undefined;
@@ -53,17 +63,29 @@ export class TaskOutcomes {
 
   /** Adds a job, and waits for its output. */
   async run(name: string, add: AddAwaited, onProgress: ProgressListener, time: Deadline): Promise<unknown> {
-    if (!(await this.areReported(time))) return this.#replies.ask(name, add, onProgress, time);
+    if (!(await this.#areReported(time))) return this.#replies.ask(name, add, onProgress, time);
     const id = await add(unusedReplyTo(onProgress !== undefined), this.#outcomes!.putOptions);
-    const outcome = await this.wait(name, id, time, { onProgress });
+    const outcome = await this.#wait(name, id, time, { onProgress });
     if (outcome === null) throw new TaskFailedError(name, id, unknownReason, 0, "unknown");
     const error = errorOf(outcome);
     if (error) throw error;
     return outcome.result;
   }
 
-  /** Resolves with null if the outcome is unknown. `added` is for the call that has added the job. */
-  async wait(
+  /** Waits for a job that any process has added. Resolves with null if its outcome is unknown. */
+  async waitFor(name: string, id: number, time: Deadline): Promise<MessageOutcome | null> {
+    try {
+      if (await this.#areReported(time)) return await this.#wait(name, id, time);
+      return await this.#queues.history!.waitFor(id, time.left);
+    } catch (error) {
+      throw error instanceof TimeoutError && !time.left.signal?.aborted
+        ? new TaskTimeoutError(name, id, time.timeoutMs, false)
+        : error;
+    }
+  }
+
+  /** `added` is for the call that has added the job. */
+  async #wait(
     name: string,
     id: number,
     time: Deadline,

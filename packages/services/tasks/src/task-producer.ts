@@ -10,14 +10,13 @@ import {
 import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
 import { type AddedTask, addedTasksOf, type Converted, flowsOf } from "./flows.ts";
 import { openQueue } from "./open-queue.ts";
-import type { Replies, ReplyTo } from "./replies.ts";
+import type { AddAwaited, ProgressListener, TaskOutcomes } from "./task-outcomes.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 import { endSend, failWith, startSend, withTrace } from "./task-spans.ts";
 
 /** Options of `addAll` and `addFlow`. */
 export type AddAllOptions = Wait & Pick<PutOptions, "whenFull">;
 
-type Listener = ((progress: unknown) => void) | undefined;
 /** The context that a call continues instead of the active one. */
 type Parent = TraceContext | undefined;
 
@@ -26,13 +25,13 @@ export class TaskProducer {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #queues: Queues;
-  readonly #replies: Replies;
+  readonly #outcomes: TaskOutcomes;
 
-  constructor({ clock, random }: Host, queues: Queues, replies: Replies) {
+  constructor({ clock, random }: Host, queues: Queues, outcomes: TaskOutcomes) {
     this.#clock = clock;
     this.#random = random;
     this.#queues = queues;
-    this.#replies = replies;
+    this.#outcomes = outcomes;
   }
 
   add(
@@ -63,23 +62,23 @@ export class TaskProducer {
     task: string | AnyTaskDefinition,
     input: unknown,
     options: PutOptions,
-    onProgress: Listener,
+    onProgress: ProgressListener,
   ): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
     const span = startSend(nameOf(task), undefined);
     const queue = await failWith(span, () => this.#open(task, input, time));
     const idempotencyKey = drawKey(this.#random);
-    const send = (replyTo: ReplyTo): Promise<number> =>
+    const send: AddAwaited = (replyTo, awaited) =>
       endSend(
         span,
         put(
           queue,
           withTrace({ input, idempotencyKey, replyTo }, span?.context),
-          withDefaults(task, options),
+          { ...withDefaults(task, options), ...awaited },
           time,
         ),
       );
-    return failWith(span, () => this.#replies.ask(nameOf(task), send, onProgress, time));
+    return failWith(span, () => this.#outcomes.run(nameOf(task), send, onProgress, time));
   }
 
   /** Checks the input, and opens the task's queue. */
@@ -97,15 +96,17 @@ export class TaskProducer {
     return addedTasksOf(flows, ids.values());
   }
 
-  async runFlow(task: NewTask, options: AddAllOptions, onProgress: Listener): Promise<unknown> {
+  async runFlow(task: NewTask, options: AddAllOptions, onProgress: ProgressListener): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
     const { span, ...converted } = tracedFlowsOf([task], undefined, this.#random);
     const root = (await failWith(span, () => this.#prepare(converted, time)))[0]!;
-    const putFlow = async (replyTo: ReplyTo): Promise<number> => {
+    const putFlow: AddAwaited = async (replyTo, awaited) => {
       const body = { ...(root.body as TaskMessage<unknown>), replyTo };
-      return (await endSend(span, this.#queues.putFlow({ ...root, body }, { ...options, ...time.left })))[0]!;
+      return (
+        await endSend(span, this.#queues.putFlow({ ...root, ...awaited, body }, { ...options, ...time.left }))
+      )[0]!;
     };
-    return failWith(span, () => this.#replies.ask(task.name, putFlow, onProgress, time));
+    return failWith(span, () => this.#outcomes.run(task.name, putFlow, onProgress, time));
   }
 
   async #prepare({ flows, names, checks }: Converted, time: Deadline): Promise<Flow[]> {

@@ -1,8 +1,9 @@
 import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";
+import { expectReplies } from "./client-world.ts";
 import { start } from "./small-world.ts";
-import { testOnNodes, throughClients } from "./through-clients.ts";
+import { testOnNodes } from "./through-clients.ts";
 
 test("a task gets its input and attempt, and its caller the latest progress and the output", async (t) => {
   const { world, ask, sleep } = await start();
@@ -28,18 +29,6 @@ test("a task gets its input and attempt, and its caller the latest progress and 
   ]);
   // Reports that are made while another one is under way are combined.
   t.deepEqual(heard, [50, "later", 50, "later"]);
-  // A client has no queue of its own for replies.
-  if (throughClients.isOn) return;
-  await ask(async ({ host, queues }) => {
-    const replies = await queues.open("replies.n1");
-    await replies.put({ epoch: host.epoch, call: 1, progress: "too late" });
-    await sleep(host, 100);
-    t.is((await replies.counts()).ready, 0);
-    const { settings } = await queues.log.read({ type: "queue", queue: "replies.n1" });
-    // A process that has ended never consumes its replies.
-    t.like(settings, { ttlMs: 3_600_000, deadLetters: null });
-  });
-  t.is(heard.length, 4);
   t.deepEqual(world.failures, []);
 });
 
@@ -61,11 +50,8 @@ test("a caller learns that a task has failed for good, or was deleted", async (t
   await world.runFor(15_000);
   t.falsy(deleted.isOver, "a task may wait for long");
   await ask(async ({ queues }) => (await queues.open("idle")).purge());
-  await world.runFor(9_000);
-  t.falsy(deleted.isOver, "its output may be on the way");
-  await world.runFor(5_000);
-  t.regex(deleted.error.message, /is no longer in its queue/);
-  t.like(deleted.error, { attempts: 0, mayCommit: true, isDone: false });
+  await world.runFor(100);
+  t.like(deleted.error, { name: "TaskCancelledError", mayCommit: false });
 });
 
 test("replies for an earlier process of the node are ignored, and errors of listeners too", async (t) => {
@@ -77,6 +63,7 @@ test("replies for an earlier process of the node are ignored, and errors of list
       return "right";
     }),
   );
+  await ask(expectReplies);
   const output = begin(({ tasks }) =>
     tasks.run("job", 1, {
       onProgress() {
@@ -289,22 +276,6 @@ test("a function that creates no policy is refused when the first worker starts"
     { name: "OptionError", message: /It has returned 5/ },
   );
 });
-
-testOnNodes(
-  "a caller in the worker's process gets a copy of a small output without a stored reply",
-  async (t) => {
-    const { ask } = await start();
-    const outputs = { small: { bytes: new Uint8Array([1]) }, large: "x".repeat(20_000) };
-    await ask(({ tasks }) => tasks.work("job", ({ input }) => outputs[input]));
-    const stored = async () => (await ask(({ queues }) => queues.existing("replies.n1").counts())).put;
-    const small = await ask(({ tasks }) => tasks.run("job", "small"));
-    t.deepEqual(small, outputs.small);
-    t.not(small.bytes, outputs.small.bytes);
-    t.is(await stored(), 0);
-    t.is(await ask(({ tasks }) => tasks.run("job", "large")), outputs.large);
-    t.is(await stored(), 1);
-  },
-);
 
 test("after createTasks is called again, a call does not get the output of an earlier call", async (t) => {
   const { ask, sleep } = await start();

@@ -1,6 +1,7 @@
 import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { leastLoaded } from "../src/index.ts";
+import { expectReplies } from "./client-world.ts";
 import { start } from "./small-world.ts";
 import { testOnNodes } from "./through-clients.ts";
 
@@ -196,8 +197,8 @@ for (const [isForEver, expected] of [
         };
         await tasks.work("job", () => ++count && "output");
       });
-      // With `onProgress`, the output goes through the queue even within one process.
-      const ending = begin(({ tasks }) => tasks.run("job", 1, { onProgress() {} }));
+      await ask(expectReplies);
+      const ending = begin(({ tasks }) => tasks.run("job", 1));
       await world.until(() => ending.isOver, 62_000);
       t.regex(ending.value ?? ending.error.message, expected);
       t.is(count, 1);

@@ -17,6 +17,7 @@ export async function start({
   voters = 1,
   clients = 2,
   prefixes = {},
+  scopes = {},
   earlier = [],
   assign,
   cutEveryMs,
@@ -24,7 +25,10 @@ export async function start({
   const nodes = Array.from({ length: voters }, (_, i) => `n${i + 1}`);
   const warnings = [];
   const accessOf = (id) =>
-    new Access(id, id in prefixes ? [{ service: "queues", right: "write", prefix: prefixes[id] }] : "all");
+    new Access(
+      id,
+      id in prefixes ? [{ service: "queues", right: "write", prefix: prefixes[id] }] : (scopes[id] ?? "all"),
+    );
   const world = new World({
     seed: "clients",
     nodes: voters + clients,
@@ -56,4 +60,9 @@ export async function start({
   const leader = () => world.until(leading, 20_000).then(leading);
   await leader();
   return { world, nodes, warnings, ask, atNode, restart, messages, leader };
+}
+
+/** Lets a process call as it does while a member runs an earlier release. */
+export function expectReplies({ queues }) {
+  queues.outcomes.upgrade = { isDone: false, request() {} };
 }

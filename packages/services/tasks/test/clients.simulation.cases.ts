@@ -2,7 +2,7 @@ import test from "ava";
 import fc from "fast-check";
 import { leastLoaded } from "../src/index.ts";
 import { remoteTasks } from "../src/remote.ts";
-import { start } from "./client-world.ts";
+import { expectReplies, start } from "./client-world.ts";
 
 const double = ({ input, progress }) => {
   progress("begun");
@@ -10,7 +10,7 @@ const double = ({ input, progress }) => {
 };
 
 test("a token for one name adds, runs and works it, with progress and flows, and leaves no queue and no reply behind", async (t) => {
-  const { world, ask, messages } = await start({ prefixes: { n2: "email", n3: "email" } });
+  const { world, ask } = await start({ prefixes: { n2: "email", n3: "email" } });
   await ask("n3", ({ tasks }) => tasks.work("email", double));
   await ask("n3", ({ tasks }) => tasks.work("email.sum", ({ children }) => children[0].output + 1));
   await ask("n1", ({ tasks }) => tasks.work("email.node", double));
@@ -25,15 +25,18 @@ test("a token for one name adds, runs and works it, with progress and flows, and
   ];
   t.deepEqual([outputs, heard], [[2, 4, 6, 9], Array(3).fill("begun")]);
   await world.runFor(500);
-  t.deepEqual(await messages("coterie.replies"), []);
   const names = await ask("n1", ({ queues }) => queues.names());
-  t.deepEqual(names.filter((name) => !name.startsWith("email")).sort(), ["coterie.replies", "replies.n1"]);
+  t.deepEqual(
+    names.filter((name) => !name.startsWith("email")),
+    [],
+  );
   const calls = () => world.node("n2").link.metrics().calls_open;
-  t.is(calls(), 0);
+  t.is(calls(), 1, "the poll for outcomes");
 });
 
 test("a client gets only its own replies, also from a worker of an earlier release", async (t) => {
   const { world, ask, messages } = await start({ prefixes: { n3: "email" } });
+  world.on("n2", expectReplies);
   const outcome = {};
   world.on(
     "n2",
@@ -65,10 +68,12 @@ test("a client gets only its own replies, also from a worker of an earlier relea
 
 test("the replies for killed clients expire, and make room if their queue is full", async (t) => {
   const { world, ask, restart, messages } = await start({ clients: 1 });
+  world.on("n2", expectReplies);
   for (let i = 0; i < 3; i++) {
     world.on("n2", ({ tasks }) => void tasks.run("job", i));
     await world.runFor(200);
     await restart("n2");
+    world.on("n2", expectReplies);
   }
   await ask("n1", ({ tasks }) => tasks.work("job", ({ input }) => input));
   await world.runFor(200);

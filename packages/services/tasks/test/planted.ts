@@ -97,11 +97,11 @@ export const planted = [
     test: "test/quick.test.ts",
   },
   {
-    name: "replaced-run-unanswered",
-    what: "does not answer the caller of a replaced task",
-    file: "src/replies.ts",
-    find: "++missing > 1 &&",
-    replace: "++missing > 99 &&",
+    name: "failed-run-succeeds",
+    what: "does not tell a caller that its job has failed",
+    file: "src/task-outcomes.ts",
+    find: "if (error) throw error;",
+    replace: "void error;",
     test: "test/quick.test.ts",
   },
 ];

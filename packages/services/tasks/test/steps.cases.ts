@@ -6,8 +6,8 @@ import test from "ava";
 import { Attempts } from "../src/attempts.ts";
 import { createBalancer, createTasks } from "../src/index.ts";
 import { openQueue } from "../src/open-queue.ts";
-import { Replies } from "../src/replies.ts";
-import { ReplyQueue } from "../src/reply-queues.ts";
+import { Replies, ReplyQueue } from "../src/replies.ts";
+import { expectReplies } from "./client-world.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
 import { StoredTasks } from "../src/stored-tasks.ts";
 import { run } from "./outside-world.ts";
@@ -137,6 +137,7 @@ test("cancel and retry tell the truth if another call comes first, and leave oth
 
     // A client does not send its replies through its log, so the test cannot make one fail.
     if (throughClients.isOn) return;
+    expectReplies({ queues });
     const calls = ["lost", "tried"].map((name) => nameOf(tasks.run(name, 1)));
     await pause(100);
     const [lost, tried] = [await queues.existing("lost").peek(), await queues.existing("tried").poll()];
@@ -156,28 +157,33 @@ function replies() {
   };
   const queues = { open: async () => queue, find: async () => ({}) };
   const host = { id: "a", epoch: 2, clock, random: { fork: () => ({ between: () => 1, uint32: () => 1 }) } };
-  const own = new Replies(host, queues, new ReplyQueue(host, queues));
+  const route = new ReplyQueue(host, queues);
+  const own = new Replies(host, queues, route);
+  const close = () => {
+    own.stop(() => new RangeError());
+    return route.close(new Deadline(clock, {}));
+  };
   const ask = (put = async () => 7, wait = {}) =>
     nameOf(own.ask("job", put, undefined, new Deadline(clock, wait)));
   const answered = (replyTo) => queue.handler({ body: { ...replyTo, output: "early" } });
-  return { clock, puts, queue, queues, own, ask, answered };
+  return { clock, puts, queue, queues, own, ask, answered, close };
 }
 
 test("calls share one consumer of replies, which is opened again after a failure, and not after closing", async (t) => {
-  const { queues, queue, ask, answered, own, clock } = replies();
+  const { queues, queue, ask, answered, close, clock } = replies();
   const outcomes = [true, false];
   queues.open = async () => (outcomes.shift() === false ? busy() : queue);
   t.is(await ask(), "BusyError false");
   t.deepEqual([await Promise.all([ask(answered), ask(answered)]), queue.consumers], [["early", "early"], 1]);
   t.is(await ask(busy, { timeoutMs: 9_000 }), "BusyError false");
-  await own.dispose(() => new RangeError(), new Deadline(clock, {}));
+  await close();
   t.deepEqual([queue.consumers, clock.alarms.size], [0, 0]);
 
   for (const turns of [0, 1, 2, 3, 4, 5, 6]) {
-    const { ask, own, queue } = replies();
+    const { ask, close, queue } = replies();
     const call = ask();
     for (let i = 0; i < turns; i++) await undefined;
-    await own.dispose(() => new RangeError(), new Deadline(clock, {}));
+    await close();
     t.regex(await call, /^(Range|Stopped)Error/);
     t.falsy(queue.consumers);
   }
@@ -193,21 +199,14 @@ test("a caller does not take a failed look for a missing task, and learns of a d
   t.is(await call, "TaskFailedError false");
 });
 
-test("an output goes to a local caller only if it is for that caller, and has the same id as every other end of its task", async (t) => {
-  const { own, ask, puts, queue, clock } = replies();
-  let to = null;
-  const call = ask(async (replyTo) => {
-    to = replyTo;
-  });
-  await idle();
-  for (const other of [{ queue: "replies.b" }, { epoch: 1 }, { call: to.call + 1 }])
-    await own.sendOutput({ ...to, ...other }, "other", { id: 7 });
-  await own.sendOutput(to, () => {}, { id: 7 });
+test("all replies that end a job have one id, and a closing process stops repeating them", async (t) => {
+  const { own, puts, queue, clock } = replies();
+  const to = { queue: "replies.b", epoch: 1, call: 1 };
+  await own.sendOutput(to, "output", { id: 7 });
   await own.sendCancelled(to, { id: 7 });
-  await own.sendOutput(to, "own", { id: 7 });
   t.deepEqual(
-    [await call, puts.map(([, options]) => options)],
-    ["own", Array(5).fill({ id: "output 7", whenFull: "refuse" })],
+    puts.map(([, options]) => options),
+    Array(2).fill({ id: "output 7", whenFull: "refuse" }),
   );
 
   queue.put = busy;
@@ -397,7 +396,8 @@ for (const catchUp of ["none", "all"])
   });
 
 testOnNodes("closing gives up an output that cannot be sent after five seconds", (t) =>
-  run(async ({ tasks, once, pause, host }) => {
+  run(async ({ tasks, once, pause, host, queues }) => {
+    expectReplies({ queues });
     let isBusy = true;
     const refuse = () => once(/"put".*replies/, (real) => (isBusy ? refuse() && busy() : real()));
     refuse();

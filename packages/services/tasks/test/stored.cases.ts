@@ -1,8 +1,7 @@
 // Listing and changing stored tasks, and what happens after a refusal.
 import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
-import { Replies } from "../src/replies.ts";
-import { ReplyQueue } from "../src/reply-queues.ts";
+import { Replies, ReplyQueue } from "../src/replies.ts";
 import { start } from "./small-world.ts";
 
 const states = ["waiting", "delayed", "running", "failed"];

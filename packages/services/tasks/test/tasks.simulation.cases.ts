@@ -100,7 +100,7 @@ test("without a worker, the caller's timeout ends, and the task is done later", 
   // Waits until there is a leader.
   await group.ask("n1", (node) => node.add("earlier", 1));
   const late = (node: Tasks) => node.run("later", 1, { timeoutMs: 1_000 });
-  await t.throwsAsync(group.ask("n1", late), { name: "TimeoutError", message: /The task continues/ });
+  await t.throwsAsync(group.ask("n1", late), { name: "TimeoutError", message: /The job continues/ });
   const done: unknown[] = [];
   await group.ask("n2", (node) => node.work("later", ({ input }) => void done.push(input)));
   await group.world.until(() => done.length === 1, 5_000);

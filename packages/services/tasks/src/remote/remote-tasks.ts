@@ -5,7 +5,7 @@ import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";
 import type { TasksHandle } from "../tasks-handle.ts";
-import { RemoteReplies } from "./remote-replies.ts";
+import { RemoteReplies } from "../replies.ts";
 
 export interface RemoteTasksParts {
   /** Whether `every` stores its schedules by default. Default: true. */

@@ -14,15 +14,20 @@ import {
 import { BusyError, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { chooseScheduleOptions } from "../options.ts";
-import type { Content, ReplyTo } from "../replies.ts";
-import { putReply } from "../reply-queues.ts";
+import {
+  acknowledgeReply,
+  type Content,
+  needsReply,
+  putReply,
+  ReplyIndex,
+  type ReplyTo,
+} from "../replies.ts";
 import { CronTimes } from "../schedule.ts";
 import { type Declaration, zoneOf } from "../schedules/declaration.ts";
 import { fingerprintOf } from "../schedules/identity.ts";
 import { changesMax, declaredMax, type ScheduleStore } from "../schedules/schedule-store.ts";
 import type { Scheduler } from "../schedules/scheduler.ts";
 import type { Action } from "../schedules/stored-schedules.ts";
-import { ReplyIndex } from "./reply-index.ts";
 
 /** The schedules that one client may declare. */
 const declaredPerClientMax = 200_000;
@@ -116,6 +121,10 @@ export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Schedu
         type Sent = { to: ReplyTo; content: Content; task: string; id?: number };
         const { to, content, task, id } = fieldsOf<Sent>("The reply", argument, replyFields);
         demandWrite(caller, task);
+        if (!needsReply(to))
+          return id && "output" in content
+            ? acknowledgeReply(queues, caller.id, id, content.output, { timeoutMs })
+            : undefined;
         // With the name in the id, a client cannot use up the id of the reply to a task with another name.
         const once = id === undefined ? {} : { id: `output ${id} ${fingerprintOf(task)}` };
         return putReply(clock, queues, to, content, { ...once, timeoutMs });
