@@ -33,7 +33,7 @@ export interface OpenStep {
   /** Steps are numbered from 0, in the order in which the function starts them. */
   readonly number: number;
   /** A step that a retry has opened again has a new number in messages, so that it ignores those from before. */
-  alias?: number;
+  alias?: number | undefined;
   /** After a retry, the child may exist. With `follow`, it was retried already. */
   restart?: "retry" | "follow";
   readonly kind: StepKind;
