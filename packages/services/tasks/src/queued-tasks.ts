@@ -94,7 +94,7 @@ export class QueuedTasks implements TasksHandle {
     this.#replies = new Replies(host, queues, replies);
     this.#route = replies;
     this.#outcomes = new TaskOutcomes(host, queues, this.#replies);
-    this.#stored = new StoredTasks(host.clock, queues, this.#replies);
+    this.#stored = new StoredTasks(host, queues, this.#replies);
     this.#history = new TaskHistory(host.clock, queues, this.#outcomes);
     this.#producer = new TaskProducer(host, queues, this.#outcomes);
     this.#schedules = new Schedules(host, queues, (text) => this.#warn(text), storing);

@@ -1,14 +1,15 @@
-import { type Clock, Deadline, endsWithin, isDate, OptionError, type Wait } from "@coterie/host";
+import { type Clock, Deadline, endsWithin, type Host, isDate, OptionError, type Wait } from "@coterie/host";
 import type {
   Counts,
   ErrorInfo,
   ListMessagesOptions,
   MessageInfo,
   MessageState,
+  MessagesPage,
   Queue,
   Queues,
 } from "@coterie/queue";
-import { type TraceContext, traceIdIn } from "@coterie/service-blocks/internal";
+import { type OwningRun, type TraceContext, traceIdIn } from "@coterie/service-blocks/internal";
 import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";
 import { ignoreMissing } from "./queue-tail.ts";
@@ -23,6 +24,7 @@ export interface TaskMessage<Input> {
   readonly scheduledAt?: Date;
   readonly onChildFailure?: "continue";
   readonly trace?: TraceContext;
+  readonly run?: OwningRun;
 }
 
 /** `delayed`: waits for its delay or for a retry. `failed`: has used all its attempts. */
@@ -63,6 +65,8 @@ export interface TaskInfo<Input = unknown> {
   readonly parent: number | undefined;
   /** How many children the task still waits for. */
   readonly childrenLeft: number;
+  /** The run of a workflow that has added the job with `run.task`. */
+  readonly run?: { readonly prefix: string; readonly type: string; readonly id: string };
   /** The id of the task's OpenTelemetry trace, if it has one. */
   readonly traceId?: string;
 }
@@ -95,12 +99,14 @@ const retriesMax = 1_000;
 
 /** Reads and changes the tasks in the queues. A name without a queue has no tasks. */
 export class StoredTasks {
+  readonly #host: Host;
   readonly #clock: Clock;
   readonly #queues: Queues;
   readonly #replies: Replies;
 
-  constructor(clock: Clock, queues: Queues, replies: Replies) {
-    this.#clock = clock;
+  constructor(host: Host, queues: Queues, replies: Replies) {
+    this.#host = host;
+    this.#clock = host.clock;
     this.#queues = queues;
     this.#replies = replies;
   }
@@ -195,6 +201,13 @@ export class StoredTasks {
     const time = new Deadline(this.#clock, wait);
     const message = await this.#find(id, time.left);
     if (message?.death === undefined) return false;
+    const { run } = message.body;
+    if (message.death.isFinal && run) {
+      this.#host.warn?.(
+        `Job ${id} of ${message.death.queue} is not retried, because run "${run.id}" of ${run.type} has handled its failure. Retry that run, or start a new one.`,
+      );
+      return false;
+    }
     return (await this.#queues.existing(message.queue).move([id], message.death.queue, time.left)).length > 0;
   }
 
@@ -203,17 +216,17 @@ export class StoredTasks {
     const time = new Deadline(this.#clock, wait);
     const dead = await this.#deadLettersOf(name, time.left);
     let count = 0;
+    let skipped = 0;
     try {
       for (let after: string | undefined = ""; dead !== undefined && after !== undefined; ) {
-        const page: TasksPage = await this.list(name, {
-          state: "failed",
-          after,
-          limit: retriesMax,
-          ...time.left,
-        });
-        const ids = page.tasks.map(({ id }) => id);
+        const page: MessagesPage | undefined = await dead
+          .list({ after, limit: retriesMax, ...time.left })
+          .catch(ignoreMissing);
+        const own = page?.messages.filter(({ death }) => death?.queue === name) ?? [];
+        const ids = own.flatMap(({ id, death }) => (death!.isFinal ? [] : id));
+        skipped += own.length - ids.length;
         if (ids.length > 0) count += (await dead.move(ids, name, time.left)).length;
-        after = page.next;
+        after = page?.next;
       }
     } catch (error) {
       // Earlier pages have been retried.
@@ -221,6 +234,10 @@ export class StoredTasks {
         Object.assign(error!, { mayCommit: true });
       throw error;
     }
+    if (skipped > 0)
+      this.#host.warn?.(
+        `retryAll has skipped ${skipped} of the failed jobs of ${name}, because their runs have handled the failures. Retry those runs, or start new ones.`,
+      );
     return count;
   }
 
@@ -250,6 +267,11 @@ export function isTaskMessage(body: unknown): boolean {
   return Object.hasOwn(body ?? {}, "input");
 }
 
+export function runIn(body: unknown): { readonly run?: OwningRun } {
+  const run = (body as Partial<TaskMessage<unknown>> | null | undefined)?.run;
+  return run ? { run } : {};
+}
+
 function taskOf({ id, queue, state, body, attempt, reason, death, ...message }: MessageInfo): TaskInfo {
   return {
     id,
@@ -266,6 +288,7 @@ function taskOf({ id, queue, state, body, attempt, reason, death, ...message }: 
     worker: message.heldBy,
     parent: message.parent,
     childrenLeft: message.childrenLeft ?? 0,
+    ...runIn(body),
     ...traceIdIn((body as Partial<TaskMessage<unknown>> | null | undefined)?.trace),
   };
 }

@@ -5,7 +5,13 @@ import { type AnyTaskDefinition, nameOf } from "./definition.ts";
 import { errorOf, TaskNotFoundError } from "./errors.ts";
 import { knownOptions } from "./known-options.ts";
 import { checkOptions } from "./options.ts";
-import { isTaskMessage, type TaskMessage, type TaskReadOptions, type TaskState } from "./stored-tasks.ts";
+import {
+  isTaskMessage,
+  runIn,
+  type TaskMessage,
+  type TaskReadOptions,
+  type TaskState,
+} from "./stored-tasks.ts";
 import type { TaskOutcomes } from "./task-outcomes.ts";
 
 /** The status of a job that is queued or has ended. */
@@ -43,6 +49,8 @@ export interface TaskRecord<Input = unknown, Output = unknown> {
   readonly parent: number | undefined;
   readonly addedAt: Date | undefined;
   readonly endedAt: Date | undefined;
+  /** The run of a workflow that has added the job with `run.task`. */
+  readonly run?: { readonly prefix: string; readonly type: string; readonly id: string };
   /** The id of the task's OpenTelemetry trace, if it has one. */
   readonly traceId?: string;
 }
@@ -233,6 +241,7 @@ function recordOf(life: MessageLife): FoundTask {
     ...(life.childrenLeft !== undefined && { childrenLeft: life.childrenLeft }),
     addedAt: life.putAt,
     endedAt,
+    ...runIn(life.body),
     ...traceIdIn((life.body as TaskMessage<unknown>).trace),
   };
 }

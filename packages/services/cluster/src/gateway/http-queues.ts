@@ -60,7 +60,14 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
         const tasks = await tasksOf(wait);
         if (query.number === undefined) return tasks.retryAll(name, wait);
         const id = wholeNumber("number", query.number, [1, Number.MAX_SAFE_INTEGER], "MALFORMED_REQUEST");
-        if ((await tasks.get(name, id, wait)) !== null && (await tasks.retry(id, wait))) return 1;
+        const job = await tasks.get(name, id, wait);
+        if (job !== null && (await tasks.retry(id, wait))) return 1;
+        if (job?.run && job.status === "failed")
+          throw new Problem(
+            409,
+            "WORKFLOW_USAGE",
+            `Job ${id} cannot be retried alone. Retry its run "${job.run.id}" of ${job.run.type}, or start a new one.`,
+          );
         throw new Problem(404, "JOB_NOT_FOUND", `There is no failed job ${id} with the name ${name}.`);
       }),
     },
