@@ -11,7 +11,7 @@ const chunks = values<unknown>();
 
 /** Stores the progress and the stream of one attempt. It is created when the handler first reports either. */
 export class AttemptReports {
-  /** Whether chunks were dropped because the task may be with another worker. */
+  /** Whether chunks were dropped because the job may be with another worker. */
   isInterrupted = false;
   readonly #clock: Clock;
   readonly #message: Delivery;
@@ -44,7 +44,7 @@ export class AttemptReports {
   }
 
   /**
-   * Waits for as long as this attempt holds the task, so that a change of the leader fails no attempt. After that, chunks are
+   * Waits for as long as this attempt holds the job, so that a change of the leader fails no attempt. After that, chunks are
    * dropped without an error, because `write` may be the listener of an event.
    */
   async #send(batch: unknown[]): Promise<void> {
@@ -56,7 +56,7 @@ export class AttemptReports {
     if (signal.aborted) this.isInterrupted = true;
     else
       this.#warn(
-        `Chunks of ${queue} are dropped: their attempt has lost its task, or a member runs an earlier release.`,
+        `Chunks of ${queue} are dropped: their attempt has lost its job, or a member runs an earlier release.`,
       );
   }
 

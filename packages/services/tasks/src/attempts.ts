@@ -18,27 +18,27 @@ import { startProcess } from "./task-spans.ts";
 /** @deprecated Use `TaskContext`, which has all that a handler gets. */
 export interface Task<Input = unknown> {
   readonly input: Input;
-  /** The task's id, which is the same for every attempt. It is unique only within this cluster. */
+  /** The job's id, which is the same for every attempt. It is unique only within this cluster. */
   readonly id: number;
   /**
-   * How many times the task has been delivered to a worker, starting at 1. This includes deliveries that a worker returned
+   * How many times the job has been delivered to a worker, starting at 1. This includes deliveries that a worker returned
    * without a failure, so it can exceed `attemptsMax`, which counts only failures.
    */
   readonly attempt: number;
   /**
-   * Aborted when the task may have been redelivered to another worker, when it is cancelled, or when the worker stops. If the handler has read
-   * this property, its result is then ignored, and the task is done again.
+   * Aborted when the job may have been redelivered to another worker, when it is cancelled, or when the worker stops. If the handler has read
+   * this property, its result is then ignored, and the job is done again.
    */
   readonly signal: AbortSignal;
   /** Reports progress to the caller of `run`, and stores it for `get`. If there are many reports, only the latest are sent. */
   readonly progress: (progress: unknown) => void;
-  /** How the children of this task have ended, in the order in which they were given. */
+  /** How the children of this job have ended, in the order in which they were given. */
   readonly children: readonly ChildResult[];
-  /** For a task of a schedule with `catchUp`: the time of the pattern that the task was added for. */
+  /** For a job of a schedule with `catchUp`: the time of the pattern that the job was added for. */
   readonly scheduledAt?: Date;
 }
 
-/** A task, as the library passes it to a handler. A release may add members. */
+/** A job, as the library passes it to a handler. A release may add members. */
 export interface TaskContext<Input = unknown> extends Task<Input> {
   /** The option `id` with which the job was added. */
   readonly customId?: string;
@@ -50,17 +50,17 @@ export interface TaskContext<Input = unknown> extends Task<Input> {
   readonly addedAt: Date | undefined;
   /**
    * Pass this to other systems, so that they can ignore a repeated request. It is the same in all attempts, also after `retry` or
-   * a restore. No other task has it, in any cluster.
+   * a restore. No other job has it, in any cluster.
    */
   readonly idempotencyKey: string;
   /** The option `key` of `add`, such as a tenant. Many jobs share it, so never use it in place of `idempotencyKey`. */
   readonly key: string | undefined;
   /**
-   * Adds a value of at most 64 KiB to the task's stream, which `stream` reads. Await the result if you write more than about
+   * Adds a value of at most 64 KiB to the job's stream, which `stream` reads. Await the result if you write more than about
    * 600 KiB a second. Throws `OptionError`, `NotKeptError` and `BusyError`.
    */
   readonly write: (chunk: unknown) => Promise<void>;
-  /** Ends this attempt without a failure, by throwing. The task runs again at the date, or after the delay in milliseconds. */
+  /** Ends this attempt without a failure, by throwing. The job runs again at the date, or after the delay in milliseconds. */
   readonly postpone: (due: number | Date) => never;
 }
 
@@ -88,14 +88,14 @@ class AttemptSignal {
     const { id, queue } = this.#message;
     this.#isStopped = true;
     withoutContext(() =>
-      this.#stopped?.abort(new StoppedError(`The worker stops. Task ${id} of ${queue} will be done again.`)),
+      this.#stopped?.abort(new StoppedError(`The worker stops. Job ${id} of ${queue} will run again.`)),
     );
   }
 }
 
 /** Calls the handler of one worker, and sends its progress and outputs. */
 export class Attempts {
-  /** The name of the tasks. */
+  /** The name of the jobs. */
   readonly name: string;
   readonly #schemas: Pick<AnyTaskDefinition, "input" | "output">;
   readonly #host: Host;
@@ -157,7 +157,7 @@ export class Attempts {
     const failed = onChildFailure === "continue" ? undefined : children.find(({ isDone }) => !isDone);
     if (failed !== undefined) {
       const reason = `its child ${failed.id} is not done: ${failed.error}`;
-      span?.fail({ name: "TaskFailedError", message: `The task has failed, because ${reason}` });
+      span?.fail({ name: "TaskFailedError", message: `The job has failed, because ${reason}` });
       return void message
         .reject({ reason, cause: failed.cause, retryAfterMs: Number.POSITIVE_INFINITY })
         .catch(() => {});
@@ -200,7 +200,7 @@ export class Attempts {
       postpone(due) {
         if (isOver) throw new OptionError(late("postpone"));
         dueAt = clock.now() + delayOf(due, clock.wall());
-        throw new TaskPostponedError(`Task ${id} of ${message.queue} was postponed.`);
+        throw new TaskPostponedError(`Job ${id} of ${message.queue} was postponed.`);
       },
       ...(message.customId && { customId: message.customId }),
       ...(scheduledAt && { scheduledAt }),
@@ -230,7 +230,7 @@ export class Attempts {
       span?.end({ "coterie.outcome": "postponed" });
       return void message.requeue({ delayMs: Math.max(0, Math.ceil(dueAt - clock.now())) }).catch(() => {});
     }
-    // The handler may have returned early, so the task is not done.
+    // The handler may have returned early, so the job is not done.
     if (own.signal?.aborted || wasCancelled || stored?.isInterrupted) {
       span?.end({ "coterie.outcome": "requeued" });
       return void message.requeue().catch(() => {});
@@ -238,18 +238,18 @@ export class Attempts {
     if (schemas.output) output = await parsed(schemas.output, output, `The output of ${this.name}`, message);
     if (!needsReply(replyTo) || message.signal.reason instanceof StoppedError || isCancelled(message))
       return output;
-    // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
+    // The output is sent before the job is acknowledged. Otherwise, it would be lost if the process died in between.
     await this.#replies.sendOutput(replyTo, output, { task: this.name, id, attempts: attempt });
     return output;
   }
 
-  /** Aborts the signals of the running tasks. Each task stays with this process until its handler has ended. */
+  /** Aborts the signals of the running jobs. Each job stays with this process until its handler has ended. */
   abortSignals(): void {
     for (const own of this.#running) own.stop();
   }
 }
 
-/** An earlier release, or a plain `put`, adds a task without a key. */
+/** An earlier release, or a plain `put`, adds a job without a key. */
 export const idempotencyKeyOf = (message: Delivery<TaskMessage<unknown>>): string =>
   message.body.idempotencyKey ?? message.fingerprint!;
 
@@ -266,7 +266,7 @@ function delayOf(due: number | Date, wall: number): number {
   );
 }
 
-/** A value that its schema refuses fails the task at once, because another attempt would not change it. */
+/** A value that its schema refuses fails the job at once, because another attempt would not change it. */
 async function parsed(
   schema: StandardSchema,
   value: unknown,

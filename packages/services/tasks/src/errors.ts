@@ -30,10 +30,10 @@ export class TaskFailedError extends Error {
   ) {
     const what = {
       failed: `has failed ${attempts === 0 ? "without an attempt" : `after ${attempts} attempts`}: ${reason}`,
-      done: `is done, but its output could not be sent: ${reason} Store the output on the worker's side, and return its location.`,
+      done: `has completed, but its output could not be sent: ${reason} Store the output on the worker's side, and return its location.`,
       unknown: `is no longer in its queue, and no output has arrived: ${reason}`,
     };
-    super(`Task ${id} of ${task} ${what[outcome]}`, cause && { cause: rebuildError(cause) });
+    super(`Job ${id} of ${task} ${what[outcome]}`, cause && { cause: rebuildError(cause) });
     this.attempts = attempts;
     this.mayCommit = attempts > 0 || outcome !== "failed";
     this.isDone = outcome === "done";
@@ -53,7 +53,7 @@ export class TaskCancelledError extends Error {
   readonly mayCommit: boolean;
   constructor(task: string, id: number, attempts: number, hasChildren = false, reason?: string) {
     const why = reason === "superseded" ? " It was superseded by a later job with the same id." : "";
-    super(`Task ${id} of ${task} was cancelled.${why}`);
+    super(`Job ${id} of ${task} was cancelled.${why}`);
     this.mayCommit = attempts > 0 || hasChildren;
   }
 }
@@ -68,7 +68,7 @@ export class TaskNotFoundError extends Error {
   override readonly name = "TaskNotFoundError";
   constructor(id: number | string, task?: string) {
     super(
-      `There is no task ${typeof id === "string" ? `with the id ${JSON.stringify(id)}` : id}${task === undefined ? "" : ` of ${task}`}. If it has ended, it is no longer kept: see keepMs and keepMax.`,
+      `There is no job ${typeof id === "string" ? `with the id ${JSON.stringify(id)}` : id}${task === undefined ? "" : ` of ${task}`}. If it has ended, it is no longer kept: see keepMs and keepMax.`,
     );
   }
 }

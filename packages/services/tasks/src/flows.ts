@@ -57,7 +57,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
         throw new OptionError(
           'Each job must have a name: { name: "resize", input }. For a definition, write resize.with(input).',
         );
-      const known = knownOptions("A task of a batch or flow", task);
+      const known = knownOptions("A job of a batch or flow", task);
       const {
         name,
         definition,

@@ -91,7 +91,7 @@ type Call =
   | "work"
   | "configure"
   | "storedSchedules"
-  | "A task of a batch or flow";
+  | "A job of a batch or flow";
 
 const namesOf: Readonly<Record<Call, object>> = {
   add,
@@ -117,7 +117,7 @@ const namesOf: Readonly<Record<Call, object>> = {
   stream: { after: true, signal: true },
   cancel: { running: true, ...wait },
   storedSchedules: { name: true, ...wait },
-  "A task of a batch or flow": task,
+  "A job of a batch or flow": task,
 };
 
 const timeLimit = "To limit the duration of each attempt, set holdMsMax in defineTask or configure.";
@@ -139,7 +139,7 @@ const hinted: ReadonlySet<Call> = new Set([
   "defineTask",
   "add",
   "run",
-  "A task of a batch or flow",
+  "A job of a batch or flow",
 ]);
 /** A caller that adds a job may mean its own wait. */
 const addingHints: typeof hints = new Map([...hints].filter(([name]) => name !== "timeout"));
@@ -157,7 +157,7 @@ export function warnOfLoneTimeout(task: unknown, options: Wait): void {
 export function knownOptions<Options extends object>(call: Call, options: Options): Options {
   const names = namesOf[call];
   if (Object.keys(options).every((name) => Object.hasOwn(names, name))) return options;
-  // Calls that add tasks pass on an `id` even if they do not list it, because the queue applies or refuses it.
+  // Calls that add jobs pass on an `id` even if they do not list it, because the queue applies or refuses it.
   const isKept = ([name]: [string, unknown]): boolean =>
     Object.hasOwn(names, name) || (name === "id" && "whenFull" in names);
   const entries = Object.entries(options);

@@ -81,7 +81,7 @@ export class QueuedTasks implements TasksHandle {
   readonly #schedules: Schedules;
   readonly #assigner: Assigner | null;
   readonly #unserved: UnservedTasks;
-  /** While closing, no more workers start, but running handlers may still add tasks. */
+  /** While closing, no more workers start, but running handlers may still add jobs. */
   #isClosing = false;
   #isClosed = false;
   #hasWarnedOfTimestamp = false;
@@ -191,14 +191,14 @@ export class QueuedTasks implements TasksHandle {
     given: RunOptions<Progress> = {},
   ): Promise<Output> {
     if ((given as PutOptions | null)?.replace)
-      throw new OptionError("run cannot replace a task. Call add with replace, and wait with result(id).");
+      throw new OptionError("run cannot replace a job. Call add with replace, and wait with result(id).");
     const { onProgress, ...options } = this.#checkAdding("run", given);
     return (await this.#producer.run(task, input, options, checkedListener(onProgress))) as Output;
   }
 
   async runFlow<Output, Progress>(task: NewTask, given: RunOptions<Progress> = {}): Promise<Output> {
     const { onProgress, ...options } = this.#checkAdding("runFlow", given);
-    // The output of a known task goes to its first caller.
+    // The output of a known job goes to its first caller.
     if (task?.id !== undefined) throw new OptionError("runFlow takes no id: add the flow with addFlow.");
     return (await this.#producer.runFlow(task, options, checkedListener(onProgress))) as Output;
   }
@@ -237,7 +237,7 @@ export class QueuedTasks implements TasksHandle {
     if (this.#isClosing) throw stopped();
     const name = nameOf(task);
     checkInput(task, input)?.catch((error) =>
-      this.#warn(`The tasks of the schedule ${JSON.stringify(pattern)} will fail. ${errorText(error)}`),
+      this.#warn(`The jobs of the schedule ${JSON.stringify(pattern)} will fail. ${errorText(error)}`),
     );
     const hasDefaults = isDefinition(task) && Object.keys(task.defaults).length > 0;
     return this.#schedules.declare(
@@ -302,7 +302,7 @@ export class QueuedTasks implements TasksHandle {
     if (typeof due === "number" && due >= timestampMin && !this.#hasWarnedOfTimestamp) {
       this.#hasWarnedOfTimestamp = true;
       this.#warn(
-        `reschedule got a delay of ${due} ms for task ${id}, which is more than 30 years. If the number is a timestamp, pass new Date(timestamp).`,
+        `reschedule got a delay of ${due} ms for job ${id}, which is more than 30 years. If the number is a timestamp, pass new Date(timestamp).`,
       );
     }
     return this.#stored.reschedule(id, due, wait);

@@ -77,13 +77,13 @@ export interface ReplyRoute {
   listen(onReply: (reply: Reply) => void, time: Deadline): Promise<void>;
   /** Tells the route whether any call waits for a reply. */
   setWaiting?(isWaiting: boolean): void;
-  /** Only the first reply with the `id` of a task is sent, so a second attempt cannot contradict the first. */
+  /** Only the first reply with the `id` of a job is sent, so a second attempt cannot contradict the first. */
   send(to: ReplyTo, content: Content, task: string, id?: number): Promise<void>;
   close(time: Deadline): Promise<void>;
 }
 
 const checkMs = 1_000;
-/** After this many checks without a reply, a task that is not in its queue is considered lost. */
+/** After this many checks without a reply, a job that is not in its queue is considered lost. */
 const checksMax = 10;
 /** How long sending an output is retried, for instance while there is no majority. */
 const sendMsMax = 60_000;
@@ -97,7 +97,7 @@ function randomStart(host: Host): number {
   return random.between(0, 2 ** 20 - 1) * 2 ** 32 + random.uint32();
 }
 
-/** A process that may read one task must not be able to guess the numbers of the caller's other calls, and answer them. */
+/** A process that may read one job must not be able to guess the numbers of the caller's other calls, and answer them. */
 function unguessable(counter: number): number {
   return createHash("sha256").update(String(counter)).digest().readUIntBE(0, 6);
 }
@@ -176,7 +176,7 @@ export class Replies {
       await over.next([], clock.now() + checkMs, 0);
       if (over.count > 0) return;
       const found = await this.#queues.find(id, { consistency: "stale" }).catch(() => undefined);
-      // A reply is sent before its task leaves the queue, so it has had a second to arrive.
+      // A reply is sent before its job leaves the queue, so it has had a second to arrive.
       if (found === null && ++missing > 1 && (await this.#answerFromHistory(id, call))) return;
       if (!found?.death) continue;
       const { reason, attempts } = found.death;
@@ -187,10 +187,10 @@ export class Replies {
     this.#outputs.refuse(call, new TaskFailedError(task, id, lostReason, 0, "unknown"));
   }
 
-  /** No reply comes for a task that has expired or was replaced, or whose reply was lost. */
+  /** No reply comes for a job that has expired or was replaced, or whose reply was lost. */
   async #answerFromHistory(id: number, call: number): Promise<boolean> {
     const life = await this.#queues.history?.get(id, { consistency: "stale" }).catch(() => null);
-    // `cancel` sends its own reply, and a task that was deleted from its queue counts as lost.
+    // `cancel` sends its own reply, and a job that was deleted from its queue counts as lost.
     if (life?.endedAt === undefined || life.state === "cancelled") return false;
     const error = errorOf(life);
     if (error) this.#outputs.refuse(call, error);
@@ -215,7 +215,7 @@ export class Replies {
       }
   }
 
-  /** If this reply is lost, the caller notices later that its task is missing. */
+  /** If this reply is lost, the caller notices later that its job is missing. */
   sendCancelled(to: ReplyTo, cancelled: Done): Promise<void> {
     return this.#route.send(to, { cancelled }, cancelled.task, cancelled.id);
   }
@@ -261,7 +261,7 @@ export async function putReply(
   options: Wait & { readonly id?: string | undefined },
 ): Promise<void> {
   const isForClient = name === clientRepliesQueue;
-  // Any process that may add a task can write its `replyTo`.
+  // Any process that may add a job can write its `replyTo`.
   if (!isForClient && !name.startsWith(prefix)) throw new Error(`${name} is not a queue for replies.`);
   const { id, ...wait } = options;
   const queue = await queues.open<Reply>(name, { ...queueOptions, ...wait });
@@ -348,7 +348,7 @@ export class RemoteReplies implements ReplyRoute {
     return { queue: clientRepliesQueue, epoch: this.#link.id };
   }
 
-  /** The link has its id, because the caller has opened the task's queue. */
+  /** The link has its id, because the caller has opened the job's queue. */
   async listen(onReply: (reply: Reply) => void): Promise<void> {
     this.#onReply = onReply;
   }

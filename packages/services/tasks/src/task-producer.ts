@@ -20,7 +20,7 @@ export type AddAllOptions = Wait & Pick<PutOptions, "whenFull">;
 /** The context that a call continues instead of the active one. */
 type Parent = TraceContext | undefined;
 
-/** Puts tasks into their queues, and creates the queues. A delayed task does not hold back the other tasks with its key. */
+/** Puts jobs into their queues, and creates the queues. A delayed job does not hold back the other jobs with its key. */
 export class TaskProducer {
   readonly #clock: Clock;
   readonly #random: Random;
@@ -57,7 +57,7 @@ export class TaskProducer {
     return put(await this.#open(task, body.input, time), body, withDefaults(task, options), time);
   }
 
-  /** The span ends when the task is stored, so that it is exported even if this process is killed while it waits. */
+  /** The span ends when the job is stored, so that it is exported even if this process is killed while it waits. */
   async run(
     task: string | AnyTaskDefinition,
     input: unknown,
@@ -81,7 +81,7 @@ export class TaskProducer {
     return failWith(span, () => this.#outcomes.run(nameOf(task), send, onProgress, time));
   }
 
-  /** Checks the input, and opens the task's queue. */
+  /** Checks the input, and opens the job's queue. */
   #open(task: string | AnyTaskDefinition, input: unknown, time: Deadline): Promise<Queue> {
     const open = (): Promise<Queue> => openQueue(time, this.#queues, nameOf(task));
     const check = checkInput(task, input);
@@ -116,7 +116,7 @@ export class TaskProducer {
   }
 }
 
-/** All tasks of one call share one span. */
+/** All jobs of one call share one span. */
 function tracedFlowsOf(
   tasks: readonly NewTask[],
   parent: Parent,
@@ -135,7 +135,7 @@ function tracedFlowsOf(
 function awaitSchema(time: Deadline, check: Promise<unknown>): Promise<unknown> {
   return time.race(
     check,
-    `The schema has not checked the input within ${time.timeoutMs} ms. No task was added.`,
+    `The schema has not checked the input within ${time.timeoutMs} ms. No job was added.`,
   );
 }
 

@@ -43,7 +43,7 @@ test("a caller learns that a task has failed for good, or was deleted", async (t
   });
   const error = await t.throwsAsync(
     ask(({ tasks }) => tasks.run("bad", 1)),
-    { instanceOf: TaskFailedError, message: /^Task \d+ of bad has failed after 2 attempts: reason 2$/ },
+    { instanceOf: TaskFailedError, message: /^Job \d+ of bad has failed after 2 attempts: reason 2$/ },
   );
   t.like(error, { attempts: 2, mayCommit: true, isDone: false });
   const deleted = begin(({ tasks }) => tasks.run("idle", 1));
@@ -107,7 +107,7 @@ test("a task whose output cannot be sent is done once, and its caller gets an er
   for (const i of outputs.keys()) {
     const error = await t.throwsAsync(
       ask(({ tasks }) => tasks.run("charge", i, { onProgress: () => t.fail() })),
-      { message: /^Task \d+ of charge is done, but its output could not be sent: / },
+      { message: /^Job \d+ of charge has completed, but its output could not be sent: / },
     );
     t.like(error, { isDone: true, attempts: 1, mayCommit: true });
   }
@@ -244,7 +244,7 @@ testOnNodes(
     t.deepEqual(done, []);
     await world.until(() => done.length === 3, 10_000);
     t.deepEqual(done.sort(), [1, 2, 3]);
-    t.is(warnings.filter((text) => text.startsWith("No process assigns tasks")).length, 1);
+    t.is(warnings.filter((text) => text.startsWith("No process assigns jobs")).length, 1);
   },
 );
 

@@ -63,7 +63,7 @@ for (const [how, options] of Object.entries({
     t.true(await world.until(() => closed.isOver, 2_000));
     t.deepEqual(ended, ["short", "returns", "throws", "deaf"]);
     t.is(warnings.length, 1);
-    t.regex(warnings[0], /still waits for tasks of deaf\./);
+    t.regex(warnings[0], /still waits for jobs of deaf\./);
     await world.runFor(100);
     const left = await ask(({ queues }) =>
       Promise.all(ended.map(async (name) => (await queues.existing(name).list()).messages)),

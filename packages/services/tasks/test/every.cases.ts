@@ -131,8 +131,8 @@ test("a schedule reports a task that cannot be stored, a run that is cut off, an
   await every("n1", "0 0 0 1 1 * 2019", 1);
   await ask(({ tasks }) => tasks.close());
   t.deepEqual(
-    warnings.map((text) => /cannot add its task|no further run|stopped before its run/.exec(text)?.[0]),
-    ["cannot add its task", "no further run", "stopped before its run"],
+    warnings.map((text) => /cannot add its job|no further run|stopped before its run/.exec(text)?.[0]),
+    ["cannot add its job", "no further run", "stopped before its run"],
   );
 });
 

@@ -27,7 +27,7 @@ export function remoteTasks(
   checkParts(host, queues);
   if (assign)
     throw new OptionError(
-      "The option assign works only on nodes, and this process is a client. Leave it out here: a client's workers take tasks whenever they are free, also if the nodes use assign.",
+      "The option assign works only on nodes, and this process is a client. Leave it out here: a client's workers take jobs whenever they are free, also if the nodes use assign.",
     );
   const storing = { store: remoteSchedules(link), isDefault: storesSchedules };
   return new QueuedTasks(host, queues, { replies: new RemoteReplies(link), storing });

@@ -125,7 +125,7 @@ export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Schedu
           return id && "output" in content
             ? acknowledgeReply(queues, caller.id, id, content.output, { timeoutMs })
             : undefined;
-        // With the name in the id, a client cannot use up the id of the reply to a task with another name.
+        // With the name in the id, a client cannot use up the id of the reply to a job with another name.
         const once = id === undefined ? {} : { id: `output ${id} ${fingerprintOf(task)}` };
         return putReply(clock, queues, to, content, { ...once, timeoutMs });
       },
