@@ -15,7 +15,7 @@ import { checkOptions } from "./options.ts";
 import { ignoreMissing } from "./queue-tail.ts";
 import { needsReply, type Replies, type ReplyTo } from "./replies.ts";
 
-/** The message for a task in its queue. */
+/** The message for a job in its queue. */
 export interface TaskMessage<Input> {
   readonly input: Input;
   /** Earlier releases do not store one. */
@@ -33,7 +33,7 @@ export type TaskState = "waiting" | "delayed" | "running" | "failed";
 export type TaskReadOptions = Omit<ListMessagesOptions, "state" | "after" | "limit">;
 
 export interface CancelOptions extends Wait {
-  /** Also cancels a task that is running, and aborts its signal. Default: false. */
+  /** Also cancels a job that is running, and aborts its signal. Default: false. */
   readonly running?: boolean | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface TaskInfo<Input = unknown> {
   readonly name: string;
   readonly state: TaskState;
   readonly input: Input;
-  /** How many times the task has been delivered to a worker, including deliveries that did not fail. */
+  /** How many times the job has been delivered to a worker, including deliveries that did not fail. */
   readonly attempts: number;
   /** Why the latest attempt has failed. */
   readonly error: string | undefined;
@@ -55,19 +55,19 @@ export interface TaskInfo<Input = unknown> {
   readonly cause?: ErrorInfo;
   readonly priority: number;
   readonly key: string | undefined;
-  /** Undefined for tasks that an earlier release has stored. */
+  /** Undefined for jobs that an earlier release has stored. */
   readonly addedAt: Date | undefined;
   /** The remaining delay. */
   readonly dueInMs: number | undefined;
-  /** The node that works on the task. */
+  /** The node that works on the job. */
   readonly worker: string | undefined;
-  /** The task that waits for this task. */
+  /** The job that waits for this job. */
   readonly parent: number | undefined;
-  /** How many children the task still waits for. */
+  /** How many children the job still waits for. */
   readonly childrenLeft: number;
   /** The run of a workflow that has added the job with `run.task`. */
   readonly run?: { readonly prefix: string; readonly type: string; readonly id: string };
-  /** The id of the task's OpenTelemetry trace, if it has one. */
+  /** The id of the job's OpenTelemetry trace, if it has one. */
   readonly traceId?: string;
 }
 
@@ -97,7 +97,7 @@ const taskStates: Readonly<Record<MessageState, TaskState>> = {
 const noTasks: TasksPage = { tasks: [], next: undefined };
 const retriesMax = 1_000;
 
-/** Reads and changes the tasks in the queues. A name without a queue has no tasks. */
+/** Reads and changes the jobs in the queues. A name without a queue has no jobs. */
 export class StoredTasks {
   readonly #host: Host;
   readonly #clock: Clock;
@@ -159,7 +159,7 @@ export class StoredTasks {
       if (message && name !== undefined && taskOf(message).name !== name) return false;
       if (message === null || (message.state === "held" && !running)) return false;
       const queue = this.#queues.existing(message.queue);
-      // If nothing was deleted, the task has started or moved in the meantime.
+      // If nothing was deleted, the job has started or moved in the meantime.
       const isDeleted =
         message.state === "held"
           ? await queue.cancel!(id, time.left)
@@ -211,7 +211,7 @@ export class StoredTasks {
     return (await this.#queues.existing(message.queue).move([id], message.death.queue, time.left)).length > 0;
   }
 
-  /** Goes through the failed tasks once, by id. So it ends even if the tasks fail again at once. */
+  /** Goes through the failed jobs once, by id. So it ends even if the jobs fail again at once. */
   async retryAll(name: string, wait: Wait): Promise<number> {
     const time = new Deadline(this.#clock, wait);
     const dead = await this.#deadLettersOf(name, time.left);
@@ -241,7 +241,7 @@ export class StoredTasks {
     return count;
   }
 
-  /** Creates the queue, so that a name can be paused before its first task. */
+  /** Creates the queue, so that a name can be paused before its first job. */
   async pause(name: string, wait: Wait): Promise<void> {
     const time = new Deadline(this.#clock, wait);
     await (await openQueue(time, this.#queues, name)).pause(time.left);
@@ -251,7 +251,7 @@ export class StoredTasks {
     await this.#queues.existing(name).resume(wait).catch(ignoreMissing);
   }
 
-  /** Null for messages that are not tasks, such as replies. */
+  /** Null for messages that are not jobs, such as replies. */
   async #find(id: number, read: TaskReadOptions): Promise<MessageInfo<TaskMessage<unknown>> | null> {
     const message = await this.#queues.inspect(id, read);
     return isTaskMessage(message?.body) ? (message as MessageInfo<TaskMessage<unknown>>) : null;

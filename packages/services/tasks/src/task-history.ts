@@ -20,7 +20,7 @@ export type TaskStatus = TaskState | "completed" | "cancelled" | "expired";
 /** @deprecated Use `TaskStatus`. */
 export type TaskRecordState = TaskState | "done" | "cancelled" | "expired";
 
-/** One delivery of a task to a worker. */
+/** One delivery of a job to a worker. */
 export type TaskAttempt = Attempt;
 
 /** @deprecated Use `FoundTask`, which also has `status`. */
@@ -32,11 +32,11 @@ export interface TaskRecord<Input = unknown, Output = unknown> {
   /** @deprecated Use `status`, which says "completed" for "done". */
   readonly state: TaskRecordState;
   readonly input: Input;
-  /** What the handler has returned, once the task is done. */
+  /** What the handler has returned, once the job has completed. */
   readonly output: Output | undefined;
   /** The latest report of `progress`. */
   readonly progress: unknown;
-  /** Why the latest attempt has failed. For a task that is done: why its output was not kept. */
+  /** Why the latest attempt has failed. For a job that has completed: why its output was not kept. */
   readonly error: string | undefined;
   /** What the handler has thrown in that attempt, with its stack and causes. */
   readonly cause: ErrorInfo | undefined;
@@ -45,13 +45,13 @@ export interface TaskRecord<Input = unknown, Output = unknown> {
   readonly tags: readonly string[];
   readonly key: string | undefined;
   readonly priority: number;
-  /** The task that waits for this task. */
+  /** The job that waits for this job. */
   readonly parent: number | undefined;
   readonly addedAt: Date | undefined;
   readonly endedAt: Date | undefined;
   /** The run of a workflow that has added the job with `run.task`. */
   readonly run?: { readonly prefix: string; readonly type: string; readonly id: string };
-  /** The id of the task's OpenTelemetry trace, if it has one. */
+  /** The id of the job's OpenTelemetry trace, if it has one. */
   readonly traceId?: string;
 }
 
@@ -64,23 +64,23 @@ export interface FoundTask<Input = unknown, Output = unknown> extends TaskRecord
   readonly childrenLeft?: number;
 }
 
-/** Options of `search`. A task must match all of them. */
+/** Options of `search`. A job must match all of them. */
 export interface SearchTasksOptions<Definition = AnyTaskDefinition> extends TaskReadOptions {
-  /** A name or a definition. Default: all tasks. */
+  /** A name or a definition. Default: all jobs. */
   readonly name?: string | Definition | undefined;
   /** Only jobs with this status, or with one of these. */
   readonly status?: TaskStatus | readonly TaskStatus[] | undefined;
   /** @deprecated Use `status`, with "completed" for "done". */
   readonly state?: TaskRecordState | undefined;
-  /** The task must have each of these tags. */
+  /** The job must have each of these tags. */
   readonly tags?: readonly string[] | undefined;
-  /** Finds only tasks that were added at or after this time. */
+  /** Finds only jobs that were added at or after this time. */
   readonly since?: Date | undefined;
-  /** Finds only tasks that were added before this time. */
+  /** Finds only jobs that were added before this time. */
   readonly until?: Date | undefined;
   /** `next` of the previous page. */
   readonly after?: string | undefined;
-  /** The maximum number of tasks in the page, up to 1,000. Default: 100. */
+  /** The maximum number of jobs in the page, up to 1,000. Default: 100. */
   readonly limit?: number | undefined;
 }
 
@@ -109,7 +109,7 @@ export type Lookup<Options> =
 const statuses = ["waiting", "delayed", "running", "completed", "failed", "cancelled", "expired"];
 const isQueued = ({ state }: MessageLife): boolean => ["waiting", "delayed", "held"].includes(state);
 
-/** Reads the queues' history as tasks. */
+/** Reads the queues' history as jobs. */
 export class TaskHistory {
   readonly #clock: Clock;
   readonly #queues: Queues;

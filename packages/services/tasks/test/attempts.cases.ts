@@ -173,7 +173,7 @@ test("an output whose getter throws an unreadable value is done once", async (t)
 
 for (const [isForEver, expected] of [
   [false, /^output$/],
-  [true, /is done, but its output could not be sent: busy/],
+  [true, /has completed, but its output could not be sent: busy/],
 ])
   testOnNodes(
     `while the log is busy ${isForEver ? "for good" : "for a while"}, an output is retried and its task done once`,

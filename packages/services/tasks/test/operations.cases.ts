@@ -179,7 +179,7 @@ test("a warning about an unknown option names the call of tasks, and all its opt
   t.deepEqual(seen, [2, "delayed"]);
   t.deepEqual(
     warnings.map((text) => text.split(" has no option")[0]),
-    ["configure", "work", "add", "addAll", "A task of a batch or flow", "run"],
+    ["configure", "work", "add", "addAll", "A job of a batch or flow", "run"],
   );
   t.regex(warnings[1], /retryAfterMs, onError/);
 
