@@ -26,7 +26,7 @@ test.serial("each argument is accepted at its limit, and refused beyond it witho
     [put("whenFull"), ["refuse"], ["drop"]],
     [put("keyOrder"), ["put", "due", "priority"], ["time"]],
     [put("delayMsMax"), [], [5]],
-    [(delayMsMax) => queue.put(0, { id: "x", replace: true, delayMsMax }), [0, infinity], [-1, "5"]],
+    [(delayMsMax) => queue.put(0, { id: "page", replace: true, delayMsMax }), [0, infinity], [-1, "5"]],
     [(delayMs) => queue.put(0, { at: new Date(0), delayMs }), [undefined], [0]],
     [(count) => queue.putAll(Array(count).fill(0)), [0, 3], [4]],
     [(options) => queue.putAll([0], options), [{}], [{ id: "x" }]],

@@ -202,6 +202,12 @@ export class StoredTasks {
     const message = await this.#find(id, time.left);
     if (message?.death === undefined) return false;
     const { run } = message.body;
+    if (message.death.isSuperseded) {
+      this.#host.warn?.(
+        `Job ${id} of ${message.death.queue} is not retried, because a later job has replaced it.`,
+      );
+      return false;
+    }
     if (message.death.isFinal && run) {
       this.#host.warn?.(
         `Job ${id} of ${message.death.queue} is not retried, because run "${run.id}" of ${run.type} has handled its failure. Retry that run, or start a new one.`,

@@ -71,6 +71,51 @@ test("replace debounces, and leaves no caller waiting", async (t) => {
   );
 });
 
+test("a prefetched job that is superseded does not start, and its callers learn why", async (t) => {
+  const { ask, begin, world, sleep } = await start();
+  const seen = [];
+  await ask(({ tasks, host }) =>
+    tasks.work("index", ({ input }) => seen.push(input) && sleep(host, 5_000), { prefetch: 3 }),
+  );
+  await ask(({ tasks }) => tasks.add("index", "slow"));
+  const running = begin(({ tasks }) => tasks.run("index", "old", { id: "page" }));
+  await world.runFor(1_000);
+  const result = begin(({ tasks }) => tasks.result("index", "page"));
+  await world.runFor(1_000);
+  await ask(({ tasks }) =>
+    tasks.add("index", "new", { id: "page", replace: true, delayMs: 60_000, delayMsMax: 1_000 }),
+  );
+  await world.runFor(15_000);
+  t.deepEqual(seen, ["slow", "new"]);
+  for (const { error } of [running, result])
+    t.regex(`${error.code} ${error.message}`, /TASK_CANCELLED.*superseded/);
+});
+
+test("retry says why it skips a failed job that is superseded", async (t) => {
+  const { ask, world, warnings } = await start();
+  await ask(({ tasks }) => tasks.work("index", () => fail("busy"), quiet));
+  const id = await ask(({ tasks }) => tasks.add("index", "old", { id: "page", attemptsMax: 1 }));
+  await world.runFor(1_000);
+  await ask(({ tasks }) => tasks.add("index", "new", { id: "page", replace: true, delayMs: 60_000 }));
+  t.deepEqual(await ask(({ tasks }) => Promise.all([tasks.retry(id), tasks.retryAll("index")])), [false, 0]);
+  t.regex(warnings.join(), /a later job has replaced it/);
+});
+
+test("within a key, priority counts on request, and a postponed job holds up no others", async (t) => {
+  const { ask, world } = await start();
+  const seen = [];
+  const options = { postponed: {}, high: { priority: 9 }, urgent: { priority: 1, keyOrder: "priority" } };
+  await ask(async ({ tasks }) => {
+    for (const [input, own] of Object.entries(options)) await tasks.add("sync", input, { key: "k", ...own });
+    await tasks.work(
+      "sync",
+      ({ input, postpone }) => seen.push(input) && input === "postponed" && postpone(60_000),
+    );
+  });
+  await world.runFor(3_000);
+  t.deepEqual(seen, ["urgent", "postponed", "high"]);
+});
+
 test("each key has its own limit, and a backlog of one key does not hold up another", async (t) => {
   const { ask, world, sleep } = await start();
   const sync = defineTask("sync", { keyConcurrencyMax: 2 });
