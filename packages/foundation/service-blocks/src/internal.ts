@@ -11,8 +11,10 @@ export {
   type StandardSchema,
   validateInput,
 } from "./input-schema.ts";
-export { type OwningRun, ownerOption, owning } from "./job-owner.ts";
 export { insist } from "./insist.ts";
+export { type InternalQueue, internalQueueOf, isReservedQueue, type QueueOwner } from "./internal-queues.ts";
+export { type OwningRun, ownerOption, owning } from "./job-owner.ts";
+export { checkTags } from "./job-tags.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
 export { LeaseDeadline } from "./lease-deadline.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";
@@ -28,8 +30,8 @@ export {
 } from "./members/reconciler.ts";
 export { uncountedVoter } from "./members/uncounted.ts";
 export { hasLostVote, openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
-export { eitherName } from "./older-names.ts";
 export { NonRetryableError, retryDelayOf } from "./non-retryable.ts";
+export { eitherName } from "./older-names.ts";
 export {
   type GroupOptions,
   type OpenedGroup,
@@ -55,7 +57,6 @@ export {
   type StreamStatus,
 } from "./streams/output-stream.ts";
 export { StreamText } from "./streams/stream-text.ts";
-export { type InternalQueue, internalQueueOf, isReservedQueue, type QueueOwner } from "./internal-queues.ts";
 export {
   continuing,
   type TraceContext,
@@ -66,4 +67,3 @@ export {
 } from "./tracing/trace-context.ts";
 export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
 export { waitForGroup } from "./wait-for-group.ts";
-export { checkTags } from "./job-tags.ts";

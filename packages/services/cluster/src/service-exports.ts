@@ -112,8 +112,8 @@ export {
 export {
   eventStream,
   InvalidInputError,
-  type StandardSchema,
   type OutputStream,
+  type StandardSchema,
   type StreamEvent,
   type StreamStatus,
 } from "@coterie/service-blocks/internal";

@@ -8,8 +8,8 @@ export {
   eventStream,
   InvalidInputError,
   NonRetryableError,
-  type StandardSchema,
   type OutputStream,
+  type StandardSchema,
   type StreamEvent,
   type StreamStatus,
 } from "@coterie/service-blocks/internal";

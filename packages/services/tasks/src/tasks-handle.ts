@@ -19,7 +19,7 @@ import type {
   TaskReadOptions,
   TasksPage,
 } from "./stored-tasks.ts";
-import type { SearchTasksOptions, StreamOptions, FoundTask, FoundTasks } from "./task-history.ts";
+import type { FoundTask, FoundTasks, SearchTasksOptions, StreamOptions } from "./task-history.ts";
 import type { AddAllOptions } from "./task-producer.ts";
 import type { RunOptions, Tasks } from "./tasks.ts";
 

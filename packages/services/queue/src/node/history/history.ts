@@ -20,10 +20,10 @@ import { NoMessageError } from "../../errors.ts";
 import { checkCustomId, checkId, checkName, checkTags, checkWait, pageTable } from "../../options.ts";
 import { shownReason } from "../lost-attempts.ts";
 import type { QueueParts } from "../named-queue.ts";
+import { capitalized, nounOfStored } from "../nouns.ts";
 import { causeOf } from "../stored-error.ts";
 import type { Catalog } from "../views.ts";
 import type { Attempt, History, LivesPage, MessageLife, SearchOptions, StreamOptions } from "./types.ts";
-import { capitalized, nounOfStored } from "../nouns.ts";
 
 /**
  * Resolves when the message may have ended, or its stream may have more than `length` events, or the wait is over. A stale read
