@@ -160,3 +160,21 @@ test.serial("work explains a module that cannot be loaded, and leaves no thread"
     await t.throwsAsync(tasks.work("broken", handler, options), { name: "OptionError", message });
   await allExited();
 });
+
+test.serial("a worker that returns after a reload follows the changes of its limit", async (t) => {
+  const concurrencyLimit = createConcurrencyLimit(1);
+  const tasks = await handles.node.tasks();
+  const both = Promise.withResolvers();
+  let running = 0;
+  await using _ = await tasks.work("edited", () => (++running === 2 ? both.resolve() : both.promise), {
+    concurrencyLimit,
+  });
+  {
+    await using reloaded = await openCluster({ directory, log: () => {} });
+    await (await reloaded.tasks()).work("edited", () => "new", { concurrencyLimit });
+    t.is(await tasks.run("edited", null), "new");
+    concurrencyLimit.concurrency = 2;
+  }
+  await Promise.all([tasks.run("edited", null), tasks.run("edited", null)]);
+  t.is(running, 2);
+});

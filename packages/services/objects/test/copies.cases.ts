@@ -25,12 +25,17 @@ test("copies: definitions, errors and functions of another copy work", async (t)
     ...{ bundle: true, write: false, format: "esm", platform: "node", conditions: ["@coterie/source"] },
   });
   const copy = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
-  t.not(copy.NonRetryableError, NonRetryableError);
+  t.not(copy.StepFailedError, StepFailedError);
+  // The bundle leaves out the package of this class.
+  const other = await import(
+    new URL("non-retryable.ts?copy", import.meta.resolve("@coterie/service-blocks/internal")).href
+  );
+  t.not(other.NonRetryableError, NonRetryableError);
   let attempts = 0;
   const flow = copy.defineWorkflow({
     async run(run) {
       const error = await run
-        .step("fail", () => Promise.reject(new NonRetryableError(`${++attempts}`)))
+        .step("fail", () => Promise.reject(new other.NonRetryableError(`${++attempts}`)))
         .catch((error) => error);
       if (error instanceof StepFailedError) await run.task("mail");
     },

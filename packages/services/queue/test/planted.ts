@@ -156,7 +156,7 @@ export const planted = [
     name: "blamed-behind",
     what: "keeps messages with a time limit behind a hung handler",
     file: "src/node/worker.ts",
-    find: "if (holdMsMax === Number.POSITIVE_INFINITY) return;",
+    find: "if (holdMsMax === Number.POSITIVE_INFINITY && !this.#pool) return;",
     replace: "if (holdMsMax > 0) return;",
     test: "test/nodes.simulation.test.ts",
   },
