@@ -1,4 +1,5 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel } from "@coterie/host";
+import { systemClock } from "@coterie/transport";
 import { clockOf, isNotFound, streamStatuses } from "./output-stream.ts";
 
 interface SentEvent {
@@ -35,13 +36,6 @@ function endIfUnknown(error: unknown): IteratorReturnResult<"unknown"> {
   throw error;
 }
 
-function whenIdle(clock: Clock | undefined, call: () => void): Cancel {
-  if (clock) return clock.wake(clock.now() + keepAliveMs, call);
-  const timer = setTimeout(call, keepAliveMs);
-  timer.unref?.();
-  return () => clearTimeout(timer);
-}
-
 /**
  * Turns a stream into a response with server-sent events. Each message has one event as JSON, and its cursor as the id, so an
  * `EventSource` resumes with the header `Last-Event-ID`. The last message is `{ "type": "end", "status": … }`, with the
@@ -51,6 +45,7 @@ function whenIdle(clock: Clock | undefined, call: () => void): Cancel {
  */
 export function eventStream(events: AsyncIterable<SentEvent>): Response {
   const iterator = events[Symbol.asyncIterator]();
+  const clock = clockOf(events) ?? systemClock({ keepAlive: false });
   const encoder = new TextEncoder();
   let isCancelled = false;
   let cancelTimer: Cancel | undefined;
@@ -61,7 +56,7 @@ export function eventStream(events: AsyncIterable<SentEvent>): Response {
       const send = (text: string): void => controller.enqueue(encoder.encode(text));
       const next = Promise.resolve(iterator.next()).catch(endIfUnknown);
       const keepAlive = (): void => {
-        cancelTimer = whenIdle(clockOf(events), () => {
+        cancelTimer = clock.wake(clock.now() + keepAliveMs, () => {
           if (controller.desiredSize! > 0) send(comment);
           keepAlive();
         });

@@ -69,7 +69,12 @@ function waitProblems(timing: JobWatch | undefined): WorkProblem[] {
     return internal.owner ? ownerProblem(wait, internal.owner) : [];
   });
   return Array.from(Map.groupBy(problems, ({ kind, name }) => `${kind} ${name}`).values(), (same) =>
-    same.reduce((a, b) => ({ ...a, count: a.count + b.count, text: `${a.text} ${b.text}` })),
+    same.reduce((a, b) => ({
+      kind: a.kind,
+      name: a.name,
+      count: a.count + b.count,
+      text: `${a.text} ${b.text}`,
+    })),
   );
 }
 
