@@ -16,6 +16,7 @@ export {
   QueueInUseError,
 } from "./errors.ts";
 export type { Queues } from "./node/base-queues.ts";
+export { type ConcurrencyLimit, createConcurrencyLimit } from "./node/concurrency-limit.ts";
 export type { ChildOutcome, Delivery } from "./node/delivery.ts";
 export type {
   Attempt,
@@ -47,4 +48,3 @@ export type {
   RejectOptions,
   RequeueOptions,
 } from "./options.ts";
-export { type ConcurrencyLimit, createConcurrencyLimit } from "./node/concurrency-limit.ts";

@@ -13,9 +13,9 @@ import type * as kit from "@coterie/service-blocks/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import { historyLimits } from "./core/history/life.ts";
 import type { MessageState } from "./core/inspection.ts";
-import type { ConcurrencyLimit } from "./node/concurrency-limit.ts";
 import { limits } from "./core/limits.ts";
 import { type QueueSettings, unlimited, version7Settings } from "./core/settings.ts";
+import type { ConcurrencyLimit } from "./node/concurrency-limit.ts";
 import { lostAttemptsMaxDefault } from "./node/lost-attempts.ts";
 
 /** The replicated log of the queues. */
