@@ -10,6 +10,7 @@ import {
 } from "@coterie/host";
 import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
 import type * as kit from "@coterie/service-blocks/internal";
+import { checkTags } from "@coterie/service-blocks/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import { historyLimits } from "./core/history/life.ts";
 import type { MessageState } from "./core/inspection.ts";
@@ -359,15 +360,6 @@ function checkReplace({ replace = false, id, delayMsMax }: PutOptions): void {
   if (!(typeof delayMsMax === "number" && delayMsMax >= 0))
     throw new OptionError(`delayMsMax must be a number from 0 on, not ${shown(delayMsMax)}.`);
   if (!replace) throw new OptionError("delayMsMax limits a debounce, so it needs the option replace.");
-}
-
-export function checkTags(tags: unknown): void {
-  const { tagsMax, tagLengthMax } = historyLimits;
-  const isTag = (tag: string): boolean => isName(tag) && tag.length <= tagLengthMax;
-  if (!(Array.isArray(tags) && tags.length <= tagsMax && [...tags].every(isTag)))
-    throw new OptionError(
-      `tags must be a list of at most ${tagsMax} strings of 1 to ${tagLengthMax} characters.`,
-    );
 }
 
 export function isAttemptsMax(value: number): boolean {

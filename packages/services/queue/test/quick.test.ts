@@ -4,6 +4,7 @@ import "./calls.cases.ts";
 import "./clusters.cases.ts";
 import "./consumers.cases.ts";
 import "./control.cases.ts";
+import "./custom-ids.cases.ts";
 import "./disk.cases.ts";
 import "./gateway.cases.ts";
 import "./history.cases.ts";

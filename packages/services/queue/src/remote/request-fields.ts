@@ -13,11 +13,12 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import { OptionError } from "@coterie/host";
+import { checkTags } from "@coterie/service-blocks/internal";
 import type { FlowPut } from "../core/flows.ts";
 import { historyLimits, lifeStates } from "../core/history/life.ts";
 import { places, states } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
-import { checkName, checkSubject, checkTags, isAttemptsMax, queuesTable, queueTable } from "../options.ts";
+import { checkName, checkSubject, isAttemptsMax, queuesTable, queueTable } from "../options.ts";
 
 const never = Number.POSITIVE_INFINITY;
 

@@ -84,8 +84,6 @@ export const historyLimits = {
   keepMax: 100_000,
   /** The size of the history, as a fraction of the group's limit. It comes in addition to that limit. */
   share: 0.25,
-  tagsMax: 10,
-  tagLengthMax: 100,
   /** The attempts of one message. Earlier ones are dropped. */
   attemptsMax: 20,
   progressBytesMax: 65_536,

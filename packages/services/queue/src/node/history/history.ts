@@ -2,6 +2,7 @@ import { chooseOptions, isDate, OptionError, TimeoutError, type Wait, warnOfUnkn
 import type { ReadOptions } from "@coterie/log-engine";
 import {
   abortableStream,
+  checkTags,
   type OutputStream,
   type StreamEvent,
   type StreamStatus,
@@ -17,7 +18,7 @@ import type { StoredEvent } from "../../core/history/streams.ts";
 import { limits } from "../../core/limits.ts";
 import { supersededReason } from "../../core/message.ts";
 import { NoMessageError } from "../../errors.ts";
-import { checkCustomId, checkId, checkName, checkTags, checkWait, pageTable } from "../../options.ts";
+import { checkCustomId, checkId, checkName, checkWait, pageTable } from "../../options.ts";
 import { shownReason } from "../lost-attempts.ts";
 import type { QueueParts } from "../named-queue.ts";
 import { capitalized, nounOfStored } from "../nouns.ts";
