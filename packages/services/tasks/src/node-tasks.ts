@@ -1,6 +1,7 @@
 import { chooseOptions, type Host } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { Assigner } from "./assigner.ts";
+import { EarlyOutputs } from "./early-outputs.ts";
 import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
 import { QueuedTasks } from "./queued-tasks.ts";
 import { ReplyQueue } from "./replies.ts";
@@ -23,6 +24,7 @@ export function nodeTasks(
   checkParts(host, queues);
   return new QueuedTasks(host, queues, {
     replies: new ReplyQueue(host, queues),
+    early: new EarlyOutputs(host, queues),
     assigner: assign && new Assigner(host, queues, assign),
     storing: scheduler && { store: scheduler.storeFor(), isDefault: false },
   });

@@ -2,5 +2,6 @@
 import "./assigned.simulation.cases.ts";
 import "./closing.simulation.cases.ts";
 import "./day.simulation.cases.ts";
+import "./early.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./tasks.simulation.cases.ts";

@@ -1,7 +1,10 @@
 // The callers of `run` and `result` take the outcome from the command that ends their job.
 import { sleep } from "@coterie/host";
+import { createQueues } from "@coterie/queue";
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
 import test from "ava";
-import { leastLoaded, TaskTimeoutError } from "../src/index.ts";
+import { createTasks, leastLoaded, TaskTimeoutError } from "../src/index.ts";
 import { start } from "./client-world.ts";
 
 const quiet = { onError() {}, concurrency: 100 };
@@ -159,4 +162,26 @@ test("a gateway acknowledges a large output for a worker of an earlier release, 
     await ask(at, ({ link }) => link.call("tasks.reply", { to: body.replyTo, task: "job", id, content }));
   }
   t.true(run.end === "n3".repeat(200_000));
+});
+
+test("a caller learns that its job has left for another cluster, or has failed into a queue there", async (t) => {
+  const places = {
+    n1: { cluster: "paris", clusters: { tokyo: { nodes: ["n2"] } } },
+    n2: { cluster: "tokyo", clusters: { paris: { nodes: ["n1"] } } },
+  };
+  const open = async (host) =>
+    createTasks(host, await createQueues(host, { log: createRaft, voters: [host.id], ...places[host.id] }));
+  const world = new World({ seed: "clusters", nodes: 2, start: open });
+  await world.runFor(3_000);
+  await world.call(
+    "n1",
+    async (tasks) => {
+      await t.throwsAsync(tasks.run("job@tokyo", 1), { name: "TaskFailedError", message: /another cluster/ });
+      await tasks.configure("job", { attemptsMax: 1, deadLetters: "dead@tokyo" });
+      await tasks.work("job", echo, quiet);
+      t.is(await tasks.run("job@paris", "here"), "here");
+      await t.throwsAsync(tasks.run("job", "fail"), { message: /declined/ });
+    },
+    5_000,
+  );
 });
