@@ -1,4 +1,3 @@
-import { forgetStopping } from "./stopping.ts";
 import type { NoFaults, Storable } from "@coterie/host";
 import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
@@ -24,6 +23,7 @@ import {
   tellParent,
   ticketOf,
 } from "./state.ts";
+import { forgetStopping } from "./stopping.ts";
 import type { AnyEvents, RunStatus, WorkflowFunction, WorkflowLike, WorkflowSettings } from "./types.ts";
 import { type Workflow, workflowOf } from "./workflow.ts";
 

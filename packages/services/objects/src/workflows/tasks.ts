@@ -28,7 +28,7 @@ export interface WorkflowTasks {
     options: { concurrency: number; retryAfterMs: () => number },
   ): Promise<AsyncDisposable>;
   configure(name: string, options: { attemptsMax: number; lostAttemptsMax?: number }): Promise<void>;
-  cancel(id: number, options?: { running: boolean }): Promise<boolean>;
+  cancel(id: number, options?: object): Promise<boolean>;
 }
 
 type JobStart = NonNullable<JobCancellation["start"]>;

@@ -3,9 +3,16 @@
 // - If an operator retries the child, it waits in its queue. A copy of the root without children asks the owner.
 // - The owner agrees by putting a new root, which adopts the child. If the request ends without that, the child is a dead letter again.
 // - The owner can refuse in advance, by acknowledging the root with a result.
-import type { FlowPut } from "./flows.ts";
 import { type Message, type Outcome, usual } from "./message.ts";
 import { fresh, type State } from "./state.ts";
+
+/** The fields of a flow's messages that matter here. */
+interface FlowPut {
+  readonly queue: string;
+  readonly body: Uint8Array;
+  readonly delayMs?: number;
+  readonly owns?: { readonly continues?: number | undefined };
+}
 
 /** A dead letter keeps the body of its root, which counts towards no quota. */
 const rootBytesMax = 4_096;
