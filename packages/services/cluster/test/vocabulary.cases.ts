@@ -79,6 +79,7 @@ test("a worker calls the onFailure of its definition, and warnings speak of the 
   await cluster.advance(2_000);
   t.deepEqual(failed, [5]);
   t.regex(warnings.join(), new RegExp(`Job ${id} of charge has failed`));
+  t.notRegex(warnings.join(), /(message|task) \d/i);
 });
 
 test("an option that means something else for a workflow causes a warning", async (t) => {

@@ -20,9 +20,12 @@ export interface AddedTask {
 /** How a child has ended. */
 export interface ChildResult {
   readonly id: number;
+  /** The library always sets it. */
+  readonly status?: "completed" | "failed" | "cancelled" | "expired";
+  /** @deprecated Use `status`. */
   readonly isDone: boolean;
   readonly output: unknown;
-  /** The child's last error, `deleted`, `cancelled` or `expired`. If the child is done: why its output could not be sent. */
+  /** The child's last error, `deleted`, `cancelled` or `expired`. If the child has completed: why its output could not be sent. */
   readonly error: string | undefined;
   /** What the handler of a failed child has thrown, with its stack and causes. */
   readonly cause?: ErrorInfo;
@@ -97,6 +100,12 @@ export function addedTasksOf(flows: readonly Flow[], ids: Iterator<number>): Add
   return flows.map(({ children = [] }) => ({ id: ids.next().value, children: addedTasksOf(children, ids) }));
 }
 
+function statusOf(reason: string | undefined): "failed" | "cancelled" | "expired" {
+  if (reason === "deleted" || reason === "cancelled") return "cancelled";
+  return reason === "expired" ? "expired" : "failed";
+}
+
 export function childResultOf({ id, isDone, result, reason, cause }: ChildOutcome): ChildResult {
-  return { id, isDone, output: result, error: reason, ...(cause && { cause }) };
+  const status = isDone ? "completed" : cause ? "failed" : statusOf(reason);
+  return { id, status, isDone, output: result, error: reason, ...(cause && { cause }) };
 }

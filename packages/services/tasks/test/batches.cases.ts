@@ -103,7 +103,7 @@ test("a warning names ten unserved names, and a name that was served in between 
     listeners[0](new Map([...names, "plain"].map((name) => [name, 2])));
     await idle();
     t.deepEqual(gauges[0](), { unserved: 2 * names.length });
-    return warnings.splice(0).map((text) => /Tasks of (.*) are waiting/.exec(text)[1].replace(/[", ]/g, ""));
+    return warnings.splice(0).map((text) => /Jobs of (.*) are waiting/.exec(text)[1].replace(/[", ]/g, ""));
   };
   t.deepEqual(await wait(0, "abcdefghij"), ["abcdefghij"]);
   t.deepEqual(await wait(59_999, "ak"), []);

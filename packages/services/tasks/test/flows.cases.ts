@@ -61,8 +61,14 @@ test("a parent that continues learns which children were cancelled, and which ou
   t.like(await ask(({ tasks }) => tasks.inspect(children[0].id)), { name: "idle", parent: id });
   await ask(({ tasks }) => tasks.cancel(children[0].id));
   await world.runFor(500);
-  t.deepEqual(seen[0], { id: children[0].id, isDone: false, output: undefined, error: "deleted" });
-  t.like(seen[1], { id: children[1].id, isDone: true, output: undefined });
+  t.deepEqual(seen[0], {
+    id: children[0].id,
+    status: "cancelled",
+    isDone: false,
+    output: undefined,
+    error: "deleted",
+  });
+  t.like(seen[1], { id: children[1].id, status: "completed", isDone: true, output: undefined });
   t.regex(seen[1].error, /bytes/);
 });
 
