@@ -1,7 +1,8 @@
 // For the packages of Coterie only. Any release may change these exports.
+
+export { backoffOf } from "./backoff.ts";
 export { decorated } from "./decorated.ts";
 export type { HandlerCall, Middleware } from "./handlers/handler-call.ts";
 export * from "./handlers/hook.ts";
 export { checkMiddleware } from "./handlers/middleware.ts";
 export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";
-export { backoffOf } from "./backoff.ts";

@@ -27,11 +27,25 @@ test("the ids of puts survive snapshots and restarts, and leave nothing behind",
   scene.open("q", { rememberMs: 0, keepMs: 400, deadLetters: "dead" });
   const session = scene.session("x");
   scene.consume(session, 1);
-  const put = (own) => (id) => scene.do({ type: "put", version: 10, queue: "q", messages: [{ body: Uint8Array.of(1), id, ...own }] });
-  const end = (how) => () => scene.do({ type: "settle", session, endings: scene.held.map(({ id, attempt }) => ({ id, attempt, how })) });
+  const put = (own) => (id) =>
+    scene.do({ type: "put", version: 10, queue: "q", messages: [{ body: Uint8Array.of(1), id, ...own }] });
+  const end = (how) => () =>
+    scene.do({
+      type: "settle",
+      session,
+      endings: scene.held.map(({ id, attempt }) => ({ id, attempt, how })),
+    });
   const cancel = (customId) => scene.do({ type: "cancel-id", version: 10, queue: "q", customId, held: true });
   const retry = () => scene.do({ type: "move", version: 1, queue: "dead", to: "q" });
-  const acts = [put({}), put({ replace: true }), put({ rememberMs: 50 }), end("acknowledged"), end("refused"), cancel, retry];
+  const acts = [
+    put({}),
+    put({ replace: true }),
+    put({ rememberMs: 50 }),
+    end("acknowledged"),
+    end("refused"),
+    cancel,
+    retry,
+  ];
   const states = new Set();
   for (let i = 1; i <= 300; i++) {
     scene.time += 10;
@@ -54,6 +68,9 @@ test("the ids of puts survive snapshots and restarts, and leave nothing behind",
   scene.pass(20_000);
   scene.do({ type: "forget-ids", version: 4 });
   for (const { messages, idBytes, history } of [disk.state, scene.machine.state])
-    t.deepEqual([messages.size, idBytes, history.archive.postings.size, history.archive.blobs.bytes], [0, 0, 0, 0]);
+    t.deepEqual(
+      [messages.size, idBytes, history.archive.postings.size, history.archive.blobs.bytes],
+      [0, 0, 0, 0],
+    );
   await disk.close();
 });

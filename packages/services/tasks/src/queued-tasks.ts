@@ -44,13 +44,13 @@ import {
   type TasksPage,
 } from "./stored-tasks.ts";
 import {
+  type FoundTask,
+  type FoundTasks,
   type Lookup,
   lookupOf,
   type SearchTasksOptions,
   type StreamOptions,
   TaskHistory,
-  type FoundTask,
-  type FoundTasks,
 } from "./task-history.ts";
 import { TaskOutcomes } from "./task-outcomes.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";

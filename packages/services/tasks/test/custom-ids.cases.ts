@@ -36,7 +36,10 @@ test("the caller's id finds its job for as long as the job exists", async (t) =>
   t.like(seen, [{ id, customId: "a" }]);
   t.is(await ask(({ tasks }) => tasks.get("other", "a")), null);
   t.false(await ask(({ tasks }) => tasks.cancel("other", "a")));
-  await t.throwsAsync(ask(({ tasks }) => tasks.cancel("a")), { message: /call cancel\(name, id\)/ });
+  await t.throwsAsync(
+    ask(({ tasks }) => tasks.cancel("a")),
+    { message: /call cancel\(name, id\)/ },
+  );
   await world.runFor(71_000);
   await t.throwsAsync(call("result", "a"), { code: "TASK_NOT_FOUND", message: /with the id "a"/ });
 });
@@ -59,7 +62,10 @@ test("with rememberMs: 0, an id is free once its job has ended in any way", asyn
   t.not(await add(0), running);
 });
 
-for (const [name, queue, own] of [["queue", { rememberMs: 1 }], ["job", {}, { rememberMs: 0 }]])
+for (const [name, queue, own] of [
+  ["queue", { rememberMs: 1 }],
+  ["job", {}, { rememberMs: 0 }],
+])
   test(`a short rememberMs of a ${name} ends on time`, async (t) => {
     const { call, add } = await startSync(queue);
     const id = await add(10, own);

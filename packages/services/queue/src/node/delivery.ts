@@ -12,9 +12,9 @@ import type { Handlers } from "./handlers.ts";
 import { Reports } from "./history/reports.ts";
 import type { ReportOptions } from "./history/types.ts";
 import { shownDeath, shownReason } from "./lost-attempts.ts";
+import { nounOf } from "./nouns.ts";
 import { reasonOf } from "./reason.ts";
 import { causeOf, encodeError } from "./stored-error.ts";
-import { nounOf } from "./nouns.ts";
 
 /** How a child of a flow has ended. */
 export interface ChildOutcome {
