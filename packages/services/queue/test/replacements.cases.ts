@@ -170,7 +170,7 @@ test("a replacement is found under its new key and tags, and has its new priorit
   t.is(line.machine.state.queues.get("q").keyed.size, 0);
 });
 
-test("a debounce is due after delayMsMax, which begins anew after each start", (t) => {
+test("a debounce is due after delayMsMax, which begins again after each start", (t) => {
   const line = new Line();
   const runs = [];
   for (let i = 1; i <= 10; i++) {

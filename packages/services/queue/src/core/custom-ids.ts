@@ -19,16 +19,8 @@ export interface CancelId {
 }
 
 /** The highest numbers with this term. */
-export function* listed(
-  { history, lastId }: State,
-  term: string,
-  countMax: number = limits.stepMax,
-): Iterable<number> {
-  for (let [number, left] = [lastId + 1, countMax]; left > 0; left--) {
-    number = history.archive.postings.floor(term, number - 1);
-    if (number === 0) return;
-    yield number;
-  }
+function listed({ history }: State, term: string): Iterable<number> {
+  return history.archive.postings.highest(term, limits.stepMax);
 }
 
 function* unfinished(state: State, queue: Queue, id: string): Iterable<number> {

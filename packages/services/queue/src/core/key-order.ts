@@ -1,12 +1,18 @@
 // Since version 10, a message can take the first place of its key from one that has not started. The key keeps its turn among the
 // other keys, whichever message is first.
+import type { Sorted } from "./collections.ts";
 import { hasKeyLimits } from "./key-limits.ts";
 import { keyOrder, type Message, type Turn } from "./message.ts";
 import type { Queue } from "./queue.ts";
-import type { State } from "./state.ts";
+
+/** The parts of the state that the order within a key uses. */
+export interface KeyedState {
+  readonly messages: Sorted<number, Message>;
+  change(before: Message | undefined, after: Message): void;
+}
 
 /** The message that has the turn of this key. */
-export function firstOfKey(state: State, queue: Queue, key: string): Message | undefined {
+export function firstOfKey(state: KeyedState, queue: Queue, key: string): Message | undefined {
   const id = queue.keys.get(key);
   return id === undefined ? undefined : state.messages.get(id);
 }
@@ -17,7 +23,12 @@ export function isUnstarted({ session, attempt, replacement }: Message): boolean
 }
 
 /** Stores a message that takes its place among the others. */
-export function joinLine(state: State, queue: Queue, before: Message | undefined, message: Message): void {
+export function joinLine(
+  state: KeyedState,
+  queue: Queue,
+  before: Message | undefined,
+  message: Message,
+): void {
   const { key, keyPriority } = message;
   if (message.replacement === null) state.change(before, message);
   else {
@@ -35,7 +46,7 @@ export function joinLine(state: State, queue: Queue, before: Message | undefined
 }
 
 /** Lets the second message of a key go first if it has a higher priority, or returns to its place after a replacement. */
-function reorderKey(state: State, queue: Queue, key: string): void {
+function reorderKey(state: KeyedState, queue: Queue, key: string): void {
   const first = firstOfKey(state, queue, key);
   if (first === undefined || !isUnstarted(first)) return;
   const next = queue.nextOf(key);
@@ -46,7 +57,7 @@ function reorderKey(state: State, queue: Queue, key: string): void {
 }
 
 /** Moves a key forward to a turn that it has had before. */
-export function giveTurn(state: State, queue: Queue, key: string, { keyTurn, agesFrom }: Turn): void {
+export function giveTurn(state: KeyedState, queue: Queue, key: string, { keyTurn, agesFrom }: Turn): void {
   const first = hasKeyLimits(queue.settings) ? firstOfKey(state, queue, key) : undefined;
   if (first?.session !== 0 || (first.keyTurn <= keyTurn && first.agesFrom <= agesFrom)) return;
   const turn = { keyTurn: Math.min(first.keyTurn, keyTurn), agesFrom: Math.min(first.agesFrom, agesFrom) };

@@ -1,11 +1,12 @@
 // Puts with `replace`, since version 10. A waiting message is replaced in its place. All other messages with the id are superseded,
 // and are never delivered again. While a consumer still holds one of them, the new message is blocked.
+import type { Collections } from "./collections.ts";
 import type { Put } from "./commands.ts";
-import { listed } from "./custom-ids.ts";
 import { homeOf, isDeadLetter } from "./history/life.ts";
 import { terms } from "./history/postings.ts";
+import type { Recorder } from "./history/recorder.ts";
 import { hasKeyLimits } from "./key-limits.ts";
-import { giveTurn, isUnstarted } from "./key-order.ts";
+import { giveTurn, isUnstarted, type KeyedState } from "./key-order.ts";
 import {
   holdsKey,
   isSkippable,
@@ -16,14 +17,28 @@ import {
   type Turn,
 } from "./message.ts";
 import type { Queue } from "./queue.ts";
-import type { State } from "./state.ts";
+import type { Timers } from "./timers.ts";
+
+/** The parts of the state that replacements use. */
+interface ReplacingState extends KeyedState {
+  readonly time: number;
+  readonly queues: ReadonlyMap<string, Queue>;
+  readonly collections: Collections;
+  readonly timers: Timers;
+  readonly history: Recorder;
+  readonly superseded: Message[];
+  after(delayMs: number): Pick<Message, "availableAt" | "shiftedAt" | "dueWall">;
+  add(before: Message | undefined, message: Omit<Message, "isBehind">): void;
+  update(before: Message, changes: Partial<Message>): void;
+  delete(message: Message, reason: string): void;
+}
 
 /** Supersedes the messages with this id, except for one whose place the put can take. Returns that one. */
-export function supersede(state: State, queue: Queue, id: string): Message | undefined {
+export function supersede(state: ReplacingState, queue: Queue, id: string): Message | undefined {
   const known = queue.numberOf(id) ?? 0;
   const numbers = new Set([
-    ...listed(state, terms.unfinishedId(queue.name, id), Number.POSITIVE_INFINITY),
-    ...listed(state, terms.retriableId(queue.name, id), Number.POSITIVE_INFINITY),
+    ...state.history.archive.postings.highest(terms.unfinishedId(queue.name, id)),
+    ...state.history.archive.postings.highest(terms.retriableId(queue.name, id)),
   ]);
   // The known message comes last, because deleting another one may change its record.
   numbers.delete(known);
@@ -40,22 +55,22 @@ export function supersede(state: State, queue: Queue, id: string): Message | und
   return undefined;
 }
 
-function supersedeHeld(state: State, held: Message, formerId: string): void {
+function supersedeHeld(state: ReplacingState, held: Message, formerId: string): void {
   if (held.isSuperseded) return;
   const superseded = { ...held, putId: "", formerId, isSuperseded: true };
   state.change(held, superseded);
   if (isSkippable(superseded)) state.superseded.push(superseded);
 }
 
-function holdsSuperseded(state: State, queue: string, id: string): boolean {
-  return [...listed(state, terms.unfinishedId(queue, id))].some(
+function holdsSuperseded(state: ReplacingState, queue: string, id: string): boolean {
+  return [...state.history.archive.postings.highest(terms.unfinishedId(queue, id))].some(
     (number) => state.messages.get(number)!.isSuperseded,
   );
 }
 
 /** Adds the message of a put with `replace`. `replaced` is the result of `supersede`. */
 export function addReplacement(
-  state: State,
+  state: ReplacingState,
   queue: Queue,
   { id, delayMs = 0, delayMsMax = Number.POSITIVE_INFINITY }: Put,
   replaced: Message | undefined,
@@ -79,20 +94,20 @@ export function addReplacement(
 }
 
 /** The turn that a message has earned by waiting, and has not used. */
-function turnOf(state: State, queue: Queue, message: Message): Turn | undefined {
+function turnOf(state: ReplacingState, queue: Queue, message: Message): Turn | undefined {
   const { key, keyTurn, agesFrom, replacement } = message;
   if (replacement?.turn) return replacement.turn;
   const isInLine = key === "" || !hasKeyLimits(queue.settings) || holdsKey(message);
   return isInLine && isUnstarted(message) && agesFrom <= state.time ? { keyTurn, agesFrom } : undefined;
 }
 
-function blockedBy(state: State, { queue, formerId }: Message): Message | undefined {
+function blockedBy(state: ReplacingState, { queue, formerId }: Message): Message | undefined {
   const successor = state.messages.get(state.queues.get(queue)!.holderOf(formerId) ?? 0);
   return successor?.replacement?.isBlocked ? successor : undefined;
 }
 
 /** Deletes a superseded message in place of requeuing it. With `isReleased`, its consumer may have skipped it. */
-export function dropSuperseded(state: State, held: Message, isReleased: boolean): void {
+export function dropSuperseded(state: ReplacingState, held: Message, isReleased: boolean): void {
   const successor = isReleased ? blockedBy(state, held) : undefined;
   if (successor)
     state.change(successor, { ...successor, replacement: { ...successor.replacement!, mustStart: true } });
@@ -100,7 +115,7 @@ export function dropSuperseded(state: State, held: Message, isReleased: boolean)
 }
 
 /** Must be called after the delivery of a superseded message has ended. */
-export function unblockSuccessor(state: State, superseded: Message): void {
+export function unblockSuccessor(state: ReplacingState, superseded: Message): void {
   const successor = blockedBy(state, superseded);
   if (successor === undefined || holdsSuperseded(state, superseded.queue, superseded.formerId)) return;
   const { isBlocked: _, ...replacement } = successor.replacement!;

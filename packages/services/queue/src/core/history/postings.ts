@@ -59,6 +59,15 @@ export class Postings {
     return undefined;
   }
 
+  /** The highest ids with this term, in descending order. */
+  *highest(term: string, countMax: number = Number.POSITIVE_INFINITY): Iterable<number> {
+    for (let [id, left] = [Number.MAX_SAFE_INTEGER, countMax]; left > 0; left--) {
+      id = this.floor(term, id - 1);
+      if (id === 0) return;
+      yield id;
+    }
+  }
+
   /** The highest id with this term that is at most `idMax`; 0: none. */
   floor(term: string, idMax: number): number {
     const first = rankOf(idMax);
