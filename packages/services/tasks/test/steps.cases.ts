@@ -103,7 +103,7 @@ test("a failed reading is no empty list, and retryAll tells that its earlier pag
       counts: async () => ({}),
       ...methods,
     };
-    return new StoredTasks(new ManualClock(), { existing: () => queue });
+    return new StoredTasks({ clock: new ManualClock() }, { existing: () => queue });
   };
   const calls = [
     storedWith({ list: busy }).list("job", { state: "waiting" }),
