@@ -2,8 +2,6 @@
 import type { ErrorInfo } from "@coterie/host";
 import type { Objects } from "../definition.ts";
 import { infoOf, storable } from "./limits.ts";
-import type { Verdict } from "./repair.ts";
-import type { FailedWork } from "./rewind.ts";
 import type { Address, Outcome } from "./state.ts";
 
 export interface EndedTask {
@@ -16,6 +14,15 @@ export interface EndedTask {
 
 /** `key` is the step's idempotency key. Earlier releases do not store it. */
 export type JobAddress = Address & { readonly key?: string };
+
+/** A failed job or child, by the idempotency key of its step. A job also has the step's number in messages. */
+export interface FailedWork {
+  readonly key: string;
+  readonly alias?: number | undefined;
+}
+
+/** A run's answer to the retry of a job. `later` means that the job's step is open. `done`: the step has its job again. */
+export type Verdict = "later" | "done" | { readonly refusal: string } | { readonly parent: Address };
 
 interface Report {
   readonly input: JobAddress;

@@ -2,9 +2,10 @@
 import { chooseOptions, type OptionTable } from "@coterie/host";
 import { runtimeOf } from "../core/runtime.ts";
 import { WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
+import type { FailedWork, Verdict } from "./job-reports.ts";
 import { checkName, infoOf } from "./limits.ts";
 import { type Driver, existing, start, storeInput } from "./methods.ts";
-import { type FailedWork, rewind, type Target } from "./rewind.ts";
+import { rewind, type Target } from "./rewind.ts";
 import {
   type Address,
   aliasOf,
@@ -22,9 +23,6 @@ const retryTable: OptionTable<RetryOptions> = {
   from: { default: "" },
   version: { default: 1, min: 1, whole: true },
 };
-
-/** A run's answer to the retry of a job. `later` means that the job's step is open. `done`: the step has its job again. */
-export type Verdict = "later" | "done" | { readonly refusal: string } | { readonly parent: Address };
 
 export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
   /** Returns the reason if the run cannot be retried without a decision. */

@@ -3,6 +3,7 @@
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import { type Command, Execution, openStepOf } from "./execution.ts";
 import { executionOf, turnsOf } from "./history.ts";
+import type { FailedWork } from "./job-reports.ts";
 import { jobsOf } from "./jobs.ts";
 import { openStepsMax, shortened } from "./limits.ts";
 import {
@@ -21,12 +22,6 @@ import type { Workflow } from "./workflow.ts";
 
 /** Each retry may add a range to the state. */
 const retriesMax = 1_000;
-
-/** A failed job or child, by the idempotency key of its step. A job also has the step's number in messages. */
-export interface FailedWork {
-  readonly key: string;
-  readonly alias?: number | undefined;
-}
 
 /** Where a retry begins. Without `from` and `childId`, it begins at the failure or the cancellation. */
 export interface Target {
