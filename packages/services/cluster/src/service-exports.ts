@@ -171,7 +171,6 @@ export {
   TaskNotFoundError,
   type TaskOutput,
   TaskPostponedError,
-  TaskTimeoutError,
   type TaskRecord,
   type TaskRecordState,
   type TaskRecordsPage,
@@ -179,6 +178,7 @@ export {
   type TaskStatus,
   type Tasks,
   type TasksHandle,
+  TaskTimeoutError,
   type TaskWorkOptions,
   type WorkOptions,
 } from "@coterie/tasks";

@@ -9,9 +9,9 @@ import { AckBatcher, closingMs } from "./ack-batcher.ts";
 import { type Delivered, HeldMessage } from "./delivery.ts";
 import { Handlers } from "./handlers.ts";
 import { lostAttemptsMaxDefault, lostReason } from "./lost-attempts.ts";
+import { capitalized, nounOf, nounOfStored } from "./nouns.ts";
 import type { InboxView } from "./views.ts";
 import { WorkerPools } from "./worker-pool.ts";
-import { capitalized, nounOf, nounOfStored } from "./nouns.ts";
 
 /** A consumer on this node: a call that waits for one message, or a handler. */
 export interface Receiver extends Wanted {

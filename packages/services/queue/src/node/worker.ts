@@ -13,9 +13,9 @@ import { limits } from "../core/limits.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
+import { nounOf } from "./nouns.ts";
 import { rejectionOf, warningOf } from "./reason.ts";
 import type { PoolMember, WorkerPool } from "./worker-pool.ts";
-import { nounOf } from "./nouns.ts";
 
 /** The longest time for which a message with a time limit waits on this node for a handler to end. */
 const patienceMs = 1_000;
