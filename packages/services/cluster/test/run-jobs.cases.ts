@@ -164,6 +164,20 @@ test("run's jobs: a retry from an earlier step deletes the failed job", async (t
   t.deepEqual([await shop.tasks.retry(id), shop.log, shop.keys.size], [false, ["charge"], 2]);
 });
 
+for (const isEarly of [false, true])
+  test(`run's jobs: a retry ${isEarly ? "before" : "after"} a late report takes the job's output`, async (t) => {
+    const shop = await openShop(t, { order: (run) => run.task("charge", 1, { timeoutMs: 500 }) });
+    const reports = shop.queues.existing("coterie.workflow-results.order");
+    await reports.pause();
+    await shop.start();
+    if (isEarly) t.true(await shop.order.retry());
+    await reports.resume();
+    await shop.pass(100);
+    if (!isEarly) t.true(await shop.order.retry());
+    await shop.pass(1_000);
+    t.deepEqual([await shop.status(), shop.log], ["completed", ["charge"]]);
+  });
+
 const slow = (run, options?) => run.task("charge", 4_000, options);
 const withSibling = (run) => Promise.all([slow(run), pay(run)]);
 const stops = {

@@ -338,9 +338,8 @@ class Advance {
     }
     const mayBeRetried = run.status === "failed" || (run.status === "cancelled" && run.parent);
     if (mayBeRetried && run.open.length + run.events.length > 0) {
-      const steps = run.open.map(({ number, alias, continues, mayBeSent, attempts, report, batches }) => ({
+      const steps = run.open.map(({ number, continues, mayBeSent, attempts, report, batches }) => ({
         number,
-        alias,
         continues: mayBeSent ? undefined : continues,
         attempts,
         report,

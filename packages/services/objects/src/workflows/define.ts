@@ -11,7 +11,6 @@ import { allWithIndex, withIndex } from "./run-index.ts";
 import {
   type Address,
   addToStream,
-  aliasOf,
   type HistoryItem,
   hasEnded,
   type Outcome,
@@ -23,7 +22,7 @@ import {
   tellParent,
   ticketOf,
 } from "./state.ts";
-import { forgetStopping } from "./stopping.ts";
+import { noteStopped } from "./stopping.ts";
 import type { AnyEvents, RunStatus, WorkflowFunction, WorkflowLike, WorkflowSettings } from "./types.ts";
 import { type Workflow, workflowOf } from "./workflow.ts";
 
@@ -107,13 +106,8 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
     async _report(object, address: Address, outcome: Outcome, taskId?: number) {
       const { run } = object.state;
       const step = stepAt(object, address);
-      if (run?.key === address.runKey && forgetStopping(run, address.step)) {
-        // A retry of the run keeps the output of a job that has completed before its cancellation.
-        const kept = step ?? run.left?.steps.find((left) => aliasOf(left) === address.step);
-        if (kept && !outcome.error) kept.report = { item: object.items.add(outcome), at: object.now };
-        if (step) step.until = object.now;
+      if (run?.key === address.runKey && noteStopped(object, address.step, outcome))
         return advance(object, workflow);
-      }
       if (step === undefined || step.report !== undefined) return;
       // A repeated report of a cancellation would fail the step after a retry.
       if (step.kind === "task" && step.isCancelled && step.until! <= object.now) return;

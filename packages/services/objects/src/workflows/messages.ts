@@ -102,7 +102,7 @@ export class Messages {
     const { name, continues, reportsByType, wasInDoubt } = step;
     const job = taskId === undefined ? { start: { name, continues, reportsByType, wasInDoubt } } : { taskId };
     this.#run.outbox.push({ kind: "cancel-task", step: number, ...job });
-    addStopping(this.#run, number, this.#now, "running");
+    addStopping(this.#run, step, this.#now, "running");
     Object.assign(step, { mayBeSent: undefined, continues: undefined });
   }
 

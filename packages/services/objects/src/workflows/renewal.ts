@@ -19,6 +19,7 @@ export function renew(object: RunObject, input: unknown, nextNumber: number): vo
     continuedAt: object.now,
     skipped: undefined,
     redone: undefined,
+    unseen: undefined,
   });
 }
 

@@ -97,8 +97,10 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
     return false;
   if (target.isTrial) return true;
   const redone = from !== undefined && step!.end?.status === "completed" ? step : undefined;
+  // The run may have undone the work of this step.
+  if (from !== undefined) run.unseen = run.unseen?.filter((unseen) => unseen.step !== step!.number);
   apply(object, workflow, { past, cut, execution, redone, childId });
-  Object.assign(run, { version, events, left: undefined });
+  Object.assign(run, { version, events, left: undefined, unseen: undefined });
   return true;
 }
 
@@ -293,7 +295,8 @@ function reopen(run: RunState, command: Command, { past, redone, childId }: Plan
   const isRedone = number === redone?.number;
   const step = openStepOf(command, kind === "sleep" && !isRedone ? command.at : now);
   if (kind === "event") return step;
-  const report = end?.status === "completed" ? { item: end.item, at: end.item } : left?.report;
+  const done = end?.status === "completed" ? end : run.unseen?.find(({ step }) => step === number);
+  const report = done ? { item: done.item, at: done.item } : left?.report;
   const attempts = kind === "step" ? ((end ?? left)?.attempts ?? 1) : 0;
   if (report && !isRedone)
     return {

@@ -76,7 +76,7 @@ export interface OpenStep {
   batches?: number | undefined;
 }
 
-export type LeftStep = Pick<OpenStep, "number" | "alias" | "continues" | "attempts" | "report" | "batches">;
+export type LeftStep = Pick<OpenStep, "number" | "continues" | "attempts" | "report" | "batches">;
 
 /** A step that can end now. `take` is called only for the step whose end the function gets next. */
 export interface Ready {
@@ -94,6 +94,8 @@ export interface Arrival {
 /** A child or job that the run has cancelled, and that has not reported its end. */
 export interface Stopping {
   readonly number: number;
+  /** The step's own number, if `number` is an alias. */
+  readonly step?: number | undefined;
   readonly until: number;
   /** A job that may be `running` holds back cleanup even after `until`. For one that is `gone`, only the report is missing. */
   job?: "running" | "gone" | undefined;
@@ -141,6 +143,8 @@ export interface RunState {
   open: OpenStep[];
   /** Children and tasks that the function no longer waits for, and that have not reported their end. */
   stopping?: readonly Stopping[] | undefined;
+  /** The outputs of jobs that have completed before their cancellation arrived, for a retry. */
+  unseen?: readonly { readonly step: number; readonly item: number }[] | undefined;
   events: (Arrival & { readonly name: string })[];
   outbox: Notice[];
   cancellation?: { readonly reason: string; isDelivered: boolean } | undefined;

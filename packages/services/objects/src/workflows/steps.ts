@@ -198,7 +198,7 @@ export class Steps {
     if (step.kind === "child" || step.kind === "task") this.messages.cancel(step);
     const mayRun = step.isSent || this.messages.isInDoubt(step);
     if (step.kind === "child" && mayRun && step.report === undefined && !step.isStopping)
-      addStopping(this.#run, aliasOf(step), this.now);
+      addStopping(this.#run, step, this.now);
     this.messages.drop(step, reason);
   }
 

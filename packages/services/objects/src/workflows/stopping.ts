@@ -1,22 +1,45 @@
 // The children and jobs that a run has cancelled, until they report their end.
 import { runtimeOf } from "../core/runtime.ts";
 import { openStepsMax, stopMs } from "./limits.ts";
-import { hasEnded, type RunObject, type RunState, type Stopping } from "./state.ts";
+import {
+  aliasOf,
+  hasEnded,
+  type OpenStep,
+  type Outcome,
+  type RunObject,
+  type RunState,
+  type Stopping,
+} from "./state.ts";
 
 function keep(run: RunState, stopping: readonly Stopping[]): void {
   run.stopping = stopping.length > 0 ? stopping.slice(-openStepsMax) : undefined;
 }
 
-export function addStopping(run: RunState, number: number, now: number, job?: Stopping["job"]): void {
-  keep(run, [...(run.stopping ?? []), { number, until: now + stopMs, job }]);
+export function addStopping(run: RunState, step: OpenStep, now: number, job?: Stopping["job"]): void {
+  const own = step.alias === undefined ? undefined : step.number;
+  keep(run, [...(run.stopping ?? []), { number: aliasOf(step), step: own, until: now + stopMs, job }]);
 }
 
-/** Returns whether the run has waited for this step. */
-export function forgetStopping(run: RunState, step: number): boolean {
-  const { stopping = [] } = run;
-  const others = stopping.filter(({ number }) => number !== step);
-  keep(run, others);
-  return others.length < stopping.length;
+export function forgetStopping(run: RunState, step: number): void {
+  keep(run, run.stopping?.filter(({ number }) => number !== step) ?? []);
+}
+
+/** Takes the report of cancelled work. Returns false for any other report. */
+export function noteStopped(object: RunObject, alias: number, outcome: Outcome): boolean {
+  const run = object.state.run!;
+  const stopped = run.stopping?.find(({ number }) => number === alias);
+  if (stopped === undefined) return false;
+  forgetStopping(run, alias);
+  if (!stopped.job) return true;
+  const number = stopped.step ?? alias;
+  const step = run.open.find((step) => step.number === number);
+  if (step && aliasOf(step) === alias) step.until = object.now;
+  if (outcome.error) return true;
+  const item = object.items.add(outcome);
+  // A retry has opened the step again, which has waited for this job.
+  if (step && !step.isStopping && !step.isSent && !step.mayBeSent) step.report = { item, at: item };
+  else run.unseen = [...(run.unseen ?? []), { step: number, item }].slice(-openStepsMax);
+  return true;
 }
 
 /** When the limited waits for cancelled jobs end. Undefined if there is nothing to wait for. */
