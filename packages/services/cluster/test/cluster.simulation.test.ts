@@ -18,6 +18,7 @@ import "./first-start.cases.ts";
 import "./founding.cases.ts";
 import "./in-memory.cases.ts";
 import "./job-metrics.cases.ts";
+import "./jobs-suite.cases.ts";
 import "./member-keeper.cases.ts";
 import "./newer-data.cases.ts";
 import "./next-change.cases.ts";

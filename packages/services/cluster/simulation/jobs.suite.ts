@@ -1,0 +1,25 @@
+import type { Suite } from "@coterie/simulation";
+import { choices, isLeader, type Process } from "./jobs/application.ts";
+import { JobsScript } from "./jobs/script.ts";
+import { drawStory, type Story } from "./jobs/stories.ts";
+
+/** The options of jobs and workflows in combination. The last two machines are clients. jobs/README.md lists the rules. */
+export const suite: Suite<Process, Story> = {
+  name: "jobs",
+  nodes: [3, 3, 5],
+  settings: choices,
+  // Delays follow the wall clock after a restart, and a frozen worker cannot know that it has lost its job.
+  faults: ["loss", "duplicate", "reorder", "delay", "partition", "crash", "coup", "pause", "disk-slow"],
+  intensity: 0.25,
+  durationMs: 12_000,
+  calls: 40,
+  livenessMs: 120_000,
+  exceptions: {
+    "job-ended-unseen":
+      "A job has ended after its run had stopped waiting for it. A retry of the run adds a new job with the same idempotency key.",
+  },
+  node: (host) => ({ host }),
+  isChief: isLeader,
+  workload: { draw: drawStory, perform() {} },
+  script: (plan) => new JobsScript(plan),
+};

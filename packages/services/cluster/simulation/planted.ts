@@ -1,0 +1,73 @@
+import type { PlantedBug } from "@coterie/simulation";
+
+function bug(name: string, what: string, file: string, find: string, replace: string): PlantedBug {
+  return {
+    name,
+    what,
+    file: new URL(`../../${file}`, import.meta.url),
+    find,
+    replace,
+    withinSeeds: 30,
+    suite: "jobs",
+  };
+}
+
+/** Each bug must be found within the given number of seeds: `npm run simulate -- jobs --planted`. */
+export const planted: readonly PlantedBug[] = [
+  bug(
+    "running-job-not-cancelled",
+    "A cancelled run lets its running job go on.",
+    "objects/src/workflows/tasks.ts",
+    ".cancel(id, { running: true })",
+    ".cancel(id)",
+  ),
+  bug(
+    "retry-adds-a-job",
+    "A retried run adds a second job for its step.",
+    "queue/src/core/owners.ts",
+    "state.messages.get(continues)",
+    "undefined",
+  ),
+  bug(
+    "superseded-job-retried",
+    "A superseded job returns to its queue.",
+    "queue/src/core/state.ts",
+    "if (message.isSuperseded) return dropSuperseded(",
+    "if (false) return dropSuperseded(",
+  ),
+  bug(
+    "replaced-job-loses-turn",
+    "A replaced job goes to the end of the line.",
+    "queue/src/core/replacements.ts",
+    "replaced && turnOf(state, queue, replaced)",
+    "undefined",
+  ),
+  bug(
+    "endless-debounce",
+    "Each replacement begins the longest wait again.",
+    "queue/src/core/replacements.ts",
+    "since + delayMsMax - now",
+    "delayMsMax",
+  ),
+  bug(
+    "urgent-job-stays-second",
+    "An urgent job does not pass the first job of its key.",
+    "queue/src/core/key-order.ts",
+    "reorderKey(state, queue, key);",
+    "return;",
+  ),
+  bug(
+    "one-name-takes-all",
+    "A shared slot goes to the name that had it last.",
+    "queue/src/core/dispatch.ts",
+    "a.turn - b.turn",
+    "b.turn - a.turn",
+  ),
+  bug(
+    "key-limit-off-by-one",
+    "A key runs one job more than its limit.",
+    "queue/src/core/key-limits.ts",
+    "this.heldOf(key) < keyConcurrencyMax",
+    "this.heldOf(key) <= keyConcurrencyMax",
+  ),
+];
