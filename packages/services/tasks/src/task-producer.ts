@@ -10,8 +10,8 @@ import {
 import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
 import { type AddedTask, addedTasksOf, type Converted, flowsOf } from "./flows.ts";
 import { openQueue } from "./open-queue.ts";
-import type { AddAwaited, ProgressListener, TaskOutcomes } from "./task-outcomes.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
+import type { AddAwaited, ProgressListener, TaskOutcomes } from "./task-outcomes.ts";
 import { endSend, failWith, startSend, withTrace } from "./task-spans.ts";
 
 /** Options of `addAll` and `addFlow`. */

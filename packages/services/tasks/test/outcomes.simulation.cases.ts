@@ -8,7 +8,8 @@ import { createTasks, leastLoaded, TaskTimeoutError } from "../src/index.ts";
 import { start } from "./client-world.ts";
 
 const quiet = { onError() {}, concurrency: 100 };
-const echo = ({ input }) => {
+const echo = ({ input, progress }) => {
+  if (input === "a") progress("half");
   if (input === "fail") throw new Error("declined");
   return input?.bytes ? "x".repeat(input.bytes) : input;
 };
@@ -88,8 +89,12 @@ for (const settings of [{}, { keepMs: 0, deadLetters: null }, { keepMax: 1 }])
     await leader();
     const gateway = world.node("n4").link.node;
     const others = nodes.filter((id) => id !== gateway);
+    const heard = [];
+    const onProgress = (progress) => heard.push(progress);
     const [remote, local] = ["n4", gateway].map((at) =>
-      ["a", "fail", "b"].map((input) => begin(world, at, ({ tasks }) => tasks.run("job", input))),
+      ["a", "fail", "b"].map((input) =>
+        begin(world, at, ({ tasks }) => tasks.run("job", input, { onProgress })),
+      ),
     );
     await world.runFor(500);
     const heal = world.partition(["n4"], [gateway], others);
@@ -106,6 +111,7 @@ for (const settings of [{}, { keepMs: 0, deadLetters: null }, { keepMax: 1 }])
     heal();
     await world.until(() => remote.every((call) => "end" in call), 30_000);
     t.deepEqual(remote, wanted);
+    t.deepEqual(heard, ["half", "half"]);
   });
 
 test("a token that may only add gets its own outputs, and none that the history hides from it", async (t) => {

@@ -7,9 +7,9 @@ import { Attempts } from "../src/attempts.ts";
 import { createBalancer, createTasks } from "../src/index.ts";
 import { openQueue } from "../src/open-queue.ts";
 import { Replies, ReplyQueue } from "../src/replies.ts";
-import { expectReplies } from "./client-world.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
 import { StoredTasks } from "../src/stored-tasks.ts";
+import { expectReplies } from "./client-world.ts";
 import { run } from "./outside-world.ts";
 import { testOnNodes, throughClients } from "./through-clients.ts";
 

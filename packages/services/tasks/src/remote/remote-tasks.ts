@@ -3,9 +3,9 @@ import { chooseOptions, type Host, OptionError } from "@coterie/host";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
+import { RemoteReplies } from "../replies.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";
 import type { TasksHandle } from "../tasks-handle.ts";
-import { RemoteReplies } from "../replies.ts";
 
 export interface RemoteTasksParts {
   /** Whether `every` stores its schedules by default. Default: true. */

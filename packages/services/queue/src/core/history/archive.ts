@@ -123,7 +123,7 @@ export class Archive {
   }
 
   /** Keeps an outcome where no lookup or search finds it. The record's `key` is its queue, and its `worker` is its caller. */
-  addOutcome(id: number, queue: string, caller: string, outcome: StoredOutcome): void {
+  addOutcome(id: number, queue: string, caller: string, outcome: StoredOutcome, progress?: Uint8Array): void {
     const { state, attempt, result, reason, error, hasChildren } = outcome;
     const times = {
       time: this.#group.time,
@@ -132,7 +132,15 @@ export class Archive {
       startedAt: 0,
       endedAt: 0,
     };
-    const extras = reason || error ? { reason, error, ...(hasChildren && { hasChildren }) } : undefined;
+    const extras =
+      reason || error || progress
+        ? {
+            reason,
+            error,
+            ...(progress && { progress: new Uint8Array(progress) }),
+            ...(hasChildren && { hasChildren }),
+          }
+        : undefined;
     const record = {
       id,
       state,

@@ -8,8 +8,7 @@ export function findNews(state: State, id: number): MessageNews {
   const message = state.messages.get(id);
   if (message !== undefined && !isDeadLetter(message)) {
     const progress = archive.blobs.contentOf(message.life?.progress);
-    const queue = homeOf(message);
-    return progress ? { id, queue, progress: new Uint8Array(progress), mayRepeat: true } : { id, queue };
+    return { id, queue: homeOf(message), ...latest(progress && new Uint8Array(progress)) };
   }
   const life = findLife(state, id);
   if (life !== null) {
@@ -17,6 +16,7 @@ export function findNews(state: State, id: number): MessageNews {
     return {
       id,
       queue,
+      ...latest(life.progress),
       outcome: { state: life.state as EndState, attempt, result, reason, error, hasChildren },
     };
   }
@@ -24,5 +24,15 @@ export function findNews(state: State, id: number): MessageNews {
   if (kept === undefined) return { id, queue: "", outcome: null };
   const { key: queue, worker: onlyFor, attempt, result } = kept;
   const { reason = "", error = "", hasChildren = false } = kept.extras ?? {};
-  return { id, queue, onlyFor, outcome: { state: kept.state, attempt, result, reason, error, hasChildren } };
+  return {
+    id,
+    queue,
+    onlyFor,
+    ...latest(kept.extras?.progress),
+    outcome: { state: kept.state, attempt, result, reason, error, hasChildren },
+  };
+}
+
+function latest(progress: Uint8Array | undefined): Pick<MessageNews, "progress" | "mayRepeat"> | undefined {
+  return progress && { progress, mayRepeat: true };
 }

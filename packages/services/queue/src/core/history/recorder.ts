@@ -240,7 +240,14 @@ export class Recorder {
     const isShown = keepMs > 0 && keepMax > 0;
     this.news.push(isShown ? { id, queue, outcome } : { id, queue, outcome, onlyFor: life?.awaitedBy ?? "" });
     const isBrief = keepMs < historyLimits.outcomeKeepMs || keepMax < historyLimits.keepMax;
-    if (isBrief && life?.awaitedBy !== undefined) this.archive.addOutcome(id, queue, life.awaitedBy, outcome);
+    if (isBrief && life?.awaitedBy !== undefined)
+      this.archive.addOutcome(
+        id,
+        queue,
+        life.awaitedBy,
+        outcome,
+        this.archive.blobs.contentOf(life.progress),
+      );
   }
 
   /** Also deletes the message's attempts and progress from the blobs. */
