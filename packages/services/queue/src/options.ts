@@ -206,6 +206,9 @@ export const queueTable: OptionTable<QueueOptions> = {
   keepMax: { default: historyLimits.keepMax, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
 };
 
+/** The options of an existing queue. `jitter` is optional, so that a program's own implementation of `Queue` needs none. */
+export type CurrentOptions = Required<Omit<QueueOptions, "jitter">> & Pick<QueueOptions, "jitter">;
+
 /** `@coterie/tasks` names the options that come from a job's definition. */
 export type DeclaredOptions = QueueOptions & { readonly declared?: QueueOptions | undefined };
 

@@ -19,11 +19,11 @@ import { customIdOf, type Death, placeOf } from "../core/message.ts";
 import { unlimited, version7Settings } from "../core/settings.ts";
 import { NoQueueError } from "../errors.ts";
 import {
+  type CurrentOptions,
   checkId,
   type ListMessagesOptions,
   type ListQueuesOptions,
   pageTable,
-  type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
 import { type ChildOutcome, childOutcomeOf } from "./delivery.ts";
@@ -129,7 +129,7 @@ export class Inspector {
     return this.#countsOf(await this.#describe(queue, read));
   }
 
-  async options(queue: string, read: ReadOptions): Promise<Required<QueueOptions>> {
+  async options(queue: string, read: ReadOptions): Promise<CurrentOptions> {
     const {
       subjects = [],
       forwards: _,
@@ -147,7 +147,7 @@ export class Inspector {
       ...settings,
       ...retentionOf(settings),
       subjects: [...subjects],
-    } as Required<QueueOptions>;
+    } as CurrentOptions;
   }
 
   async queues({ after, limit, search, ...read }: ListQueuesOptions): Promise<QueuesPage> {

@@ -7,6 +7,7 @@ import { limits } from "../core/limits.ts";
 import type { Addition, Operation } from "../core/operations.ts";
 import { NoQueueError, QueueInUseError, rethrowAfter, valuesOf } from "../errors.ts";
 import {
+  type CurrentOptions,
   checkCustomId,
   checkDelay,
   checkId,
@@ -16,7 +17,6 @@ import {
   type ListMessagesOptions,
   type NotifyOptions,
   type PutOptions,
-  type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
@@ -57,7 +57,7 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
   list(options?: ListMessagesOptions): Promise<MessagesPage<Body>>;
   counts(options?: ReadOptions): Promise<Counts>;
   /** The queue's current options. */
-  options(options?: ReadOptions): Promise<Required<QueueOptions>>;
+  options(options?: ReadOptions): Promise<CurrentOptions>;
   /** Stops deliveries to all consumers. Puts continue, and held messages can be settled. Throws `QueueElsewhereError`. */
   pause(wait?: Wait): Promise<void>;
   resume(wait?: Wait): Promise<void>;
@@ -224,7 +224,7 @@ export class NamedQueue<Body> implements Queue<Body> {
     return this.#parts.inspector.counts(this.name, read);
   }
 
-  options(read: ReadOptions = {}): Promise<Required<QueueOptions>> {
+  options(read: ReadOptions = {}): Promise<CurrentOptions> {
     return this.#parts.inspector.options(this.name, read);
   }
 
