@@ -15,8 +15,8 @@ export const suite: Suite<Process, Story> = {
   calls: 40,
   livenessMs: 120_000,
   exceptions: {
-    "job-ended-unseen":
-      "A job has ended after its run had stopped waiting for it. A retry of the run adds a new job with the same idempotency key.",
+    "job-failed-unseen":
+      "A run has cancelled a job that had just failed. A retry of the run adds a new job with the same idempotency key.",
   },
   node: (host) => ({ host }),
   isChief: isLeader,

@@ -1,12 +1,12 @@
 // The rules for runs and their jobs.
-import { type History, type Job, type Verdict, wasHeld } from "./history.ts";
+import { type History, type Job, reactionMs, type Verdict, wasHeld } from "./history.ts";
 
 export function checkRuns(history: History, verdict: Verdict): void {
   for (const { op, name, output } of history.calls) {
     if (op !== "start run") continue;
     verdict.expect(!output || history.runs.has(name), "a started run exists", name);
     if (history.runs.has(name))
-      for (const check of [checkCleanup, checkSteps, checkEnd]) check(partOf(history, name), verdict, name);
+      for (const check of [checkCleanup, checkCancellation, checkSteps, checkEnd]) check(partOf(history, name), verdict, name);
   }
 }
 
@@ -38,6 +38,13 @@ function checkCleanup({ calls, attempts, cleanups }: History, { expect, reach }:
   }
 }
 
+function checkCancellation({ calls, attempts, calmFrom }: History, { expect }: Verdict): void {
+  const cancel = calls.find(({ op, output }) => op === "cancel run" && output);
+  if (cancel === undefined || cancel.invokedAt < calmFrom) return;
+  const late = attempts.find(({ heldUntil }) => heldUntil > cancel.completedAt + reactionMs);
+  expect(!late, "a cancellation reaches the run's jobs", late, ...calls);
+}
+
 function checkSteps({ calls, attempts, jobs }: History, { expect, except, reach }: Verdict): void {
   if (calls.some(({ op, output }) => op === "rewind run" && output !== false)) return;
   for (const own of Map.groupBy(attempts, ({ input }) => input.label).values())
@@ -57,7 +64,8 @@ function checkSteps({ calls, attempts, jobs }: History, { expect, except, reach 
     calls.some(({ op, target, output }) => op === "abort" && target === id && output !== false);
   const counted = [...jobs.values()].filter((job) => !isRetried || !isCancelled(job));
   for (const own of Map.groupBy(counted, ({ input }) => input.label).values())
-    if (own.length === 2 && isRetried && mayStopWaiting) except("job-ended-unseen");
+    if (own.length === 2 && isRetried && mayStopWaiting && own.some(({ status }) => status === "failed"))
+      except("job-failed-unseen");
     else expect(own.length === 1, "a step has one job", ...own, ...calls);
   if (isRetried && ["retry", "retry run"].every((op) => calls.some((call) => call.op === op)))
     reach("job and run both retried");
