@@ -6,7 +6,8 @@ export function checkRuns(history: History, verdict: Verdict): void {
     if (op !== "start run") continue;
     verdict.expect(!output || history.runs.has(name), "a started run exists", name);
     if (history.runs.has(name))
-      for (const check of [checkCleanup, checkCancellation, checkSteps, checkEnd]) check(partOf(history, name), verdict, name);
+      for (const check of [checkCleanup, checkCancellation, checkSteps, checkEnd])
+        check(partOf(history, name), verdict, name);
   }
 }
 
