@@ -1383,7 +1383,7 @@ importers:
   packages/foundation/service-blocks:
     dependencies:
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../host
       '@coterie/log-engine':
         specifier: workspace:^

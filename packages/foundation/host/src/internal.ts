@@ -2,3 +2,4 @@
 
 export * from "@coterie/node-kit/internal";
 export { PartStack } from "./part-stack.ts";
+export { shareClass } from "./share-class.ts";

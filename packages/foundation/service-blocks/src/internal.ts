@@ -47,7 +47,6 @@ export {
   type SessionKeeperOptions,
 } from "./session-keeper.ts";
 export { SessionRequests } from "./session-requests.ts";
-export { shareClass } from "./share-class.ts";
 export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
 export { endMessage, eventStream, keepAliveMs } from "./streams/event-stream.ts";
 export {

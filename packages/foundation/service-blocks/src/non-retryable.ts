@@ -1,5 +1,5 @@
 import { guarded, OptionError } from "@coterie/host";
-import { shareClass } from "./share-class.ts";
+import { shareClass } from "@coterie/host/internal";
 
 /**
  * Throw this error in a job, a step or a queue's handler to make it fail without further attempts.

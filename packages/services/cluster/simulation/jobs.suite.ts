@@ -15,8 +15,6 @@ export const suite: Suite<Process, Story> = {
   calls: 40,
   livenessMs: 120_000,
   exceptions: {
-    "early-output":
-      "On a node, run has returned the output of an attempt before its commit. That attempt was then lost or cancelled.",
     "job-failed-unseen":
       "A run has cancelled a job that had just failed. A retry of the run adds a new job with the same idempotency key.",
   },

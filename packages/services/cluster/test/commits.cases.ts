@@ -61,7 +61,7 @@ test("commits: jobs, locks, calls and workflows take no more log entries, reads 
   };
   // For each operation: log entries, reads, and syncs of one node. Leases and the scheduler add fractions.
   const limits = [
-    ["run", 1, { entries: 1.5, reads: 0.8, syncs: 1.5 }],
+    ["run", 1, { entries: 2.3, reads: 0.8, syncs: 2.3 }],
     ["run", 64, { entries: 0.9, reads: 0.3, syncs: 0.3 }],
     ["add", 1, { entries: 2.3, reads: 0.8, syncs: 2.3 }],
     ["add", 64, { entries: 0.3, reads: 0.3, syncs: 0.3 }],

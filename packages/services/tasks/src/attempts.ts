@@ -9,7 +9,6 @@ import {
 } from "@coterie/service-blocks/internal";
 import { AttemptReports } from "./attempt-reports.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "./definition.ts";
-import type { EarlyOutputs } from "./early-outputs.ts";
 import { TaskPostponedError } from "./errors.ts";
 import { type ChildResult, childResultOf } from "./flows.ts";
 import { awaitsProgress, needsReply, type Replies } from "./replies.ts";
@@ -101,20 +100,12 @@ export class Attempts {
   readonly #schemas: Pick<AnyTaskDefinition, "input" | "output">;
   readonly #host: Host;
   readonly #replies: Replies;
-  readonly #early: EarlyOutputs | undefined;
   /** Coterie's own workers have no spans and no middleware. */
   readonly #isOwn: boolean;
   #warned = "";
   readonly #running: Set<AttemptSignal> = new Set();
 
-  constructor(
-    host: Host,
-    task: string | AnyTaskDefinition,
-    replies: Replies,
-    isOwn: boolean,
-    early?: EarlyOutputs,
-  ) {
-    this.#early = early;
+  constructor(host: Host, task: string | AnyTaskDefinition, replies: Replies, isOwn: boolean) {
     this.#isOwn = isOwn;
     this.#host = host;
     this.name = nameOf(task);
@@ -245,7 +236,6 @@ export class Attempts {
       return void message.requeue().catch(() => {});
     }
     if (schemas.output) output = await parsed(schemas.output, output, `The output of ${this.name}`, message);
-    if (replyTo && !needsReply(replyTo)) this.#early?.send(replyTo, message, output);
     if (!needsReply(replyTo) || message.signal.reason instanceof StoppedError || isCancelled(message))
       return output;
     // The output is sent before the job is acknowledged. Otherwise, it would be lost if the process died in between.

@@ -1,7 +1,6 @@
 import { chooseOptions, type Host } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { Assigner } from "./assigner.ts";
-import { EarlyOutputs } from "./early-outputs.ts";
 import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
 import { QueuedTasks } from "./queued-tasks.ts";
 import { ReplyQueue } from "./replies.ts";
@@ -24,7 +23,6 @@ export function nodeTasks(
   checkParts(host, queues);
   return new QueuedTasks(host, queues, {
     replies: new ReplyQueue(host, queues),
-    early: new EarlyOutputs(host, queues),
     assigner: assign && new Assigner(host, queues, assign),
     storing: scheduler && { store: scheduler.storeFor(), isDefault: false },
   });

@@ -13,7 +13,6 @@ import {
   nameOf,
   withDefaults,
 } from "./definition.ts";
-import type { EarlyOutputs } from "./early-outputs.ts";
 import { consumeFailures, failureQueueOf } from "./failure-hook.ts";
 import type { AddedTask } from "./flows.ts";
 import { HandlerThreads } from "./handler-threads.ts";
@@ -64,7 +63,6 @@ type Named = string | AnyTaskDefinition;
 /** What differs between a node and a client. */
 export interface TasksParts {
   readonly replies: ReplyRoute;
-  readonly early?: EarlyOutputs;
   readonly assigner?: Assigner | null;
   readonly storing?: Storing | undefined;
 }
@@ -75,7 +73,6 @@ export class QueuedTasks implements TasksHandle {
   readonly #queues: Queues;
   readonly #replies: Replies;
   readonly #route: ReplyRoute;
-  readonly #early: EarlyOutputs | undefined;
   readonly #outcomes: TaskOutcomes;
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
@@ -89,15 +86,14 @@ export class QueuedTasks implements TasksHandle {
   #isClosed = false;
   #hasWarnedOfTimestamp = false;
 
-  constructor(host: Host, queues: Queues, { replies, early, assigner = null, storing }: TasksParts) {
+  constructor(host: Host, queues: Queues, { replies, assigner = null, storing }: TasksParts) {
     this.#host = host;
     this.#assigner = assigner;
     this.#queues = queues;
     this.#unserved = new UnservedTasks(host, queues);
     this.#replies = new Replies(host, queues, replies);
     this.#route = replies;
-    this.#early = early;
-    this.#outcomes = new TaskOutcomes(host, queues, this.#replies, early);
+    this.#outcomes = new TaskOutcomes(host, queues, this.#replies);
     this.#stored = new StoredTasks(host, queues, this.#replies);
     this.#history = new TaskHistory(host.clock, queues, this.#outcomes);
     this.#producer = new TaskProducer(host, queues, this.#outcomes);
@@ -152,13 +148,7 @@ export class QueuedTasks implements TasksHandle {
         ...(failures && { failureQueue: failures.name }),
       });
       if (this.#isClosing) throw stopped();
-      const attempts = new Attempts(
-        this.#host,
-        task,
-        this.#replies,
-        traceOption(options) === false,
-        this.#early,
-      );
+      const attempts = new Attempts(this.#host, task, this.#replies, traceOption(options) === false);
       const run = typeof handler === "function" ? handler : threads!.run;
       const handle = ownHandler((message: Delivery<TaskMessage<never>>) => {
         const output = attempts.run(run, message);

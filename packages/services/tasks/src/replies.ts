@@ -42,15 +42,15 @@ export type Reply = Pick<ReplyTo, "epoch" | "call"> & Content;
 /** No node has an empty id, so no caller reads this queue. */
 const unusedQueue = "replies.";
 
-/** For a caller that needs no reply. It may name its node for an early output. The `call` 0 asks for prompt progress. */
-export const unusedReplyTo = (call: number, node?: string): ReplyTo => ({
+/** For a caller that needs no reply. Its `call` only says whether it listens to progress. */
+export const unusedReplyTo = (hasListener: boolean): ReplyTo => ({
   queue: unusedQueue,
-  epoch: node ?? 0,
-  call,
+  epoch: 0,
+  call: Number(hasListener),
 });
 export const needsReply = (to: ReplyTo | undefined): to is ReplyTo => !!to && to.queue !== unusedQueue;
 export const awaitsProgress = (to: ReplyTo | undefined): boolean =>
-  to?.queue === unusedQueue && to.call === 0;
+  to?.queue === unusedQueue && to.call === 1;
 
 /** A client of an earlier release acknowledges at most 256 KiB. So its gateway turns a larger reply into the acknowledgement. */
 export async function acknowledgeReply(

@@ -9,7 +9,6 @@ import {
 } from "@coterie/host";
 import { type Queues, reasonOf } from "@coterie/queue";
 import type { MessageOutcome, Outcomes } from "@coterie/queue/internal";
-import type { EarlyOutputs } from "./early-outputs.ts";
 import { errorOf, TaskFailedError, TaskTimeoutError } from "./errors.ts";
 import { awaitQueues } from "./open-queue.ts";
 import { type Replies, type ReplyTo, unusedReplyTo } from "./replies.ts";
@@ -18,16 +17,6 @@ export type ProgressListener = ((progress: unknown) => void) | undefined;
 
 /** Adds a job with this field in its body, and with these additional options. */
 export type AddAwaited = (replyTo: ReplyTo, options?: object) => Promise<number>;
-
-/** A call that has added its job. */
-interface Run {
-  readonly call: number;
-  readonly name: string;
-  readonly onProgress: ProgressListener;
-  /** Undefined until the job is known to be stored. An early output may arrive before that. */
-  id?: number;
-  early?: MessageOutcome;
-}
 
 const unknownReason =
   "it was sent to another cluster, which reports no outcome, or it has ended and is no longer kept: see keepMs.";
@@ -45,14 +34,10 @@ export class TaskOutcomes {
   readonly #outcomes: Outcomes | undefined;
   readonly #replies: Replies;
   readonly #calls: Waiting<MessageOutcome | null>;
-  readonly #early: EarlyOutputs | undefined;
-  readonly #runs: Map<number, Run> = new Map();
   #lastCall = 0;
   #stopped: (() => Error) | undefined;
 
-  constructor(host: Host, queues: Queues, replies: Replies, early?: EarlyOutputs) {
-    this.#early = early;
-    if (early) early.onCopy = this.#onEarlyOutput;
+  constructor(host: Host, queues: Queues, replies: Replies) {
     this.#host = host;
     this.#queues = queues;
     this.#outcomes = (queues as { readonly outcomes?: Outcomes }).outcomes;
@@ -62,14 +47,6 @@ export class TaskOutcomes {
   }
 
   readonly #onFailed = (): void => this.#stop(() => stoppedBy(this.#host.failed.reason));
-
-  /** An earlier process of this node had calls with the same numbers, so the job's id must match too. */
-  readonly #onEarlyOutput = (call: number, id: number, result: unknown): void => {
-    const run = this.#runs.get(call);
-    if (run === undefined) return;
-    run.early = { id, queue: run.name, state: "done", attempt: 1, result, reason: undefined };
-    if (run.id === id) this.#calls.answer(call, run.early);
-  };
 
   #stop(error: () => Error): void {
     this.#stopped = error;
@@ -87,23 +64,12 @@ export class TaskOutcomes {
   /** Adds a job, and waits for its output. */
   async run(name: string, add: AddAwaited, onProgress: ProgressListener, time: Deadline): Promise<unknown> {
     if (!(await this.#areReported(time))) return this.#replies.ask(name, add, onProgress, time);
-    const call = ++this.#lastCall;
-    const run: Run = { call, name, onProgress };
-    // An early output would overtake the progress.
-    const to = onProgress
-      ? unusedReplyTo(0)
-      : unusedReplyTo(call, this.#early?.open() ? this.#host.id : undefined);
-    this.#runs.set(call, run);
-    try {
-      run.id = await add(to, this.#outcomes!.putOptions);
-      const outcome = run.early?.id === run.id ? run.early : await this.#wait(name, run.id, time, run);
-      if (outcome === null) throw new TaskFailedError(name, run.id, unknownReason, 0, "unknown");
-      const error = errorOf(outcome);
-      if (error) throw error;
-      return outcome.result;
-    } finally {
-      this.#runs.delete(call);
-    }
+    const id = await add(unusedReplyTo(onProgress !== undefined), this.#outcomes!.putOptions);
+    const outcome = await this.#wait(name, id, time, { onProgress });
+    if (outcome === null) throw new TaskFailedError(name, id, unknownReason, 0, "unknown");
+    const error = errorOf(outcome);
+    if (error) throw error;
+    return outcome.result;
   }
 
   /** Waits for a job that any process has added. Resolves with null if its outcome is unknown. */
@@ -118,10 +84,16 @@ export class TaskOutcomes {
     }
   }
 
-  async #wait(name: string, id: number, time: Deadline, run?: Run): Promise<MessageOutcome | null> {
+  /** `added` is for the call that has added the job. */
+  async #wait(
+    name: string,
+    id: number,
+    time: Deadline,
+    added?: { readonly onProgress: ProgressListener },
+  ): Promise<MessageOutcome | null> {
     if (this.#stopped) throw this.#stopped();
-    const call = run?.call ?? ++this.#lastCall;
-    const isAdded = run !== undefined;
+    const call = ++this.#lastCall;
+    const isAdded = added !== undefined;
     const { timeoutMs = Number.POSITIVE_INFINITY, signal } = time.left;
     const timedOut = (): Error => new TaskTimeoutError(name, id, time.timeoutMs, isAdded);
     const outcome = this.#calls.wait(call, { signal }, timeoutMs, { timedOut });
@@ -130,7 +102,7 @@ export class TaskOutcomes {
       {
         onOutcome: (ended) => this.#calls.answer(call, ended),
         onError: (error) => this.#calls.refuse(call, isAdded ? stoppedBy(error) : error),
-        onProgress: run?.onProgress && deferred(run.onProgress),
+        onProgress: added?.onProgress && deferred(added.onProgress),
       },
       isAdded,
     );
@@ -143,7 +115,6 @@ export class TaskOutcomes {
 
   close(): void {
     const text = "The tasks were closed on this node before the output arrived. The job may still run.";
-    this.#early?.[Symbol.dispose]();
     this.#host.failed?.removeEventListener("abort", this.#onFailed);
     this.#stop(() => new StoppedError(text, { mayCommit: true }));
   }

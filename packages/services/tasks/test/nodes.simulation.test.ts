@@ -2,6 +2,5 @@
 import "./assigned.simulation.cases.ts";
 import "./closing.simulation.cases.ts";
 import "./day.simulation.cases.ts";
-import "./early.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./tasks.simulation.cases.ts";

@@ -108,9 +108,8 @@ export class Caller {
   }
 
   async #record<Output>(request: Request, act: () => Promise<Output>): Promise<Output | undefined> {
-    const { history, nodes, now } = this.#environment;
-    const isOnNode = nodes.includes(this.#application.host.id);
-    const call: Call = { ...request, isOnNode, invokedAt: now(), completedAt: never };
+    const { history, now } = this.#environment;
+    const call: Call = { ...request, invokedAt: now(), completedAt: never };
     history.calls.push(call);
     try {
       call.output = await act();

@@ -69,7 +69,7 @@ function checkJob(history: History, { expect, reach }: Verdict, job: Job): void 
   if (final?.ending === "fatal") reach("job failed without a retry");
 }
 
-function checkCall(history: History, { expect, except, reach }: Verdict, call: Call): void {
+function checkCall(history: History, { expect, reach }: Verdict, call: Call): void {
   const { op, target, input, output, error, invokedAt, completedAt } = call;
   const isCalm = invokedAt > history.calmFrom;
   expect(!isCalm || completedAt !== never, "a healthy cluster answers", call);
@@ -88,11 +88,6 @@ function checkCall(history: History, { expect, except, reach }: Verdict, call: C
     expect(isGivenUp(job) && !late, "a cancelled job never starts again", call, job, late);
   }
   if (op !== "run" && op !== "result") return;
-  const source = attemptsOf(history, call).find((one) => one.ending === "effect" && outputOf(one) === output);
-  if (call.isOnNode && source && outcomeOf(history, source) !== "done") {
-    except("early-output");
-    return;
-  }
   const told =
     error === undefined ? "completed" : { TASK_FAILED: "failed", TASK_CANCELLED: "cancelled" }[error];
   if (job && told === "failed" && mayBeRetried(history, job)) return;

@@ -39,7 +39,6 @@ export interface Request {
 }
 
 export interface Call extends Request {
-  readonly isOnNode: boolean;
   readonly invokedAt: number;
   /** Infinity if the call may take effect at any time, or never. */
   completedAt: number;
