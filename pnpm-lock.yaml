@@ -2241,7 +2241,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/storage
       '@coterie/store':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../store
       '@coterie/transport':
         specifier: workspace:^

@@ -1,5 +1,6 @@
 import { asRunningWork, BusyError, type Wait } from "@coterie/host";
 import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-blocks/internal";
+import { withoutResults } from "@coterie/store/internal/without-results";
 import type { Commit } from "../core/draft.ts";
 import { shares } from "../core/shares.ts";
 import type { Parts } from "./parts.ts";
@@ -60,9 +61,10 @@ export class Committer {
     return this.#admission.run(add, size, { timeoutMs: deadline - this.#parts.host.clock.now() });
   }
 
-  async #send(txn: Txn, share: number, mayRefuse = false): Promise<number | undefined> {
+  async #send(given: Txn, share: number, mayRefuse = false): Promise<number | undefined> {
     const { store, counters, stopped } = this.#parts;
     stopped.throwIfAborted();
+    const txn = withoutResults(given);
     const write = (wait: Wait): ReturnType<typeof withReserve> =>
       share === shares.whole
         ? withReserve(this.#parts, txn, wait)
