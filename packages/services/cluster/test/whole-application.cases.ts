@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { connectTasks, defineObject, defineWorkflow, resultOf } from "../src/index.ts";
+import { connectTasks, defineObject, defineTask, defineWorkflow, resultOf } from "../src/index.ts";
 import { simulateCluster, testCluster } from "../src/testing/index.ts";
 
 const order = defineWorkflow({
@@ -86,4 +86,60 @@ test.serial("a logger writes every line of a simulation, and hides no I/O of the
     simulate(() => logger.middleware(() => stat(file, () => {}))),
     { message: /uses a file/ },
   );
+});
+
+for (const caller of ["web half", "console"])
+  test.serial(
+    `without a worker of the workflow, the ${caller} cancels all jobs of a run but its cleanup`,
+    async (t) => {
+      await using cluster = await testCluster({ onWarning() {} });
+      const tasks = await cluster.tasks();
+      const [aborted, caught]: string[][] = [[], []];
+      const part = defineWorkflow({ run: (run) => run.task("encode", "of the child") });
+      const film = defineWorkflow({
+        run: (run) =>
+          Promise.all([run.task("unserved"), run.task("encode", "own"), run.child("part", "part")]).catch(
+            (error) => void caught.push(error.name),
+          ),
+      });
+      const tidy = defineWorkflow({ run: (run) => run.task("sweep", 1, { cleanup: true }) });
+      const encode = ({ input, signal }) =>
+        new Promise((resolve) => signal.addEventListener("abort", () => resolve(aborted.push(input))));
+      await tasks.work("encode", encode, { concurrency: 2 });
+      const worker = await cluster.objects({ film, part, tidy });
+      const connection = await connectTasks(worker, tasks);
+      const web = await cluster.objects({ film, tidy }, { runs: false });
+      for (const type of ["film", "tidy"] as const) await web.get(type, "1").start();
+      await cluster.advance(1_000);
+      await connection[Symbol.asyncDispose]();
+      await worker[Symbol.asyncDispose]();
+
+      for (const type of ["film", "tidy"] as const)
+        if (caller === "web half") await web.get(type, "1").cancel();
+        else await cluster.inspector.act({ prefix: web.prefix, type, name: "1", action: "cancel" });
+      await cluster.advance(1_000);
+      t.deepEqual(aborted.toSorted(), ["of the child", "own"]);
+      t.like(await tasks.counts("unserved"), { waiting: 0 });
+      t.like(await tasks.counts("sweep"), { waiting: 1 });
+
+      await connectTasks(await cluster.objects({ film, part, tidy }), tasks);
+      await cluster.advance(30_000);
+      t.like(await web.get("film", "1").inspect(), { status: "cancelled" });
+      t.deepEqual(caught, ["WorkflowCancelledError"]);
+    },
+  );
+
+test.serial("the priority of run.task replaces that of the definition", async (t) => {
+  await using cluster = await testCluster();
+  const tasks = await cluster.tasks();
+  const job = defineTask<string>("job", { priority: 7 });
+  const both = defineWorkflow({
+    run: (run) => Promise.all([run.task(job, "own", { priority: 0 }), run.task(job, "defined")]),
+  });
+  const objects = await cluster.objects({ both });
+  await connectTasks(objects, tasks);
+  await objects.get("both", "1").start();
+  await cluster.advance(1_000);
+  const found = (await tasks.search({ name: job })).tasks.map(({ input, priority }) => [input, priority]);
+  t.deepEqual(Object.fromEntries(found), { own: 0, defined: 7 });
 });

@@ -4,6 +4,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { type Deadline, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
+import { reachJobs } from "@coterie/objects/internal";
 import { remoteObjects } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
@@ -81,6 +82,7 @@ export class ClusterClient implements ClusterHandle {
     this.#link = link;
     this.#options = options;
     this.#objects = new ClusterObjects((...args) => remoteObjects(host, link, ...args));
+    reachJobs(host, (wait) => this.tasks(wait));
   }
 
   #begin(wait: Wait, defaultMs: number = defaultWaitMs): Deadline {

@@ -3,6 +3,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { allowingForLinks, type Host, type NodeId, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
+import { reachJobs } from "@coterie/objects/internal";
 import type { Queues } from "@coterie/queue";
 import { collectReports, statusOfAll } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
@@ -59,6 +60,7 @@ export class ClusterNode implements ClusterHandle {
       ready: (options = {}) => this.#ready(options),
       tasks: () => this.#tasks,
     });
+    reachJobs(this.host, (wait) => this.tasks(wait));
     this.gateway = this.#parts.gateway;
     this.inspector = this.#parts.inspector;
     this.tokenKeeper = this.#parts.tokenKeeper;

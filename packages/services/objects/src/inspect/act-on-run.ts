@@ -39,7 +39,7 @@ export async function actOnRun(
   const hasWorker = (await reading.placement(prefix)).newest(type) > 0;
   if (!hasWorker && action !== "cancel" && action !== "send")
     throw new OptionError(
-      `Nothing was changed, because this needs the code of ${type}, and no running process has it. Start a worker, then try again.`,
+      `Nothing was changed, because this needs the code of ${type}, and no running process has it. Start a worker, then try again.${action === "end" ? " To stop the jobs of the run now, cancel it." : ""}`,
     );
   const { signal, timeoutMs = answerMs } = deadline.rest(answerMs);
   const setup = { wire: nodeWiring, isForAnyWorkflow: true };

@@ -116,13 +116,21 @@ export class Caller {
   /** The lowest version that may run a call. A type that only other nodes define can be called too. */
   #versionFor(type: string, name: string, method: string): number {
     const { types } = this.#parts;
-    if (!types.has(type) && (this.#registry.knows(type) || this.#registry.isStale)) {
+    if (
+      !types.has(type) &&
+      (this.#registry.knows(type) || this.#registry.isStale || this.#isForChild(method))
+    ) {
       demandName(name);
       return 1;
     }
     const version = this.demandObject(type, name);
     const isRun = this.#registry.placement.isWorkflow(type);
     return isRun && !types.get(type)!.workflow?.starts.includes(method) ? 1 : version;
+  }
+
+  /** The caller of `cancel` also cancels the run's children, whose types no running process may know. */
+  #isForChild(method: string): boolean {
+    return method === "_cancelChild" && this.#parts.options.runs === false;
   }
 
   async call(
@@ -165,7 +173,8 @@ export class Caller {
       );
     const timeoutMs = Math.min(options.timeoutMs ?? settings.timeoutMs, timeoutMsMax);
     const number = ++this.#numbers;
-    const mayStandIn = settings.runs === false && isWorkflow && canStandIn(method, values);
+    const mayStandIn =
+      settings.runs === false && (isWorkflow || this.#isForChild(method)) && canStandIn(method, values);
     const isRun = isWorkflow || this.#registry.placement.isWorkflow(type);
     const traced = traceCall(type, name, called, options, isRun);
     const call: Call = {
@@ -224,10 +233,10 @@ export class Caller {
   }
 
   /** In a process that runs no objects, the list of nodes may show only now that a call has the wrong type. */
-  #wrongType({ type }: Call): Error | undefined {
+  #wrongType({ type, method }: Call): Error | undefined {
     const { types, options } = this.#parts;
     const registry = this.#registry;
-    if (options.runs !== false || registry.isStale) return undefined;
+    if (options.runs !== false || registry.isStale || this.#isForChild(method)) return undefined;
     if (!types.has(type)) return registry.knows(type) ? undefined : unknownType(type, types.keys());
     if (!types.get(type)!.workflow || !registry.placement.isPlainObject(type)) return undefined;
     return new UnknownMethodError(`The type ${type} is not a workflow in the processes that run it.`);

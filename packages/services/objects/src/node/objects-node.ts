@@ -34,6 +34,7 @@ import { type ObjectsOptions, objectsTable } from "../options.ts";
 import { Activations } from "./activations.ts";
 import { Alarms } from "./alarms.ts";
 import { Caller } from "./caller.ts";
+import { stopCancelledWork } from "./cancelled-work.ts";
 import { checkWait, demandLimit, whole } from "./checks.ts";
 import { Committer } from "./committer.ts";
 import { endLostConnections } from "./disconnects.ts";
@@ -269,7 +270,15 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     const { wiring, options: settings } = this.#parts;
     const call = (): Promise<unknown> => this.#caller.call(type, name, method, args, options);
     if (this.stopped.aborted || (settings.runs && !isClient(wiring.address))) return call();
-    return this.#whileCalling(call);
+    const isCancel =
+      method === "_cancelChild" || (method === "cancel" && this.#parts.types.get(type)?.workflow);
+    if (settings.runs || !isCancel) return this.#whileCalling(call);
+    return this.#whileCalling(async () => {
+      const result = await call();
+      const { signal, timeoutMs = settings.timeoutMs } = options ?? {};
+      await stopCancelledWork(this, type, name, { signal, timeoutMs });
+      return result;
+    });
   }
 
   /** Keeps the process running, and the list of nodes current. */

@@ -14,7 +14,7 @@ export const isReading = (method: string): boolean => method === "inspect" || me
 /** `values` are the caller and the arguments. The options of `cancel` need the workflow's code. */
 export const canStandIn = (method: string, values: readonly string[]): boolean =>
   isReading(method) ||
-  ["start", startWithOptions, "send"].includes(method) ||
+  ["start", startWithOptions, "send", "_cancelChild"].includes(method) ||
   (method === "cancel" && !values[2]);
 
 export const standInMember = (session: string): Pick<Member, "id" | "session"> => ({

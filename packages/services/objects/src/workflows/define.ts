@@ -5,12 +5,22 @@ import { advance, isReplayed, park } from "./advance.ts";
 import { backOff } from "./attempts.ts";
 import { isLimiter, limiterMethods, onLimiterAlarm } from "./limiter.ts";
 import { after } from "./limits.ts";
-import { cancel, create, type Driver, type RunControls, sharedMethods, start, starts } from "./methods.ts";
+import {
+  cancel,
+  create,
+  type Driver,
+  orphanedText,
+  type RunControls,
+  sharedMethods,
+  start,
+  starts,
+} from "./methods.ts";
 import { repairMethods } from "./repair.ts";
 import { allWithIndex, withIndex } from "./run-index.ts";
 import {
   type Address,
   addToStream,
+  awaitsCancellation,
   type HistoryItem,
   hasEnded,
   type Outcome,
@@ -101,7 +111,7 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
         if (hasEnded(run)) tellParent(run, "report");
         return advance(object, workflow);
       }
-      await cancel(object, driver, "The parent no longer waits for this run.", isNew);
+      await cancel(object, driver, orphanedText, isNew);
     },
     async _report(object, address: Address, outcome: Outcome, taskId?: number) {
       const { run } = object.state;
@@ -111,6 +121,8 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
       if (step === undefined || step.report !== undefined) return;
       // A repeated report of a cancellation would fail the step after a retry.
       if (step.kind === "task" && step.isCancelled && step.until! <= object.now) return;
+      // The caller of `cancel` has stopped this work, so the function must not see a failure.
+      if (outcome.error && awaitsCancellation(run!, step)) step.isStopping = true;
       step.report = { item: object.items.add(outcome), at: object.now };
       if (typeof taskId === "number") step.taskId = taskId;
       // The result may be that of the attempt which has parked the run.

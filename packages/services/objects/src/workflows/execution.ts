@@ -12,6 +12,7 @@ import {
   openStepsMax,
   shortened,
   storable,
+  taskTable,
   waitTable,
 } from "./limits.ts";
 import { microtasksDone, rejectQuietly } from "./microtasks.ts";
@@ -23,6 +24,7 @@ import type {
   ErrorInfo,
   StartOptions,
   TaskLike,
+  TaskStepOptions,
   WaitOptions,
   WorkflowFunction,
   WorkflowLike,
@@ -84,7 +86,9 @@ export const labelOf = (command: Command): string =>
 export function openStepOf(command: Command, now: number): OpenStep {
   const { number, kind, name, waitMs } = command;
   const childType = command.kind === "child" ? command.type : undefined;
-  return { number, kind, name, childType, attempts: 0, until: after(now, waitMs) };
+  const step: OpenStep = { number, kind, name, childType, attempts: 0, until: after(now, waitMs) };
+  if ((kind === "child" || kind === "task") && !command.cleanup) step.isStoppable = true;
+  return step;
 }
 
 /**
@@ -218,11 +222,11 @@ export class Execution {
         const input = storable(given, `The input of child "${name}"`);
         return this.#start({ kind: "child", name, type, input, ...childOf("child", options) });
       },
-      task: (task: string | TaskLike, given?: unknown, options: ChildStartOptions = {}) => {
+      task: (task: string | TaskLike, given?: unknown, options: TaskStepOptions = {}) => {
         const definition = typeof (task as TaskLike)?.with === "function" ? (task as TaskLike) : undefined;
         const name = definition?.name ?? (task as string);
         const input = storable(given, `The input of job "${name}"`);
-        return this.#start({ kind: "task", name, input, definition, ...childOf("task", options) });
+        return this.#start({ kind: "task", name, input, definition, ...taskOf(options) });
       },
       continueAsNew: (...[given]) => {
         this.#demandTurn("continueAsNew");
@@ -318,6 +322,15 @@ function childOf(
     cleanup: cleanup ? "marked" : undefined,
     labels: labelsOf(labels),
   };
+}
+
+/** Throws `OptionError`. */
+function taskOf(options: TaskStepOptions): ReturnType<typeof childOf> {
+  const { priority, ...others } = chooseOptions("task", options, taskTable);
+  const request = childOf("task", others as ChildStartOptions);
+  // The default would replace the priority of the job's definition.
+  if (options?.priority !== undefined) Object.assign(request.labels, { priority });
+  return request;
 }
 
 function withResolvers(): Pick<Command, "promise" | "resolve" | "reject"> {

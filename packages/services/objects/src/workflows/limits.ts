@@ -104,6 +104,11 @@ export const childTable: OptionTable<Wait & StartOptions & { cleanup?: boolean }
   cleanup: { default: false },
 };
 
+export const taskTable: OptionTable<Wait & StartOptions & { cleanup?: boolean; priority?: number }> = {
+  ...childTable,
+  priority: { default: 0, is: [Number.isSafeInteger, "be a whole number"] },
+};
+
 const bytesOf = (text: string): number => Buffer.byteLength(JSON.stringify(text)) - 2;
 
 export function checkName(name: unknown, what: string): void {

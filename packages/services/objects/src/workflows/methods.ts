@@ -70,17 +70,24 @@ export interface Driver {
 
 export const starts: readonly string[] = ["start", "_startChild"];
 
+export const orphanedText = "The parent no longer waits for this run.";
+
 const inspectedStepsMax = 50;
 
 /** A workflow without code. It stores each change, and sets the alarm, so that a worker continues the run. */
 export function storingWorkflow(version: number, input: Driver["input"]): AnyDefinition {
   const hooks: WorkflowHooks = { starts, onAlarmLost() {} };
-  const methods = sharedMethods({
+  const driver: Driver = {
     version,
     input,
     advance: async (object) => object.setAlarm({ afterMs: 0 }),
     needsReplay: () => false,
-  });
+  };
+  // The parent's worker repeats this call, and deals with a child that has not started or was retried.
+  const _cancelChild = async (object: RunObject, parent: Address): Promise<void> => {
+    if (object.state.run?.parent?.step === parent.step) await cancel(object, driver, orphanedText, false);
+  };
+  const methods = { ...sharedMethods(driver), ...allWithIndex({ _cancelChild }) };
   return { ...{ [hooksKey]: hooks }, initial: { run: null }, methods: methods as never, onAlarm() {} };
 }
 

@@ -51,6 +51,8 @@ export interface OpenStep {
   isFree?: boolean;
   warnAt?: number | undefined;
   hasWarned?: boolean;
+  /** The child or job is no cleanup, so a process without the code may cancel it. Earlier releases do not store this. */
+  isStoppable?: true;
   /** The run waits only for the work to stop, up to `until`. */
   isStopping?: boolean;
   error?: ErrorInfo;
@@ -222,6 +224,10 @@ export type RunMethods = Record<string, (object: RunObject, ...args: never[]) =>
 export const isTurn = (item: HistoryItem): item is Turn => "cause" in item;
 export const hasEnded = ({ status }: { status: RunStatus }): boolean =>
   status !== "running" && status !== "blocked";
+
+/** Whether the run is cancelled, and no worker has passed that on to this child or job yet. */
+export const awaitsCancellation = (run: RunState, step: OpenStep): boolean =>
+  run.cancellation?.isDelivered === false && step.isStoppable === true && !step.isStopping && !step.report;
 
 /** The number of a step in messages. */
 export const aliasOf = (step: Pick<OpenStep, "number" | "alias">): number => step.alias ?? step.number;

@@ -102,6 +102,12 @@ export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Res
 /** The options of a child or a job, with those of its start. */
 export interface ChildStartOptions extends ChildOptions, StartOptions {}
 
+/** Options of `run.task`. */
+export interface TaskStepOptions extends ChildStartOptions {
+  /** Jobs with a higher priority start first. Default: that of the job's definition, or 0. */
+  readonly priority?: number;
+}
+
 /** The part of a result of `defineTask` that workflows use. */
 export interface TaskLike<Input = unknown, Output = unknown> {
   readonly name: string;
@@ -152,12 +158,12 @@ export interface WorkflowRun<Input = never, Events = AnyEvents> extends Omit<Run
   /** Adds a job of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
   task<TaskInput, Output>(
     task: TaskLike<TaskInput, Output>,
-    ...args: NoInfer<InputArguments<TaskInput, ChildStartOptions>>
+    ...args: NoInfer<InputArguments<TaskInput, TaskStepOptions>>
   ): Promise<Output>;
   task<Result = unknown, TaskInput = unknown, Check = NoFaults>(
     name: string,
     input?: Storable<TaskInput, Check>,
-    options?: ChildStartOptions,
+    options?: TaskStepOptions,
   ): Promise<Result>;
   /**
    * Ends the function, drops the history, and calls the latest version of the function with this input. The run keeps its id and

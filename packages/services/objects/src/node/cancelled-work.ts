@@ -1,0 +1,61 @@
+// Without the workflow's code, a cancellation is only stored. So its caller stops the run's jobs and children. The run's next
+// worker repeats that, and waits for their reports.
+import { errorText, type Host, type Wait } from "@coterie/host";
+import { decode } from "../core/json.ts";
+import { ObjectKeys } from "../core/keys.ts";
+import { decodeRecord } from "../core/record.ts";
+import type { Objects } from "../definition.ts";
+import {
+  aliasOf,
+  awaitsCancellation,
+  type OpenStep,
+  type RunState,
+  type StoredRun,
+  stepKeyOf,
+} from "../workflows/state.ts";
+import type { WorkflowTasks } from "../workflows/tasks.ts";
+
+type OpenTasks = (wait: Wait) => Promise<Pick<WorkflowTasks, "cancel">>;
+
+const tasksByHost: WeakMap<Host, OpenTasks> = new WeakMap();
+
+/** Lets the objects on this host cancel the jobs of runs that have no worker. */
+export function reachJobs(host: Host, open: OpenTasks): void {
+  tasksByHost.set(host, open);
+}
+
+/** A failure is only a warning, because the cancellation itself has succeeded. */
+export async function stopCancelledWork(
+  objects: Pick<Objects, "call" | "host" | "prefix" | "store">,
+  type: string,
+  id: string,
+  wait: Wait,
+): Promise<void> {
+  const { host, store, prefix } = objects;
+  const warn = (error: unknown): void =>
+    host.warn?.(
+      `Run "${id}" of ${type} is cancelled, but its jobs may continue until a worker of ${type} runs: ${errorText(error)}`,
+    );
+  const stop = async (run: RunState, step: OpenStep): Promise<void> => {
+    if (step.childType !== undefined) {
+      const parent = { type, id, runKey: run.key, step: aliasOf(step) };
+      await objects.call(step.childType, stepKeyOf(run, step), "_cancelChild", [parent], wait);
+    } else if (step.taskId !== undefined) {
+      const tasks = await tasksByHost.get(host)?.(wait);
+      if (tasks === undefined) throw new Error("These objects do not belong to a cluster.");
+      await tasks.cancel(step.taskId, { running: true, ...wait });
+    }
+  };
+  try {
+    const entry = await store.get(new ObjectKeys(prefix, type, id).record, wait);
+    const state = entry && decodeRecord(entry.value).state;
+    const run = state && (decode(state) as StoredRun).run;
+    if (!run) return;
+    const steps = run.open.filter((step) => awaitsCancellation(run, step) && (step.isSent || step.mayBeSent));
+    const outcomes = await Promise.allSettled(steps.map((step) => stop(run, step)));
+    const failure = outcomes.find((outcome) => outcome.status === "rejected");
+    if (failure) warn(failure.reason);
+  } catch (error) {
+    warn(error);
+  }
+}
