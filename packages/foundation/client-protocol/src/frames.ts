@@ -118,7 +118,7 @@ const noLimit = 0xffff_ffff;
 const frameBytes = 256 * 1024;
 export const frameMessagesMax = 512;
 
-/** Collects messages, and sends them as one frame once the current promises have run. */
+/** Collects messages until `flush` sends them as one frame, or the frame is full. */
 export class FrameWriter {
   readonly #send: (frame: Uint8Array) => void;
   #messages: Message[] = [];
@@ -131,7 +131,6 @@ export class FrameWriter {
   add(message: Message): void {
     const bytes = headerBytes + (message.value?.length ?? 0);
     if (this.#bytes + bytes > frameBytes || this.#messages.length === frameMessagesMax) this.flush();
-    if (this.#messages.length === 0) queueMicrotask(() => this.flush());
     this.#messages.push(message);
     this.#bytes += bytes;
   }

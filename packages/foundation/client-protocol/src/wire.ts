@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/host";
 import { ByteWindow } from "./byte-window.ts";
 import type { Carrier } from "./carrier.ts";
 import { DeadlineQueue, type Place } from "./deadline-queue.ts";
@@ -33,7 +33,7 @@ const laneCount = 2;
 
 /**
  * One end of a connection. It keeps few bytes in flight, and sends large values in pieces, so that urgent messages overtake them.
- * Until `isPaced` is set, it sends everything at once and in order.
+ * Until `isPaced` is set, it sends everything at once and in order. The parcels of one turn of the event loop share a frame.
  */
 export class Wire<Sent extends Parcel> {
   /** Whether both ends have agreed on pieces and receipts. */
@@ -49,6 +49,7 @@ export class Wire<Sent extends Parcel> {
   /** How many more bytes the side lane has sent than the main lane, while both had parcels. */
   #sideLead = 0;
   #isHeld = false;
+  #cancelFlush: Cancel | undefined;
 
   constructor(clock: Clock, carrier: Carrier, owner: WireOwner<Sent>) {
     this.#clock = clock;
@@ -87,17 +88,25 @@ export class Wire<Sent extends Parcel> {
   /** Sends a short message about the connection or a call, ahead of all parcels. */
   tell(message: Message): void {
     this.#writer.add(message);
+    this.#hurry();
   }
 
   /** Asks the other end for a receipt. */
   probe(now: number): void {
     this.#window.probed(now);
     this.#writer.add({ kind: kinds.probe, number: 0 });
-    this.#writer.flush();
+    this.flush();
   }
 
-  flush(): void {
+  readonly flush = (): void => {
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
     this.#writer.flush();
+  };
+
+  /** A renewal or an acknowledgement must leave before the next handler runs, which may block or end the process. */
+  #hurry(): void {
+    queueMicrotask(this.flush);
   }
 
   send(parcel: Sent, now: number): void {
@@ -155,6 +164,8 @@ export class Wire<Sent extends Parcel> {
     const timeoutMs = this.#owner.sending?.(parcel, now) ?? 0;
     if (isLast) this.#writer.add({ kind, number, timeoutMs, value });
     else this.#writer.add({ kind: kinds.piece, number, timeoutMs: parcel.value.length, value });
+    if (kind === kinds.urgentCall) this.#hurry();
+    else this.#cancelFlush ??= this.#clock.wake(now, this.flush);
     if (this.isPaced && this.#window.sent(headerBytes + value.length, now)) this.probe(now);
   }
 

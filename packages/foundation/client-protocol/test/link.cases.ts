@@ -207,3 +207,25 @@ test("a link that is cut off warns with the reason, repeats that rarely, and rep
   );
   t.is(one.link.metrics().disconnected_seconds, 0);
 });
+
+test("the calls of one turn share a frame, as do their answers, but an urgent call leaves at once", async (t) => {
+  const { client, until } = gatewaysOf({ echo });
+  const one = client();
+  await until(one.link.call("test.echo", 0));
+  const frames = { near: 0, far: 0 };
+  for (const end of ["near", "far"]) {
+    const { send } = one.wire[end];
+    one.wire[end].send = (frame) => ++frames[end] && send(frame);
+  }
+  const calls = [];
+  for (const n of numbers(10)) {
+    calls.push(one.link.call("test.echo", n));
+    await null;
+  }
+  t.deepEqual(await until(Promise.all(calls)), numbers(10));
+  t.deepEqual(frames, { near: 1, far: 1 });
+  const urgent = one.link.call("test.echo", 0, { isUrgent: true });
+  await null;
+  t.is(frames.near, 2);
+  await until(urgent);
+});

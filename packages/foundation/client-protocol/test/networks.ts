@@ -64,6 +64,7 @@ function speakFirstProtocol(end, kindsSeen) {
       isFirst = false;
       writer.add(message);
     }
+    writer.flush();
   };
 }
 

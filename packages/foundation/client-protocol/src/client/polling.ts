@@ -7,7 +7,7 @@ export interface Polling<News> {
   readonly signal: AbortSignal;
   /** The pause after a poll has failed. */
   readonly retryMs: number;
-  /** The pause after an answer. Default: none. */
+  /** The pause after an answer. Default: until the end of the turn, so that the poll shares a frame with the calls that the answer causes. */
   readonly pauseMs?: number;
   /** Makes one call with these options. */
   readonly poll: (options: CallOptions) => Promise<News>;
@@ -35,7 +35,7 @@ export function keepPolling<News>(link: Link, polling: Polling<News>): Promise<v
       );
       if (answer && !signal.aborted) take?.(answer.news, stop);
       const ms = answer ? pauseMs : retryMs;
-      if (ms > 0 && !isOver()) await sleep(link.clock, ms, signal).catch(() => {});
+      if (!isOver()) await sleep(link.clock, ms, ms > 0 ? signal : undefined).catch(() => {});
     }
   });
 }
