@@ -7,7 +7,7 @@ import "./closing.cases.ts";
 import "./described-service.cases.ts";
 import "./shutdown-order.cases.ts";
 import "./cluster-node.cases.ts";
-import "./commits.cases.ts";
+import "./costs.cases.ts";
 import "./backup-upkeep.cases.ts";
 import "./backup-branches.cases.ts";
 import "./continuous-backup.cases.ts";

@@ -1,0 +1,167 @@
+import { equal } from "node:assert/strict";
+import { carrierPair, Link } from "@coterie/client-protocol/internal";
+import { createMembership } from "@coterie/gossip";
+import type { Host } from "@coterie/host";
+import { defineObject } from "@coterie/objects";
+import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
+import { World } from "@coterie/simulation";
+import { openClient } from "../src/client/connect.ts";
+import { type ClusterHandle, startCluster } from "../src/index.ts";
+import type { ClusterNode } from "../src/node/cluster-node.ts";
+import { inStep } from "../src/node/in-step.ts";
+import { hashOf } from "../src/tokens.ts";
+import { founders, together } from "./nodes.ts";
+import { loggerInto } from "./token-clients.ts";
+
+/** Entries, syncs and log bytes are those of one node. Reads and client calls are those of the whole cluster. */
+export const columns = ["entries", "syncs", "reads", "client calls", "log bytes"] as const;
+export type Cost = Record<(typeof columns)[number], number>;
+
+/** Starts a program's workers, and returns its call. Each call gets a new number. */
+type Operation = (cluster: ClusterHandle) => Promise<(n: number) => Promise<unknown>>;
+
+const text = "x".repeat(100);
+const token = "9f2c41d7e08b6a35c7d1";
+const types = {
+  counter: defineObject({ initial: { count: 0 }, methods: { add: ({ state }) => ++state.count } }),
+  threeSteps: defineWorkflow({
+    async run(run, input: number) {
+      const first = await run.step("first", () => input + 1);
+      const second = await run.step("second", () => first + 1);
+      return run.step("third", () => second + 1);
+    },
+  }),
+};
+
+/** The same work as in the benchmark `deployed`. */
+export const operations: Readonly<Record<string, Operation>> = {
+  async put(cluster) {
+    const store = await cluster.store();
+    return (n) => store.put(`key/${n}`, text);
+  },
+  async get(cluster) {
+    const store = await cluster.store();
+    await store.put("key", text);
+    return async () => equal((await store.get("key"))?.value, text);
+  },
+  async add(cluster) {
+    const tasks = await cluster.tasks();
+    return (n) => tasks.add("waiting", { n, text });
+  },
+  async job(cluster) {
+    const tasks = await cluster.tasks();
+    await tasks.work("job", ({ input }) => (input as { n: number }).n + 1, { concurrency: 64 });
+    return async (n) => equal(await tasks.run("job", { n, text }), n + 1);
+  },
+  async lock(cluster) {
+    const coordination = await cluster.coordination();
+    return (n) => coordination.withLock(`lock-${n % 64}`, () => {});
+  },
+  async object(cluster) {
+    const objects = await cluster.objects(types);
+    return (n) => objects.get("counter", `${n % 64}`).add();
+  },
+  async workflow(cluster) {
+    const objects = await cluster.objects(types);
+    return async (n) => {
+      await objects.get("threeSteps", `${n}`).start(n);
+      equal(await resultOf(objects, "threeSteps", `${n}`), n + 3);
+    };
+  },
+};
+
+interface Machine {
+  readonly node: ClusterNode;
+  /** The node itself, or its client. */
+  readonly program: ClusterHandle;
+}
+
+async function startMachine(machine: Host, setup: "embedded" | "client"): Promise<Machine> {
+  const host = inStep(machine);
+  const membership = createMembership(host, { seeds: together.seeds });
+  const gateway = { tokens: [{ token, scopes: ["all"] }] };
+  const node = (await startCluster(host, membership, {
+    founders,
+    stateFolder: "state",
+    gateway,
+  })) as ClusterNode;
+  if (setup === "embedded") return { node, program: node };
+  const dial = async () => {
+    const [near, far] = carrierPair(host.clock, () => 0.2);
+    node.gateway.acceptRemote(far, await node.gateway.admit(hashOf(token)), "");
+    return near;
+  };
+  const link = new Link({ clock: host.clock, random: host.random.fork("link"), dial });
+  return { node, program: await openClient(link, { logger: loggerInto([]) }) };
+}
+
+/** Three simulated nodes with the default settings and their state in files. The program runs in each node, or in a client of each. */
+export class CountedCluster implements Disposable {
+  readonly #world: World<Machine>;
+
+  private constructor(world: World<Machine>) {
+    this.#world = world;
+  }
+
+  static async start(setup: "embedded" | "client"): Promise<CountedCluster> {
+    // With random delays, the sizes of the batches would depend on the seed.
+    const fixed = (minMs: number) => ({ minMs, meanMs: 0 });
+    const world = new World<Machine>({
+      seed: "costs",
+      nodes: founders,
+      machines: { stateFiles: {} },
+      network: { delay: fixed(0.2) },
+      disk: { write: fixed(0.01), sync: fixed(0.5) },
+      start: (host) => startMachine(host, setup),
+    });
+    await world.until(() => founders.every((id) => world.node(id)), 60_000);
+    return new CountedCluster(world);
+  }
+
+  /** Returns a function that counts the cost of one call, with the callers at each node in turn. */
+  async open(operation: Operation): Promise<(callers: number) => Promise<Cost>> {
+    const world = this.#world;
+    const calls = new Map<string, (n: number) => Promise<unknown>>();
+    for (const id of founders)
+      calls.set(id, await world.call(id, ({ program }) => operation(program), 60_000));
+    let made = 0;
+    const load = async (ids: readonly string[], callers: number, rounds: number): Promise<void> => {
+      for (const id of ids) {
+        const caller = async (): Promise<void> => {
+          for (let i = 0; i < rounds; i++) await calls.get(id)!(made++);
+        };
+        await world.call(id, () => Promise.all(Array.from({ length: callers }, caller)), 60_000);
+      }
+      // Some work follows the answer.
+      await world.runFor(30);
+    };
+    // The first calls create queues, sessions and objects, and upgrade the groups.
+    await load(founders, 1, 1);
+    await world.runFor(3_000);
+    await load(founders, 22, 1);
+    return async (callers) => {
+      const [before, first] = [this.#totals(), made];
+      await load(founders, callers, callers === 1 ? 10 : 2);
+      const cost = this.#totals();
+      for (const name of columns) cost[name] = (cost[name] - before[name]) / (made - first);
+      return cost;
+    };
+  }
+
+  #totals(): Cost {
+    const metrics = founders.flatMap((id) => Object.entries(this.#world.node(id)!.node.metrics()));
+    const sum = (names: RegExp): number =>
+      metrics.reduce((sum, [name, value]) => sum + (names.test(name) ? value : 0), 0);
+    return {
+      entries: sum(/^raft_\w+_last_index$/) / founders.length,
+      syncs: sum(/^raft_groups_journal_syncs_total$/) / founders.length,
+      reads: sum(/^raft_\w+_reads_total$/),
+      "client calls": sum(/^gateway_calls_total$/),
+      "log bytes": sum(/^raft_groups_journal_bytes_total$/) / founders.length,
+    };
+  }
+
+  [Symbol.dispose](): void {
+    this.#world[Symbol.dispose]();
+  }
+}
