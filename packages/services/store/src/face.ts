@@ -1,4 +1,5 @@
 // The low-level API for packages that serve a store through another protocol, such as @coterie/etcd.
+import { ifAvailable } from "@coterie/disk-state/internal";
 import type { Wait } from "@coterie/host";
 import type { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Command, Result, ServerCommand } from "./core/commands.ts";
@@ -105,8 +106,9 @@ export function apiOf(store: Store): ServerApi {
       return base.state.bytesMax;
     },
     get oldestFollowed() {
-      const { compacted, atCompacted } = base.state.keyspace;
-      return atCompacted ? compacted : compacted + 1;
+      const { keyspace } = base.state;
+      const isUnknown = ifAvailable(() => keyspace.atCompacted === undefined);
+      return isUnknown ? keyspace.compacted + 1 : keyspace.compacted;
     },
     propose: (command, wait) => base.propose(command as Command, wait),
     read: (query, options) => base.read(query, options),

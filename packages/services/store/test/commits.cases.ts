@@ -168,7 +168,7 @@ test.serial("many small puts share their statements, and rows that still wait ca
   };
   t.teardown(() => Object.assign(SqliteFile.prototype, { run }));
   for (let i = 0; i < 330; i++) machine.apply(change(put(`${i % 3}`, 10)), at);
-  t.is(statements, 20);
+  t.is(statements, 14);
   t.notThrows(() => [...machine.verify()]);
   for (let i = 0; i < 5; i++) machine.apply(change(put("last", i)), at);
   await machine.store(records(1));

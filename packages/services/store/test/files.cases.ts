@@ -186,8 +186,8 @@ test("a row that is missing, outdated, misplaced or from another file is found b
       "UPDATE changes SET record = (SELECT record FROM changes WHERE number = 3) WHERE number = 4",
       "verify snapshot watch",
     ],
-    ["DELETE FROM revisions WHERE number = 5", "verify snapshot watch compact"],
-    ["DELETE FROM revisions WHERE number = 6", "verify snapshot watch"],
+    ["DELETE FROM revisions", "open"],
+    [from(other, "revisions", "true"), "open"],
   ])
     for (const name of finders.split(" ")) {
       copyFileSync(good, path);
@@ -209,7 +209,7 @@ test("a file of a later format is refused, and so is one of the first format tha
   await (await opened(path)).close();
   const file = await SqliteFile.open(path, fileErrors);
   const [parts, roots] = [new Parts(file), compact()];
-  parts.seal(roots.encode({ ...roots.decode(parts.open()), format: 3 }));
+  parts.seal(roots.encode({ ...roots.decode(parts.open()), format: 4 }));
   file.close();
   await t.throwsAsync(opened(path), { name: "NewerDataError" });
   for (const sql of ["UPDATE versions SET value = NULL", "UPDATE rest SET value = x'ff'"]) {

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./balance.cases.ts";
 import "./batches.cases.ts";
+import "./blocks.cases.ts";
 import "./bounds.cases.ts";
 import "./calls.cases.ts";
 import "./commits.cases.ts";

@@ -1,9 +1,10 @@
 import { type Bytes, isOneKey, type KeyRange } from "./key-range.ts";
 import { withExactLease } from "./lease-id.ts";
 import { RangeCounts } from "./range-counts.ts";
-import { finish, StepCounter, type Steps, workOf } from "./steps.ts";
+import { finish, StepCounter, type Steps, workOf, workOfSize } from "./steps.ts";
 import {
   detached,
+  type Forgotten,
   type KeyspaceSnapshot,
   type KeyValue,
   type Piece,
@@ -91,11 +92,7 @@ export class Keyspace {
   onWrite: ((key: Bytes) => void) | undefined;
   /** The number of keys put or deleted since this node created or restored the state. */
   written = 0;
-  /**
-   * The changes that revision `compacted` has made, without their previous versions. etcd's watches may start at this revision.
-   * Undefined after a snapshot of an earlier release. No command depends on this field, so members need not agree on it.
-   */
-  atCompacted: readonly KeyValue[] | undefined = [];
+  #atCompacted: readonly KeyValue[] | Forgotten["changes"] | undefined = [];
   readonly #rangeCounts: RangeCounts = new RangeCounts();
 
   /** @deprecated Use `interleaveRevisions`. */
@@ -163,6 +160,19 @@ export class Keyspace {
 
   get compacted(): number {
     return this.#counts.compacted;
+  }
+
+  /**
+   * The changes that revision `compacted` has made, without their previous versions. etcd's watches may start at this revision.
+   * Undefined after a snapshot of an earlier release. No command depends on them, so members need not agree. May read the disk.
+   */
+  get atCompacted(): readonly KeyValue[] | undefined {
+    if (typeof this.#atCompacted === "function") this.#atCompacted = this.#atCompacted();
+    return this.#atCompacted;
+  }
+
+  set atCompacted(changes: readonly KeyValue[] | undefined) {
+    this.#atCompacted = changes;
   }
 
   get size(): number {
@@ -379,24 +389,24 @@ export class Keyspace {
   /** Adds an entry from another store. There must be no history. */
   load(entry: KeyValue): void {
     const isNew = this.get(entry.key)?.revision !== entry.revision;
+    // `add` may remove one of these versions.
+    const { atCompacted } = this;
     this.add(entry);
     this.onWrite?.(entry.key);
     this.#rangeCounts.clear();
     this.#counts.digest = mix(mix(mix(this.#counts.digest, entry.revision), entry.key), entry.value);
-    if (isNew && entry.revision === this.#counts.compacted)
-      this.atCompacted = this.atCompacted?.concat(entry);
+    if (isNew && entry.revision === this.#counts.compacted) this.atCompacted = atCompacted?.concat(entry);
   }
 
   *#forgetOne(): Steps {
     this.#counts.compacted = this.#versions.oldest!;
     this.atCompacted = undefined;
-    const changes: KeyValue[] = [];
-    for (const version of this.#versions.forget()) {
-      this.#counts.historyBytes -= sizeOf(version);
-      changes.push(version);
-      if (this.step.ends(workOf(version))) yield;
+    const { sizes, changes } = this.#versions.forget();
+    for (const size of sizes) {
+      this.#counts.historyBytes -= size;
+      if (this.step.ends(workOfSize(size))) yield;
     }
-    this.atCompacted = changes;
+    this.#atCompacted = changes;
   }
 
   snapshot(): KeyspaceSnapshot {

@@ -27,7 +27,11 @@ const bytesPerKey = 4_096;
 
 /** The work of handling an entry. A small entry counts as 1. */
 export function workOf({ key, value }: { readonly key: Bytes; readonly value: Bytes }): number {
-  return 1 + Math.floor((key.length + value.length) / bytesPerKey);
+  return workOfSize(key.length + value.length);
+}
+
+export function workOfSize(bytes: number): number {
+  return 1 + Math.floor(bytes / bytesPerKey);
 }
 
 /** Counts the work of the current step. */

@@ -4,11 +4,13 @@ import { withExactLease } from "./lease-id.ts";
 import { Tree } from "./tree.ts";
 import {
   existedAt,
+  type Forgotten,
   type KeyValue,
   type Piece,
   type PiecewiseSnapshot,
   type PlacedVersion,
   type RevisionChanges,
+  sizeOf,
   type Version,
   type VersionStore,
 } from "./versions.ts";
@@ -166,20 +168,24 @@ export class MemoryVersionStore implements VersionStore {
     return this.#history[this.#forgotten]?.revision;
   }
 
-  *forget(): Iterable<KeyValue> {
+  forget(): Forgotten {
     const { changes } = this.#history[this.#forgotten]!;
     this.#history[this.#forgotten++] = forgotten;
     if (this.#forgotten * 2 >= this.#history.length) {
       this.#history = this.#history.slice(this.#forgotten);
       this.#forgotten = 0;
     }
+    return { sizes: this.#unlink(changes), changes: () => changes };
+  }
+
+  *#unlink(changes: readonly Version[]): Iterable<number> {
     for (const version of changes) {
       version.previous = null;
       if (version.version === 0 && this.#newest.get(version.key) === version) {
         this.#newest.delete(version.key);
         this.#deleted.delete(version.key);
       }
-      yield version;
+      yield sizeOf(version);
     }
   }
 

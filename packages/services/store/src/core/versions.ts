@@ -55,6 +55,14 @@ export interface PiecewiseSnapshot extends Omit<KeyspaceSnapshot, "history"> {
   readonly pieces: Iterable<Piece>;
 }
 
+/** A revision that has left the history. */
+export interface Forgotten {
+  /** The `sizeOf` each change. The caller must read all of them, because the store may do its work meanwhile. */
+  readonly sizes: Iterable<number>;
+  /** Reads the changes. That is possible until the next `forget` or `replace`. */
+  readonly changes: () => readonly KeyValue[];
+}
+
 /** Stores the versions of keys, and the changes of each revision, in memory or on disk. */
 export interface VersionStore {
   /** The latest version of a key. */
@@ -74,8 +82,8 @@ export interface VersionStore {
   /** The number of stored revisions. */
   readonly length: number;
   readonly oldest: number | undefined;
-  /** Discards the oldest revision. While the caller reads its changes, discards the versions that they have replaced. */
-  forget(): Iterable<KeyValue>;
+  /** Discards the oldest revision, and the versions that its changes have replaced. */
+  forget(): Forgotten;
   /** The changes of the first stored revision after the given one, from an offset on. */
   after(revision: number, offset: number): Piece | undefined;
   /** The first stored revision after the given one, and the number of its changes. */

@@ -1,4 +1,4 @@
-import { isUnavailable } from "@coterie/disk-state/internal";
+import { ifAvailable, isUnavailable } from "@coterie/disk-state/internal";
 import type { Host, Wait } from "@coterie/host";
 import type { FollowedLog, FollowedMember, LogStatus, ReadOptions } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-blocks/internal";
@@ -147,8 +147,12 @@ export class Group implements Base {
       },
       sleep: (wake) => inner.sleep(wake),
       next: () => {
-        const { compacted, atCompacted } = this.state.keyspace;
-        if (inner.revision !== compacted - 1 || atCompacted === undefined) return inner.next();
+        const { keyspace } = this.state;
+        const { compacted } = keyspace;
+        if (inner.revision !== compacted - 1) return inner.next();
+        const atCompacted = ifAvailable(() => keyspace.atCompacted ?? null);
+        if (atCompacted === undefined) return undefined;
+        if (atCompacted === null) return inner.next();
         inner = this.follow(keys, compacted, { isWhole: true });
         const changes = atCompacted.filter(({ key }) => contains(keys, key));
         return {

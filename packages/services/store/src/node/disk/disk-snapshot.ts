@@ -1,6 +1,8 @@
 import type { SqliteFile } from "@coterie/disk-state/internal";
 import { type KeyValue, linked, type Piece, type Version } from "../../core/versions.ts";
-import { hashOf, VersionRows, type VersionsRoot } from "./version-rows.ts";
+import { RevisionBlocks } from "./revision-blocks.ts";
+import { hashOf } from "./row-checksums.ts";
+import { VersionRows, type VersionsRoot } from "./version-rows.ts";
 
 const changesInPiece = 256;
 
@@ -11,11 +13,12 @@ export function readVersions(
   close: () => void,
 ): { readonly base: Iterable<KeyValue>; readonly pieces: Iterable<Piece> } {
   const rows = new VersionRows(reader, root.salt);
+  const blocks = new RevisionBlocks(reader, root.salt);
   let sum = 0;
   const base = function* (): Iterable<KeyValue> {
     let isComplete = false;
     try {
-      const end = root.length > 0 ? rows.revision(root.oldest).first : root.next;
+      const end = root.length > 0 ? blocks.get(root.oldest).first : root.next;
       const replaced = new Set<number>();
       for (const { previous } of rows.versionsIn(root.unswept ?? end, end)) replaced.add(previous);
       for (const row of rows.versionsIn(1, end)) {
@@ -31,7 +34,7 @@ export function readVersions(
   const pieces = function* (): Iterable<Piece> {
     try {
       for (let revision = root.oldest - 1; root.length > 0 && revision < root.newest; ) {
-        const { first, last, isQuiet, ...row } = rows.revisionInOrderAfter(revision);
+        const { first, last, isQuiet, ...row } = blocks.after(revision);
         ({ revision } = row);
         let changes: Version[] = [];
         for (let number = first; number <= last; number++) {

@@ -1,12 +1,12 @@
 import type { SqliteFile } from "@coterie/disk-state/internal";
 import { type IndexPage, KeyIndex, RowCache } from "@coterie/disk-state/internal";
-import { firstWhere } from "@coterie/state-machine";
 import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
 import { withExactLease } from "../../core/lease-id.ts";
 import { workOf } from "../../core/steps.ts";
 import {
   detached,
   existedAt,
+  type Forgotten,
   type KeyValue,
   type Piece,
   type PiecewiseSnapshot,
@@ -15,22 +15,20 @@ import {
   type Version,
   type VersionStore,
 } from "../../core/versions.ts";
+import { type ChangeSummary, type StoredRevision, summaryBytes } from "./block-codec.ts";
 import { readVersions } from "./disk-snapshot.ts";
-import { hashOf, type RevisionRow, type VersionRow, VersionRows, type VersionsRoot } from "./version-rows.ts";
-
-/** A change that has left the history. `deletedKey` is set if the change is a deletion. */
-interface Unswept {
-  readonly number: number;
-  readonly previous: number;
-  readonly deletedKey: Bytes | undefined;
-}
+import { firstAfter, RevisionBlocks } from "./revision-blocks.ts";
+import { hashOf } from "./row-checksums.ts";
+import { type VersionRow, VersionRows, type VersionsRoot } from "./version-rows.ts";
 
 const cachedBytesMax = 8 * 2 ** 20;
-/** The rows of at least this many latest revisions are kept in memory, because every watch reads them. */
+/** At least this many latest revisions are kept in memory, because every watch reads them. */
 const latestMin = 1_024;
 /** A piece of a revision ends after this much work. */
 const pieceWork = 256;
-/** The rows of discarded revisions are removed together, at least this often. */
+/** A revision with larger summaries is stored without them, so that every block is quick to read. */
+const summariesBytesMax = 65_536;
+/** The blocks of discarded revisions are removed together, at the latest after this many changes. */
 const discardedMax = 1_024;
 /** To handle a row costs about as much as to read or write this many bytes. */
 const rowBytes = 1_024;
@@ -44,24 +42,31 @@ const stepBytes = 65_536;
 export class DiskVersionStore implements VersionStore {
   readonly #file: SqliteFile;
   readonly #rows: VersionRows;
-  /** Reads the oldest revisions. Watches use `#rows`, so that both can read ahead. */
+  readonly #blocks: RevisionBlocks;
+  /** These read the oldest revisions. Watches use `#rows` and `#blocks`, so that both can read ahead. */
   readonly #oldestRows: VersionRows;
+  readonly #oldestBlocks: RevisionBlocks;
   readonly #cache: RowCache<StoredVersion> = new RowCache<StoredVersion>(cachedBytesMax, sizeOf);
   readonly #index: KeyIndex;
   readonly #salt: number;
   length: number;
-  #oldest: RevisionRow | undefined;
+  #oldest: StoredRevision | undefined;
   #newest: number;
   #next: number;
   #sum: number;
   /** The number of the first version that belongs to no revision yet. */
   #begun: number;
-  #latest: RevisionRow[] = [];
+  /** The summaries of the versions from `#begun` on; undefined if their revision gets none. */
+  #summaries: ChangeSummary[] | undefined = [];
+  #summariesBytes = 0;
+  /** Without their summaries, which may be large. */
+  #latest: StoredRevision[] = [];
   /** The piece that was read last. Many watches often need the same one. */
   #shared: { readonly first: number; readonly piece: Piece } | undefined;
-  #unswept: Unswept[] = [];
+  /** Changes that have left the history. */
+  #unswept: ChangeSummary[] = [];
   #swept = 0;
-  /** The number of discarded revisions whose rows still exist. */
+  /** The number of changes that were discarded since blocks were last removed. */
   #discarded = 0;
   /** The result of the last `flush`, which describes the data that a second connection sees. */
   #flushed: VersionsRoot;
@@ -79,21 +84,24 @@ export class DiskVersionStore implements VersionStore {
     this.#salt = salt;
     this.#rows = new VersionRows(file, salt);
     this.#oldestRows = new VersionRows(file, salt, this.#rows);
+    this.#blocks = new RevisionBlocks(file, salt);
+    this.#oldestBlocks = new RevisionBlocks(file, salt, this.#blocks);
     this.#index = new KeyIndex(file, index);
     this.length = length;
-    this.#oldest = length > 0 ? this.#rows.revision(oldest) : undefined;
+    this.#oldest = length > 0 ? this.#oldestBlocks.get(oldest) : undefined;
     this.#newest = newest;
     this.#next = next;
     this.#begun = next;
     this.#sum = sum;
     for (let number = unswept ?? next; number < this.#historyStart; number++)
-      this.#noteUnswept(this.#rows.versionInOrder(number));
+      this.#noteUnswept(summaryOf(this.#rows.versionInOrder(number)));
   }
 
   /** Writes the changes that are only in memory. The caller stores the result in the same transaction. */
   flush(compacted: number): VersionsRoot {
     const { length, oldest = 0 } = this;
     this.#rows.flush();
+    this.#blocks.flush();
     this.#removeDiscarded();
     const unswept = this.#unswept[this.#swept]?.number;
     this.#flushed = {
@@ -178,6 +186,11 @@ export class DiskVersionStore implements VersionStore {
   push(change: KeyValue, previous: PlacedVersion | null): void {
     const row = this.#insert(change, previous?.place ?? 0);
     this.#cache.supersede(row.previous, row.number, new StoredVersion(row, this.#previousOf));
+    const summary = summaryOf(row);
+    this.#summariesBytes += summaryBytes(summary);
+    // If a revision changes a key twice, `sweep` removes the first version, so `forget` must read it at once.
+    if (this.#summariesBytes > summariesBytesMax || row.previous >= this.#begun) this.#summaries = undefined;
+    this.#summaries?.push(summary);
   }
 
   #insert(change: KeyValue, previous: number): VersionRow {
@@ -210,36 +223,59 @@ export class DiskVersionStore implements VersionStore {
   }
 
   record(revision: number, isQuiet: boolean): void {
-    const row = { revision, before: this.#newest, first: this.#begun, last: this.#next - 1, isQuiet };
-    this.#rows.addRevision(row);
+    const [before, first, last] = [this.#newest, this.#begun, this.#next - 1];
+    const stored = { revision, before, first, last, isQuiet, summaries: this.#summaries };
+    this.#blocks.add(stored);
     this.#begun = this.#next;
+    this.#summaries = [];
+    this.#summariesBytes = 0;
     this.length++;
-    this.#oldest ??= row;
+    this.#oldest ??= stored;
     this.#newest = revision;
-    if (this.#latest.push(row) >= 2 * latestMin) this.#latest = this.#latest.slice(latestMin);
+    this.#latest.push({ revision, before, first, last, isQuiet, summaries: undefined });
+    if (this.#latest.length >= 2 * latestMin) this.#latest = this.#latest.slice(latestMin);
   }
 
   /** Leaves the rows of the replaced versions to `sweep`, because removing many of them would make the transaction too large. */
-  *forget(): Iterable<KeyValue> {
-    const { revision, first, last } = this.#oldest!;
-    this.#oldest = this.length > 1 ? this.#oldestRows.revisionInOrderAfter(revision) : undefined;
+  forget(): Forgotten {
+    const { revision, first, last, summaries } = this.#oldest!;
+    this.#oldest = this.length > 1 ? this.#oldestBlocks.after(revision) : undefined;
     this.length--;
-    if (++this.#discarded >= discardedMax) this.#removeDiscarded();
+    this.#discarded += last - first + 1;
+    if (this.#discarded >= discardedMax) this.#removeDiscarded();
+    if (summaries === undefined) {
+      const changes: KeyValue[] = [];
+      return { sizes: this.#forgetRows(first, last, changes), changes: () => changes };
+    }
+    for (const summary of summaries) this.#noteUnswept(summary);
+    return {
+      sizes: summaries.map(({ size }) => size),
+      changes: () => summaries.map((summary) => this.#forgottenChange(summary, revision)),
+    };
+  }
+
+  *#forgetRows(first: number, last: number, changes: KeyValue[]): Iterable<number> {
     for (let number = first; number <= last; number++) {
       const row = this.#oldestRows.versionInOrder(number);
-      this.#noteUnswept(row);
-      yield row;
+      this.#noteUnswept(summaryOf(row));
+      changes.push(row);
+      yield sizeOf(row);
     }
   }
 
+  /** `sweep` may have removed the row of a deletion. The row of a put stays until a later revision is discarded. */
+  #forgottenChange({ number, deletedKey }: ChangeSummary, revision: number): KeyValue {
+    if (deletedKey === undefined) return this.#oldestRows.versionInOrder(number);
+    return { key: deletedKey, value: "", created: 0, revision, version: 0, lease: 0 };
+  }
+
   #removeDiscarded(): void {
-    if (this.#discarded > 0) this.#rows.removeRevisionsUpTo(this.#oldest?.before ?? this.#newest);
+    if (this.#discarded > 0) this.#blocks.removeUpTo(this.#oldest?.before ?? this.#newest);
     this.#discarded = 0;
   }
 
-  #noteUnswept({ number, previous, key, version }: VersionRow): void {
-    if (previous !== 0 || version === 0)
-      this.#unswept.push({ number, previous, deletedKey: version === 0 ? key : undefined });
+  #noteUnswept(summary: ChangeSummary): void {
+    if (summary.previous !== 0 || summary.deletedKey !== undefined) this.#unswept.push(summary);
   }
 
   /** The number of changes that `sweep` has yet to handle. */
@@ -257,16 +293,16 @@ export class DiskVersionStore implements VersionStore {
       this.#index.delete(deletedKey);
       this.#remove(number);
     }
+    if (this.unswept === 0) this.#rows.flushRemoved();
     return true;
   }
 
-  #rowAfter(revision: number): RevisionRow | undefined {
-    const [oldest, latest] = [this.#oldest, this.#latest];
+  #rowAfter(revision: number): StoredRevision | undefined {
+    const oldest = this.#oldest;
     this.#file.demandUsable();
     if (oldest === undefined || revision >= this.#newest) return undefined;
     if (revision < oldest.revision) return oldest;
-    if (revision < (latest[0]?.before ?? this.#newest)) return this.#rows.revisionInOrderAfter(revision);
-    return latest[firstWhere(0, latest.length, (at) => latest[at]!.revision > revision)];
+    return firstAfter(this.#latest, revision) ?? this.#blocks.after(revision);
   }
 
   after(after: number, offset: number): Piece | undefined {
@@ -294,18 +330,18 @@ export class DiskVersionStore implements VersionStore {
   }
 
   isQuiet(revision: number): boolean {
-    return this.#rows.revision(revision).isQuiet;
+    return this.#blocks.get(revision).isQuiet;
   }
 
   *latest(): ReturnType<VersionStore["latest"]> {
     for (let revision = this.#newest; revision >= (this.oldest ?? Number.POSITIVE_INFINITY); ) {
-      const row = this.#rows.revision(revision);
+      const row = this.#blocks.get(revision);
       yield { changes: this.#changesOf(row), isQuiet: row.isQuiet };
       revision = row.before;
     }
   }
 
-  *#changesOf({ first, last }: RevisionRow): Iterable<KeyValue> {
+  *#changesOf({ first, last }: StoredRevision): Iterable<KeyValue> {
     for (let number = first; number <= last; number++) yield this.#version(number);
   }
 
@@ -343,9 +379,10 @@ export class DiskVersionStore implements VersionStore {
     const end = this.#newest;
     // The other instances may have fetched their rows long ago.
     const rows = new VersionRows(this.#file, this.#salt, this.#rows);
+    const blocks = new RevisionBlocks(this.#file, this.#salt, this.#blocks);
     let bytes = 0;
     for (let after = 0; after < end && this.#oldest !== undefined; ) {
-      const { revision, first, last } = rows.revisionInOrderAfter(Math.max(after, this.#oldest.before));
+      const { revision, first, last } = blocks.after(Math.max(after, this.#oldest.before));
       after = revision;
       for (let number = first; number <= last && revision >= (this.oldest ?? Infinity); number++) {
         const version = rows.versionInOrder(number);
@@ -357,6 +394,11 @@ export class DiskVersionStore implements VersionStore {
     }
     yield bytes;
   }
+}
+
+function summaryOf(row: VersionRow): ChangeSummary {
+  const { number, previous, key, version } = row;
+  return { number, previous, size: sizeOf(row), deletedKey: version === 0 ? key : undefined };
 }
 
 /** A version in SQLite. Its previous version is read only on demand. */

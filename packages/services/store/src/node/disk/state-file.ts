@@ -13,10 +13,11 @@ import type { StoredKey } from "../../core/stored-keys.ts";
 import type { KeyValue } from "../../core/versions.ts";
 import { StoreCorruptError, StoreOptionError } from "../../errors.ts";
 import { DiskVersionStore } from "./disk-version-store.ts";
+import { revisionBlocksSchema } from "./revision-blocks.ts";
 import { type VersionsRoot, versionRowsSchema } from "./version-rows.ts";
 
-/** The version of the file's format. The first format, without checksums, has no number. */
-export const format = 2;
+/** The version of the file's format. The first format, without checksums, has no number. A file of format 2 is also valid in format 3. */
+export const format = 3;
 
 /** Every other row can be verified from the root. The field names are part of the file format. */
 interface Root {
@@ -183,7 +184,7 @@ export class StateFile implements OpenState {
 
 function createTables(file: SqliteFile): void {
   file.exec(
-    `${partsSchema} ${keyIndexSchema} ${versionRowsSchema} CREATE TABLE rest (name TEXT PRIMARY KEY, value BLOB)`,
+    `${partsSchema} ${keyIndexSchema} ${versionRowsSchema} ${revisionBlocksSchema} CREATE TABLE rest (name TEXT PRIMARY KEY, value BLOB)`,
   );
   // Earlier releases would take the file for an empty store. These rows make them refuse the file as a later release's.
   const refusal = compact<{ readonly format: number }>().encode({ format: 5 });

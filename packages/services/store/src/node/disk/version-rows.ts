@@ -1,12 +1,10 @@
-import { crc32 } from "node:zlib";
-import { bufferOf, type KeyIndexRoot, type Row, type SqliteFile } from "@coterie/disk-state/internal";
+import type { KeyIndexRoot, Row, SqliteFile } from "@coterie/disk-state/internal";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
 import { type KeyValue, sizeOf } from "../../core/versions.ts";
 import { RowBuffer } from "./row-buffer.ts";
+import { RowChecksums } from "./row-checksums.ts";
 
-export const versionRowsSchema: string = `
-  CREATE TABLE changes (number INTEGER PRIMARY KEY, record BLOB);
-  CREATE TABLE revisions (number INTEGER PRIMARY KEY, record BLOB);`;
+export const versionRowsSchema: string = "CREATE TABLE changes (number INTEGER PRIMARY KEY, record BLOB);";
 
 /** What the versions need to continue after a restart. The field names are part of the file format. */
 export interface VersionsRoot {
@@ -31,78 +29,42 @@ export interface VersionRow extends KeyValue {
   readonly previous: number;
 }
 
-export interface RevisionRow {
-  readonly revision: number;
-  /** The revision that was stored before this one, which shows whether a row is missing; 0 if there is none. */
-  readonly before: number;
-  /** The numbers of the revision's first and last version. */
-  readonly first: number;
-  readonly last: number;
-  readonly isQuiet: boolean;
-}
-
 // A version is a checksum (u32), previous, created, revision and version (f64 each), the lengths of the key (u32) and of the lease
-// id's digits (u8), and then the lease id, the key and the value. A revision is a checksum (u32), before, first and last (f64
-// each), and whether the revision is quiet (u8).
+// id's digits (u8), and then the lease id, the key and the value.
 const versionHeadBytes = 41;
-const revisionBytes = 29;
 const filePageBytes = 4_096;
 /** Rows that are read in order are fetched in pages of at most this many rows, and about this many bytes. */
 const rowsInPageMax = 32;
 const pageBytes = 262_144;
+const removedAtOnce = 32;
 
-/** Maps a row's number to 32 bits, so that a sum over many numbers shows a missing row. */
-export function hashOf(number: number): number {
-  const mixed = Math.imul((number >>> 0) ^ Math.imul(number / 2 ** 32, 0x9e3779b1), 0x85ebca6b);
-  return Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35) >>> 0;
-}
-
-/**
- * Reads and writes versions and revisions. Such rows never change, and a number is never used again. So a row is right if its
- * checksum is right, because the checksum also covers the row's number and a random value that identifies the file.
- */
+/** Reads and writes versions. Each has its own row, because it stays until its key changes, however short the history is. */
 export class VersionRows {
   readonly #file: SqliteFile;
-  readonly #salt: number;
+  readonly #checksums: RowChecksums;
   /** Consecutive rows that were fetched before they were needed. */
   #versionsAhead: readonly VersionRow[] = [];
-  #revisionsAhead: readonly RevisionRow[] = [];
-  #revisionsRead = 0;
   /** The latest rows, which SQLite does not have yet. A statement that misses its row is repeated after they are inserted. */
   readonly #newVersions: RowBuffer;
-  readonly #newRevisions: RowBuffer;
+  /** The numbers of removed versions whose rows still exist. */
+  readonly #removed: number[] = [];
 
   /** `writer` is the instance that adds rows on this connection, if that is another one. */
   constructor(file: SqliteFile, salt: number, writer?: VersionRows) {
     this.#file = file;
-    this.#salt = salt;
+    this.#checksums = new RowChecksums(file, salt);
     this.#newVersions = writer ? writer.#newVersions : new RowBuffer(file, "changes");
-    this.#newRevisions = writer ? writer.#newRevisions : new RowBuffer(file, "revisions");
   }
 
-  /** Passes all added rows to SQLite. Must be called before a commit. */
+  /** Passes all changes to SQLite. Must be called before a commit. */
   flush(): void {
     this.#newVersions.flush();
-    this.#newRevisions.flush();
-  }
-
-  #get(added: RowBuffer, sql: string, number: number): Row | undefined {
-    return this.#file.get(sql, number) ?? (added.flush() ? this.#file.get(sql, number) : undefined);
+    this.flushRemoved();
   }
 
   #versionRow(number: number): Row | undefined {
-    return this.#get(this.#newVersions, "SELECT record FROM changes WHERE number = ?", number);
-  }
-
-  #checksumOf(number: number, record: Buffer): number {
-    return crc32(record.subarray(4), (this.#salt + hashOf(number)) >>> 0);
-  }
-
-  #verified(what: string, number: unknown, row: Row | undefined): Buffer {
-    const record = bufferOf(row?.record);
-    if (record && record.length > 4 && record.readUInt32LE(0) === this.#checksumOf(Number(number), record))
-      return record;
-    throw this.#file.damaged(`${what} ${number} is missing or has changed`);
+    const row = this.#file.get("SELECT record FROM changes WHERE number = ?", number);
+    return row ?? (this.#newVersions.flush() ? this.#versionRow(number) : undefined);
   }
 
   version(number: number): VersionRow {
@@ -111,11 +73,11 @@ export class VersionRows {
 
   /** Verifies a version. Returns about how many bytes SQLite has read, which includes a whole page even for a small row. */
   check(number: number): number {
-    return filePageBytes + this.#verified("version", number, this.#versionRow(number)).length;
+    return filePageBytes + this.#checksums.verified("version", number, this.#versionRow(number)).length;
   }
 
   #versionOf(number: number, row: Row | undefined): VersionRow {
-    const record = this.#verified("version", number, row);
+    const record = this.#checksums.verified("version", number, row);
     const keyAt = versionHeadBytes + record[40]!;
     const valueAt = keyAt + record.readUInt32LE(36);
     const version = {
@@ -187,64 +149,20 @@ export class VersionRows {
     record.writeUInt32LE(key.length, 36);
     record[40] = digits.length;
     record.write(value, versionHeadBytes + record.write(digits + key, versionHeadBytes, "latin1"), "latin1");
-    record.writeUInt32LE(this.#checksumOf(number, record));
-    this.#newVersions.add(number, record);
+    this.#newVersions.add(number, this.#checksums.sealed(number, record));
   }
 
   removeVersion(number: number): void {
-    if (this.#file.run("DELETE FROM changes WHERE number = ?", number) === 1) return;
-    if (!this.#newVersions.flush()) throw this.#file.damaged(`version ${number} is missing`);
-    this.removeVersion(number);
+    if (this.#removed.push(number) === removedAtOnce) this.flushRemoved();
   }
 
-  revision(revision: number): RevisionRow {
-    return this.#revisionOf(
-      revision,
-      this.#get(this.#newRevisions, "SELECT record FROM revisions WHERE number = ?", revision),
-    );
-  }
-
-  /** The first revision after the given one. Such a revision must exist. */
-  revisionAfter(after: number): RevisionRow {
-    const sql = "SELECT * FROM revisions WHERE number > ? ORDER BY number LIMIT 1";
-    const row = this.#get(this.#newRevisions, sql, after);
-    const found = row && this.#revisionOf(Number(row.number), row);
-    if (found && found.before <= after && after < found.revision) return found;
-    throw this.#file.damaged(`the revision after ${after} is missing`);
-  }
-
-  /** Like `revisionAfter`, but faster if the caller goes on with the next revisions. */
-  revisionInOrderAfter(after: number): RevisionRow {
-    const next = this.#revisionsAhead[this.#revisionsRead++];
-    if (next?.before === after) return next;
-    const isInOrder = this.#revisionsAhead[this.#revisionsRead - 2]?.revision === after;
-    const sql = `SELECT * FROM revisions WHERE number > ? ORDER BY number LIMIT ${rowsInPageMax}`;
-    const rows = isInOrder
-      ? this.#file.all(sql, after).map((row) => this.#revisionOf(Number(row.number), row))
-      : [];
-    this.#revisionsAhead = rows[0]?.before === after ? rows : [this.revisionAfter(after)];
-    this.#revisionsRead = 1;
-    return this.#revisionsAhead[0]!;
-  }
-
-  #revisionOf(revision: number, row: Row | undefined): RevisionRow {
-    const record = this.#verified("revision", revision, row);
-    const [before, first, last] = [record.readDoubleLE(4), record.readDoubleLE(12), record.readDoubleLE(20)];
-    return { revision, before, first, last, isQuiet: record[28] === 1 };
-  }
-
-  addRevision({ revision, before, first, last, isQuiet }: RevisionRow): void {
-    const record = Buffer.allocUnsafe(revisionBytes);
-    record.writeDoubleLE(before, 4);
-    record.writeDoubleLE(first, 12);
-    record.writeDoubleLE(last, 20);
-    record[28] = isQuiet ? 1 : 0;
-    record.writeUInt32LE(this.#checksumOf(revision, record));
-    this.#newRevisions.add(revision, record);
-  }
-
-  removeRevisionsUpTo(revision: number): void {
-    this.#newRevisions.flush();
-    this.#file.run("DELETE FROM revisions WHERE number <= ?", revision);
+  /** Deletes the rows of the removed versions. */
+  flushRemoved(): void {
+    if (this.#removed.length === 0) return;
+    const numbers = this.#removed.splice(0);
+    const sql = `DELETE FROM changes WHERE number IN (?${", ?".repeat(numbers.length - 1)})`;
+    let count = this.#file.run(sql, ...numbers);
+    if (count < numbers.length && this.#newVersions.flush()) count += this.#file.run(sql, ...numbers);
+    if (count !== numbers.length) throw this.#file.damaged("a replaced version is missing");
   }
 }
