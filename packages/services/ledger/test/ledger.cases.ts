@@ -153,11 +153,11 @@ test("personal data can be erased, and all proofs remain valid", async (t) => {
   t.true(await ledger.personal.erase(other));
   t.is(verifyReceipt(receipt, entry, { log: ledger.verifier }).index, 0);
   t.deepEqual((await auditLedger(folder)).findings, [], "erased data are not a finding");
+  await t.throwsAsync(ledger.personal.read("../key"), { code: "LEDGER_OPTION" });
+  await ledger[Symbol.asyncDispose]();
   for (const file of await readdir(folder, { recursive: true, withFileTypes: true }))
     if (file.isFile())
       t.false((await readFile(join(file.parentPath, file.name))).includes("ann@example"), file.name);
-  await t.throwsAsync(ledger.personal.read("../key"), { code: "LEDGER_OPTION" });
-  await ledger[Symbol.asyncDispose]();
 });
 
 test("changed personal data are reported and not returned", async (t) => {
