@@ -70,7 +70,7 @@ async function checkSlots(objects: Objects, observer: Observer, id: string, atte
     const isHeld = run.slot?.status === "held";
     const [step] = run.open;
     if (isHeld) keys.push(run.limitKey);
-    if (other === id && step?.name === "talk" && step.attempts === attempt && !step.isBackingOff)
+    if (other === id && step?.name === "talk" && step.attempts === attempt && step.state !== "backing-off")
       observer.expect(isHeld || run.status !== "running", `${id} works without a slot`);
   }
   observer.expect(

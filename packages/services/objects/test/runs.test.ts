@@ -4,3 +4,4 @@ import "./search.cases.ts";
 import "./definitions.cases.ts";
 import "./limits.cases.ts";
 import "./streams.cases.ts";
+import "./stored-steps.cases.ts";

@@ -82,12 +82,12 @@ const isQueued = ({ slot }: RunState): boolean => slot !== undefined && slot.sta
 
 function statusOf(run: RunState, { end, open }: PastStep): StepView["status"] {
   if (end) return end.status;
-  if (open === undefined || open.isStopping) return "stopped";
+  if (open === undefined || open.stop) return "stopped";
   if (open.kind !== "step")
-    return open.kind === "task" && !open.isSent && isQueued(run) ? "queued" : "waiting";
+    return open.kind === "task" && open.state !== "sent" && isQueued(run) ? "queued" : "waiting";
   if (run.status === "blocked") return "waiting";
-  if (open.isBackingOff) return "retrying";
-  return open.isQueued || open.attempts === 0 ? "queued" : "running";
+  if (open.state === "backing-off") return "retrying";
+  return open.state === "running" ? "running" : "queued";
 }
 
 function stepView(prefix: string, run: RunState, step: PastStep, isLastOfName: boolean): StepView {

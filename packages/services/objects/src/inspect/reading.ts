@@ -7,6 +7,7 @@ import { decodeRecord, type ObjectRecord } from "../core/record.ts";
 import { ObjectVersionError } from "../errors.ts";
 import { markKey } from "../workflows/run-index.ts";
 import type { RunState, StoredRun } from "../workflows/state.ts";
+import { readSteps } from "../workflows/stored-steps.ts";
 import { lineOf } from "./texts.ts";
 import type { ObjectAddress, RunRow, TypeAddress } from "./views.ts";
 
@@ -94,7 +95,9 @@ export function runIn(text: string): FoundRecord | undefined {
   const record = decodeRecord(text);
   try {
     const run = record.state === null ? null : (decode(record.state) as StoredRun | null)?.run;
-    return typeof run?.digest === "string" && Array.isArray(run.open) ? { run, record } : undefined;
+    return typeof run?.digest === "string" && Array.isArray(run.open)
+      ? { run: readSteps(run), record }
+      : undefined;
   } catch (cause) {
     throw new ObjectVersionError("The state of this run has an unknown format. Update this node.", { cause });
   }

@@ -8,11 +8,13 @@ import type { Objects } from "../definition.ts";
 import {
   aliasOf,
   awaitsCancellation,
+  mayBeSent,
   type OpenStep,
   type RunState,
   type StoredRun,
   stepKeyOf,
 } from "../workflows/state.ts";
+import { readSteps } from "../workflows/stored-steps.ts";
 import type { WorkflowTasks } from "../workflows/tasks.ts";
 
 type OpenTasks = (wait: Wait) => Promise<Pick<WorkflowTasks, "cancel">>;
@@ -49,9 +51,9 @@ export async function stopCancelledWork(
   try {
     const entry = await store.get(new ObjectKeys(prefix, type, id).record, wait);
     const state = entry && decodeRecord(entry.value).state;
-    const run = state && (decode(state) as StoredRun).run;
+    const run = state && readSteps((decode(state) as StoredRun).run);
     if (!run) return;
-    const steps = run.open.filter((step) => awaitsCancellation(run, step) && (step.isSent || step.mayBeSent));
+    const steps = run.open.filter((step) => awaitsCancellation(run, step) && mayBeSent(step));
     const outcomes = await Promise.allSettled(steps.map((step) => stop(run, step)));
     const failure = outcomes.find((outcome) => outcome.status === "rejected");
     if (failure) warn(failure.reason);

@@ -263,7 +263,7 @@ class Advance {
     const isWindingDown = this.#isWindingDown(execution);
     for (const step of run.open) {
       // Work that has ended is recorded before a cancellation, so that the function can compensate for it.
-      if (step.isStopping || (isWindingDown && isWait(step))) continue;
+      if (step.stop || (isWindingDown && isWait(step))) continue;
       const ready = this.#steps.check(step, execution.open.get(step.number)!);
       if (ready !== undefined && (first === undefined || ready.at < first.at)) first = ready;
     }
@@ -338,9 +338,9 @@ class Advance {
     }
     const mayBeRetried = run.status === "failed" || (run.status === "cancelled" && run.parent);
     if (mayBeRetried && run.open.length + run.events.length > 0) {
-      const steps = run.open.map(({ number, continues, mayBeSent, attempts, report, batches }) => ({
+      const steps = run.open.map(({ number, continues, state, attempts, report, batches }) => ({
         number,
-        continues: mayBeSent ? undefined : continues,
+        continues: state === "sending" ? undefined : continues,
         attempts,
         report,
         batches,

@@ -38,7 +38,8 @@ export function noteError({ open }: RunState, step: OpenStep, thrown: unknown): 
 
 /** Lets a step start again at this time. */
 export function backOff(step: OpenStep, until: number): void {
-  Object.assign(step, { isBackingOff: true, isQueued: undefined, until });
+  step.state = "backing-off";
+  step.until = until;
 }
 
 /** Starts and repeats the attempts of `run.step`, during one call to the run's object. */
@@ -67,11 +68,12 @@ export class Attempts {
   countLost(): void {
     const { type, name } = this.#object;
     for (const step of this.#run.open) {
-      if (step.attempts === 0 || step.isBackingOff || step.isStopping || this.#hasResult(step)) continue;
+      const hasAttempt = step.state === "running" || step.state === "quarantined";
+      if (!hasAttempt || step.stop || this.#hasResult(step)) continue;
       const job = this.jobOf(step);
       // A job never starts if this node has not learned that its call was committed.
       if (job && (job.hasStarted || Math.abs(this.#now - job.createdAt) < this.#recoveryMs)) continue;
-      if (job || step.isQueued) step.attempts--;
+      if (job || step.state === "quarantined") step.attempts--;
       else {
         step.lostAttempts = (step.lostAttempts ?? 0) + 1;
         step.hasSurvived = undefined;
@@ -84,9 +86,7 @@ export class Attempts {
 
   /** Whether so many attempts were lost that the step must not start again. */
   isExhausted(step: OpenStep): boolean {
-    return (
-      (step.lostAttempts ?? 0) >= this.#runtime.lostAttemptsMax && !step.isStopping && !this.#hasResult(step)
-    );
+    return (step.lostAttempts ?? 0) >= this.#runtime.lostAttemptsMax && !step.stop && !this.#hasResult(step);
   }
 
   /** The job of the step's latest attempt, if this node has it. */
@@ -110,24 +110,25 @@ export class Attempts {
     const result = this.#resultOf(step);
     if (result) return { step, at: result.at, take: () => ({ value: result.value }) };
     const job = this.jobOf(step);
-    if (job === undefined || step.isBackingOff) return undefined;
+    if (job === undefined || step.state === "backing-off") return undefined;
     if (job.ending === undefined && step.until !== undefined && step.until <= this.#now) {
       const thrown = new TimeoutError(`The attempt has not ended within ${options.holdMsMax} ms.`);
       this.#jobs.timeOut(job, thrown, step.until, this.#now + stopMs);
     }
     if (job.ending === undefined || "value" in job.ending) return undefined;
     const { thrown, at } = job.ending;
-    if (step.lostAttempts && !step.isQueued) step.hasSurvived = true;
+    const hasRun = step.state === "running";
+    if (step.lostAttempts && hasRun) step.hasSurvived = true;
     if (thrown instanceof Postponement) {
       this.#jobs.drop(this.#object, jobKeyOf(this.#run, step));
       return void backOff(step, thrown.until);
     }
     const failures = step.failures ?? 0;
-    const delayMs = step.isQueued
-      ? undefined
-      : retryDelayOf(thrown, { attempt: step.attempts, failures }, options.retryAfterMs);
+    const delayMs = hasRun
+      ? retryDelayOf(thrown, { attempt: step.attempts, failures }, options.retryAfterMs)
+      : undefined;
     const isFinal = delayMs === Number.POSITIVE_INFINITY || thrown instanceof WorkflowUsageError;
-    if (!step.isQueued && (isFinal || failures + 1 >= options.attemptsMax)) {
+    if (hasRun && (isFinal || failures + 1 >= options.attemptsMax)) {
       const take: Ready["take"] = () => {
         this.#runtime.report("step_failures");
         return { error: infoOf(thrown) };
@@ -135,7 +136,7 @@ export class Attempts {
       return { step, at, take };
     }
     this.#jobs.drop(this.#object, jobKeyOf(this.#run, step));
-    if (step.isQueued) return void backOff(step, this.#now + this.#recoveryMs);
+    if (!hasRun) return void backOff(step, this.#now + this.#recoveryMs);
     this.#runtime.report("step_failures");
     step.failures = failures + 1;
     noteError(this.#run, step, thrown);
@@ -149,7 +150,7 @@ export class Attempts {
   }
 
   isDue(step: OpenStep): boolean {
-    if (step.isBackingOff ? step.until! > this.#now : step.attempts > 0) return false;
+    if (step.state === "backing-off" ? step.until! > this.#now : step.state !== "pending") return false;
     return !this.isExhausted(step) && !this.#hasResult(step);
   }
 
@@ -162,16 +163,13 @@ export class Attempts {
       return;
     }
     const { lostAttempts = 0 } = step;
-    const isQueued = lostAttempts >= suspectFrom && !step.hasSurvived;
+    const isSuspect = lostAttempts >= suspectFrom && !step.hasSurvived;
     const attempt = ++step.attempts;
-    const until = isQueued ? undefined : after(this.#now, command.options.holdMsMax);
+    const until = isSuspect ? undefined : after(this.#now, command.options.holdMsMax);
     if (step.batches) this.restarts.push({ step: step.name, stepNumber: step.number, attempt });
-    Object.assign(step, {
-      isBackingOff: undefined,
-      isQueued: isQueued || undefined,
-      until,
-      batches: undefined,
-    });
+    step.state = isSuspect ? "quarantined" : "running";
+    step.until = until;
+    step.batches = undefined;
     const address = addressOf(this.#object, aliasOf(step));
     const { type, id } = address;
     const key = stepKeyOf(this.#run, step);
@@ -179,7 +177,7 @@ export class Attempts {
     const { trace } = this.#run;
     let endIsolation: (() => void) | undefined;
     const work = async (signal: AbortSignal, objects: Objects): Promise<unknown> => {
-      if (isQueued) {
+      if (isSuspect) {
         endIsolation = await isolate({ id: key, losses: lostAttempts, signal });
         if (signal.aborted) return endIsolation();
         const args = [address, attempt, command.options.holdMsMax];

@@ -16,7 +16,7 @@ import {
   starts,
 } from "./methods.ts";
 import { repairMethods } from "./repair.ts";
-import { allWithIndex, withIndex } from "./run-index.ts";
+import { asRunMethods, asRunMethod } from "./run-index.ts";
 import {
   type Address,
   addToStream,
@@ -71,7 +71,7 @@ export function defineWorkflow<
   const hooks: WorkflowHooks = {
     starts,
     input: workflow.input,
-    onAlarmLost: withIndex((object, lostAttempts: number) => {
+    onAlarmLost: asRunMethod((object, lostAttempts: number) => {
       const { run } = object.state;
       if (run && !hasEnded(run))
         park(object, `Its node has failed during ${lostAttempts} attempts to run the workflow's function.`);
@@ -85,9 +85,9 @@ export function defineWorkflow<
     methods: {
       ...sharedMethods(driver),
       ...limiterMethods,
-      ...allWithIndex({ ...repairMethods(workflow, driver), ...internalMethods(workflow, driver) }),
+      ...asRunMethods({ ...repairMethods(workflow, driver), ...internalMethods(workflow, driver) }),
     } as never,
-    onAlarm: withIndex(onAlarm),
+    onAlarm: asRunMethod(onAlarm),
   };
 }
 
@@ -120,9 +120,9 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
         return advance(object, workflow);
       if (step === undefined || step.report !== undefined) return;
       // A repeated report of a cancellation would fail the step after a retry.
-      if (step.kind === "task" && step.isCancelled && step.until! <= object.now) return;
+      if (step.kind === "task" && step.stop === "cancelled" && step.until! <= object.now) return;
       // The caller of `cancel` has stopped this work, so the function must not see a failure.
-      if (outcome.error && awaitsCancellation(run!, step)) step.isStopping = true;
+      if (outcome.error && awaitsCancellation(run!, step)) step.stop ??= "asked";
       step.report = { item: object.items.add(outcome), at: object.now };
       if (typeof taskId === "number") step.taskId = taskId;
       // The result may be that of the attempt which has parked the run.
@@ -148,8 +148,9 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
     /** An attempt has waited for its turn, and now counts if it is lost. Returns whether it may run. */
     async _begin(object, address: Address, attempt: number, timeoutMs: number) {
       const step = stepAt(object, address);
-      if (step?.attempts !== attempt || !step.isQueued || step.isStopping) return false;
-      Object.assign(step, { isQueued: undefined, until: after(object.now, timeoutMs) });
+      if (step?.attempts !== attempt || step.state !== "quarantined" || step.stop) return false;
+      step.state = "running";
+      step.until = after(object.now, timeoutMs);
       await advance(object, workflow);
       return true;
     },
@@ -157,7 +158,7 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
     async _interrupted(object, address: Address, attempt: number) {
       const step = stepAt(object, address);
       if (step === undefined) return;
-      if (step.attempts === attempt && !step.isBackingOff) backOff(step, object.now);
+      if (step.attempts === attempt && step.state !== "backing-off") backOff(step, object.now);
       else if (step.lostAttempts) step.lostAttempts = step.lostAttempts - 1 || undefined;
       object.state.run!.isParked = undefined;
       await advance(object, workflow);

@@ -86,7 +86,15 @@ export const labelOf = (command: Command): string =>
 export function openStepOf(command: Command, now: number): OpenStep {
   const { number, kind, name, waitMs } = command;
   const childType = command.kind === "child" ? command.type : undefined;
-  const step: OpenStep = { number, kind, name, childType, attempts: 0, until: after(now, waitMs) };
+  const step: OpenStep = {
+    number,
+    kind,
+    name,
+    childType,
+    state: "pending",
+    attempts: 0,
+    until: after(now, waitMs),
+  };
   if ((kind === "child" || kind === "task") && !command.cleanup) step.isStoppable = true;
   return step;
 }

@@ -44,10 +44,10 @@ export class Messages {
   /** Starts the child or adds the task, unless that is done. */
   start(step: OpenStep, command: Command & { kind: "child" | "task" }): void {
     const isOnItsWay = this.noteSent(step);
-    if (step.isSent || step.report !== undefined) return;
+    if (step.state === "sent" || step.report !== undefined) return;
     if (command.kind === "task" && !isOnItsWay && this.isInDoubt(step)) step.wasInDoubt = true;
-    if (command.kind === "task" && !step.mayBeSent) step.reportsByType = true;
-    step.mayBeSent = true;
+    if (command.kind === "task" && step.state === "pending") step.reportsByType = true;
+    step.state = "sending";
     const start = { ...step };
     const address = addressOf(this.#object, aliasOf(step));
     const { objects } = this.#object;
@@ -64,14 +64,13 @@ export class Messages {
 
   /** Stores how the start of a child or task has ended. Returns whether the start is still on its way. */
   noteSent(step: OpenStep): boolean {
-    const job = step.isSent ? undefined : this.#jobs.get(jobKeyOf(this.#run, step));
+    const job = step.state === "sent" ? undefined : this.#jobs.get(jobKeyOf(this.#run, step));
     if (job?.ending === undefined) return job?.hasStarted === true;
     if ("thrown" in job.ending) noteError(this.#run, step, job.ending.thrown);
     else {
       const taskId = job.ending.value ?? undefined;
+      step.state = "sent";
       Object.assign(step, {
-        isSent: true,
-        mayBeSent: undefined,
         reportsByType: undefined,
         wasInDoubt: undefined,
         continues: undefined,
@@ -84,7 +83,7 @@ export class Messages {
 
   /** Whether the child or task may exist, although its start is not confirmed. The node that sent the start may have failed. */
   isInDoubt(step: OpenStep): boolean {
-    if (step.isSent || !step.mayBeSent || step.report !== undefined) return false;
+    if (step.state !== "sending" || step.report !== undefined) return false;
     const ending = this.#jobs.get(jobKeyOf(this.#run, step))?.ending;
     return ending === undefined || ("thrown" in ending && (step.wasInDoubt || mayCommit(ending.thrown)));
   }
@@ -94,8 +93,8 @@ export class Messages {
     this.noteSent(step);
     const { childType: type, taskId } = step;
     const number = aliasOf(step);
-    if (step.report !== undefined || step.isCancelled) return;
-    step.isCancelled = true;
+    if (step.report !== undefined || step.stop === "cancelled") return;
+    step.stop = "cancelled";
     if (type)
       this.#run.outbox.push({ kind: "cancel-child", step: number, type, id: stepKeyOf(this.#run, step) });
     if (step.kind !== "task" || (taskId === undefined && !this.isInDoubt(step))) return;
@@ -103,14 +102,16 @@ export class Messages {
     const job = taskId === undefined ? { start: { name, continues, reportsByType, wasInDoubt } } : { taskId };
     this.#run.outbox.push({ kind: "cancel-task", step: number, ...job });
     addStopping(this.#run, step, this.#now, "running");
-    Object.assign(step, { mayBeSent: undefined, continues: undefined });
+    // The notice has taken over an unconfirmed start.
+    if (step.state === "sending") step.state = "pending";
+    step.continues = undefined;
   }
 
   /** Forgets the work of a step. The start of a cancelled job goes on, because the cancellation needs the job's id. */
   drop(step: OpenStep, reason?: Error): void {
     const isNeeded =
       step.kind === "task" &&
-      step.isCancelled &&
+      step.stop === "cancelled" &&
       this.#run.outbox.some(
         (notice) => notice.kind === "cancel-task" && notice.step === aliasOf(step) && notice.start,
       );

@@ -5,7 +5,7 @@ import { hooksKey, limiterName, runtimeOf, startWithOptions, type WorkflowHooks 
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
-import { allWithIndex } from "./run-index.ts";
+import { asRunMethods } from "./run-index.ts";
 import {
   type Address,
   hasEnded,
@@ -87,7 +87,7 @@ export function storingWorkflow(version: number, input: Driver["input"]): AnyDef
   const _cancelChild = async (object: RunObject, parent: Address): Promise<void> => {
     if (object.state.run?.parent?.step === parent.step) await cancel(object, driver, orphanedText, false);
   };
-  const methods = { ...sharedMethods(driver), ...allWithIndex({ _cancelChild }) };
+  const methods = { ...sharedMethods(driver), ...asRunMethods({ _cancelChild }) };
   return { ...{ [hooksKey]: hooks }, initial: { run: null }, methods: methods as never, onAlarm() {} };
 }
 
@@ -95,7 +95,7 @@ export function storingWorkflow(version: number, input: Driver["input"]): AnyDef
 export function sharedMethods(driver: Driver): RunMethods {
   const methods = publicMethods(driver);
   return {
-    ...allWithIndex({ ...methods, [startWithOptions]: methods.start }),
+    ...asRunMethods({ ...methods, [startWithOptions]: methods.start }),
     _summary: ({ name, state: { run } }, withResult: boolean) =>
       run && { ...summaryOf(name, run), result: withResult ? run.result : undefined },
   };

@@ -64,7 +64,9 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
       if (run?.key !== runKey) return { refusal: "was deleted. Start a new run." };
       const step = run.open.find((step) => stepKeyOf(run, step) === needs.key);
       if (step)
-        return step.kind === "task" && step.isSent && aliasOf(step) !== needs.alias ? "done" : "later";
+        return step.kind === "task" && step.state === "sent" && aliasOf(step) !== needs.alias
+          ? "done"
+          : "later";
       const { status, parent } = run;
       const outcome =
         status === "failed" && (await tryRewind(object, { needs, isTrial: isTrial || parent !== undefined }));

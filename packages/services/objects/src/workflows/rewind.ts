@@ -304,7 +304,7 @@ function reopen(run: RunState, command: Command, { past, redone, childId }: Plan
       attempts,
       report,
       taskId: end?.job?.id,
-      isSent: true,
+      state: kind === "step" ? "running" : "sent",
       batches: end?.hasWritten ? 1 : left?.batches,
     };
   step.alias = run.nextNumber!++;
@@ -312,6 +312,6 @@ function reopen(run: RunState, command: Command, { past, redone, childId }: Plan
   else if (kind === "child") step.restart = end?.child && end.child.id === childId ? "follow" : "retry";
   else if (kind === "task")
     step.continues = end && !isBeingCancelled(run, end.alias) ? end.job?.id : left?.continues;
-  else if (attempts > 0) Object.assign(step, { attempts, isBackingOff: true, until: now });
+  else if (attempts > 0) return { ...step, state: "backing-off", attempts, until: now };
   return step;
 }

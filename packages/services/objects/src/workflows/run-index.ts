@@ -7,6 +7,7 @@ import { decodeRecord, type ObjectRecord } from "../core/record.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import type { RunMethods, RunObject, RunState, StoredRun } from "./state.ts";
+import { readSteps, withStoredSteps } from "./stored-steps.ts";
 import type { RunStatus } from "./types.ts";
 
 type Stored = Pick<Objects, "store" | "prefix">;
@@ -35,16 +36,17 @@ export function entriesOf(
   );
 }
 
-/** Lets a method of a run also commit the changes of the index. */
-export function withIndex<Args extends unknown[]>(
+/** Gives a method the states of the run's steps, and lets it commit them and the changes of the index. */
+export function asRunMethod<Args extends unknown[]>(
   method: (object: RunObject, ...args: Args) => unknown,
 ): (object: RunObject, ...args: Args) => Promise<unknown> {
   return async (object, ...args) => {
     const { type, name, objects } = object;
-    const old = object.state.run;
+    const old = readSteps(object.state.run);
     const before = old && { status: old.status, startedAt: old.startedAt, tags: old.tags, turns: old.turns };
     const result = await method(object, ...args);
     const { run } = object.state;
+    if (run) object.state.run = withStoredSteps(run);
     // A caller of an earlier release may have stored the start, without entries.
     const hasBegun = before?.turns === 0 && run !== null && run.turns > 0 && !run.continuations;
     if (before?.status === run?.status && !hasBegun) return result;
@@ -55,8 +57,8 @@ export function withIndex<Args extends unknown[]>(
   };
 }
 
-export const allWithIndex = (methods: RunMethods): RunMethods =>
-  Object.fromEntries(Object.entries(methods).map(([name, method]) => [name, withIndex(method)]));
+export const asRunMethods = (methods: RunMethods): RunMethods =>
+  Object.fromEntries(Object.entries(methods).map(([name, method]) => [name, asRunMethod(method)]));
 
 /** Exists while the index has all runs of the type. */
 export const markKey = (prefix: string, type: string): string => `${runsPrefix(prefix)}${type}/mark`;
@@ -85,7 +87,7 @@ export interface ReadRun {
 }
 
 export const runIn = ({ state }: ObjectRecord): RunState | null | undefined =>
-  state === null ? null : (decode(state) as StoredRun | null)?.run;
+  state === null ? null : readSteps((decode(state) as StoredRun | null)?.run);
 
 function parse(id: string, text: string): ReadRun | undefined {
   const record = decodeRecord(text);

@@ -28,6 +28,19 @@ export interface Address {
   readonly step: number;
 }
 
+export type StepState =
+  /** No work has begun. A sleep or a wait for an event stays like this. */
+  | "pending"
+  /** The attempt waits until it may run apart from other attempts that were lost repeatedly. */
+  | "quarantined"
+  | "running"
+  /** The next attempt is due at `until`. */
+  | "backing-off"
+  /** The start of the child or job has begun, and is not confirmed. The earliest release leaves such a step `pending`. */
+  | "sending"
+  /** The child has started, or the job is stored. */
+  | "sent";
+
 /** A step that the function has started, and that has not ended. */
 export interface OpenStep {
   /** Steps are numbered from 0, in the order in which the function starts them. */
@@ -39,30 +52,23 @@ export interface OpenStep {
   readonly kind: StepKind;
   readonly name: string;
   readonly childType?: string | undefined;
+  state: StepState;
+  /** In any state, the run may wait only for the work to stop, up to `until`. With `cancelled`, the outbox has had the notice. */
+  stop?: "asked" | "cancelled" | undefined;
   attempts: number;
   /** Attempts that were lost with their node are not failures. */
   failures?: number;
   lostAttempts?: number | undefined;
-  /** An attempt has ended since the latest loss, so the next one is not queued. */
+  /** An attempt has ended since the latest loss, so the next one is not quarantined. */
   hasSurvived?: boolean | undefined;
-  /** The attempt waits until it may run apart from other attempts that were lost repeatedly. */
-  isQueued?: boolean | undefined;
-  /** For a step with the option `cleanup`: whether its wait for other work has ended, and when that wait gives a warning. */
-  isFree?: boolean;
+  /** For a step with the option `cleanup`: its wait for other work, which is `overdue` after the warning at `warnAt`. */
+  cleanupWait?: "overdue" | "over" | undefined;
   warnAt?: number | undefined;
-  hasWarned?: boolean;
   /** The child or job is no cleanup, so a process without the code may cancel it. Earlier releases do not store this. */
   isStoppable?: true;
-  /** The run waits only for the work to stop, up to `until`. */
-  isStopping?: boolean;
   error?: ErrorInfo;
   /** The end of a sleep, of a backoff, or of a time limit. */
   until?: number | undefined;
-  isBackingOff?: boolean | undefined;
-  /** The child has started, or the task is stored. */
-  isSent?: boolean;
-  /** The start of the child or task has begun, and is not confirmed. Earlier releases do not store this. */
-  mayBeSent?: boolean | undefined;
   /** The unconfirmed start of the task was begun by a release that has a queue of reports for each type. */
   reportsByType?: boolean | undefined;
   taskId?: number | undefined;
@@ -70,8 +76,6 @@ export interface OpenStep {
   continues?: number | undefined;
   /** An earlier try may have added the job, however the latest one ends. */
   wasInDoubt?: true | undefined;
-  /** The outbox has had the cancellation of the child or task. */
-  isCancelled?: boolean;
   /** The outcome of a child or a task, or the result of an attempt whose node no longer has the run. */
   report?: Arrival | undefined;
   /** How many batches of chunks the latest attempt has written. */
@@ -227,7 +231,10 @@ export const hasEnded = ({ status }: { status: RunStatus }): boolean =>
 
 /** Whether the run is cancelled, and no worker has passed that on to this child or job yet. */
 export const awaitsCancellation = (run: RunState, step: OpenStep): boolean =>
-  run.cancellation?.isDelivered === false && step.isStoppable === true && !step.isStopping && !step.report;
+  run.cancellation?.isDelivered === false && step.isStoppable === true && !step.stop && !step.report;
+
+/** Whether the start of a child or job has begun. */
+export const mayBeSent = ({ state }: OpenStep): boolean => state === "sending" || state === "sent";
 
 /** The number of a step in messages. */
 export const aliasOf = (step: Pick<OpenStep, "number" | "alias">): number => step.alias ?? step.number;

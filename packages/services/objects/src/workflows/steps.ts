@@ -11,6 +11,7 @@ import {
   addToStream,
   aliasOf,
   jobKeyOf,
+  mayBeSent,
   type OpenStep,
   type Outcome,
   type Ready,
@@ -59,20 +60,23 @@ export class Steps {
   get isBusy(): boolean {
     return this.#run.open.some((step) => {
       if (isWait(step) || this.#waiting.has(step)) return false;
-      return step.kind === "step" ? !step.isBackingOff || step.until! <= this.now : !step.isSent;
+      return step.kind === "step"
+        ? step.state !== "backing-off" || step.until! <= this.now
+        : step.state !== "sent";
     });
   }
 
   /** Whether a step or a task is running. Sleeps, events and children are not work of this run. */
   get isWorking(): boolean {
     return this.#run.open.some((step) => {
-      if (step.isStopping && step.until! <= this.now) return false;
+      if (step.stop && step.until! <= this.now) return false;
       if (step.kind === "step") {
         const job = this.attempts.jobOf(step);
-        return job !== undefined && job.ending === undefined && !step.isBackingOff;
+        return job !== undefined && job.ending === undefined && step.state !== "backing-off";
       }
-      const isSent = step.isSent === true || step.mayBeSent === true;
-      return step.kind === "task" && isSent && step.report === undefined && this.#run.status === "running";
+      return (
+        step.kind === "task" && mayBeSent(step) && step.report === undefined && this.#run.status === "running"
+      );
     });
   }
 
@@ -115,15 +119,13 @@ export class Steps {
   launch(commands: ReadonlyMap<number, Command>, mayWork: boolean): void {
     for (const step of this.#run.open) {
       const command = commands.get(step.number)!;
-      if (step.isStopping || (command.cleanup === "marked" && this.#holdsBack(step, commands))) continue;
+      if (step.stop || (command.cleanup === "marked" && this.#holdsBack(step, commands))) continue;
       if (this.#waitsForJobs(step, command)) {
         this.#waiting.add(step);
         continue;
       }
       const isDue =
-        step.kind === "step"
-          ? this.attempts.isDue(step)
-          : step.kind === "task" && !step.isSent && !step.mayBeSent;
+        step.kind === "step" ? this.attempts.isDue(step) : step.kind === "task" && step.state === "pending";
       this.hasDueWork ||= isDue;
       if (isDue && !mayWork) this.#waiting.add(step);
       else if (command.kind === "step") this.attempts.launch(step, command);
@@ -134,7 +136,7 @@ export class Steps {
 
   /** Work that follows a failure may undo what a cancelled job still does, and work after a retry may repeat it. */
   #waitsForJobs(step: OpenStep, { cleanup, followsFailure }: Command): boolean {
-    if (this.#run.stopping === undefined || isWait(step) || step.isSent || step.mayBeSent) return false;
+    if (this.#run.stopping === undefined || isWait(step) || mayBeSent(step)) return false;
     const mustWait =
       step.kind === "step"
         ? cleanup === "assumed" && step.attempts === 0
@@ -144,24 +146,25 @@ export class Steps {
 
   /** A step with the option `cleanup` waits for the work that it may undo. Another branch may have started that work later. */
   #holdsBack(step: OpenStep, commands: ReadonlyMap<number, Command>): boolean {
-    if (step.isFree) return false;
+    if (step.cleanupWait === "over") return false;
     const work = this.#run.open.find((other) => {
       const { cleanup } = commands.get(other.number)!;
-      if (other.isStopping) return this.isRunning(other);
+      if (other.stop) return this.isRunning(other);
       return (
         !isWait(other) && (cleanup === undefined || (cleanup === "assumed" && other.number < step.number))
       );
     });
     if (work === undefined && this.#run.stopping === undefined && !this.#jobs.hasOverdue(this.now)) {
-      Object.assign(step, { isFree: true, warnAt: undefined });
+      step.cleanupWait = "over";
+      step.warnAt = undefined;
       return false;
     }
     if (work || this.#run.stopping?.some(({ job }) => job)) this.#waiting.add(step);
     step.warnAt ??= this.now + patienceMs;
-    if (step.warnAt <= this.now && !step.hasWarned) {
+    if (step.warnAt <= this.now && step.cleanupWait !== "overdue") {
       const { type, name } = this.#object;
       const what = work ? `${work.kind} "${work.name}"` : "work that has timed out or was cancelled";
-      step.hasWarned = true;
+      step.cleanupWait = "overdue";
       runtimeOf(this.#object).warn(
         `In run "${name}" of ${type}, the cleanup step "${step.name}" still waits for ${what}.`,
       );
@@ -171,15 +174,15 @@ export class Steps {
 
   /** Aborts the step's signal, or cancels its child or task. The step stays open, but its outcome no longer counts. */
   askToStop(step: OpenStep, command: Command, reason: Error): void {
-    if (!step.isStopping) step.until = Math.min(step.until ?? Number.POSITIVE_INFINITY, this.now + stopMs);
-    step.isStopping = true;
+    if (!step.stop) step.until = Math.min(step.until ?? Number.POSITIVE_INFINITY, this.now + stopMs);
+    step.stop ??= "asked";
     const job = step.kind === "step" ? this.attempts.jobOf(step) : undefined;
     if (job) runtimeOf(this.#object).afterCommit(() => job.abort(reason));
     if (command.kind === "task") this.messages.cancel(step);
     if (command.kind !== "child") return;
     // A cancellation that overtakes the start would get no answer, so the start must be confirmed first.
     this.messages.noteSent(step);
-    if (step.isSent) this.messages.cancel(step);
+    if (step.state === "sent") this.messages.cancel(step);
     else if (this.messages.isInDoubt(step)) this.messages.start(step, command);
   }
 
@@ -188,16 +191,17 @@ export class Steps {
     if (this.#run.stopping?.some(({ number }) => number === aliasOf(step))) return true;
     if (step.until! <= this.now || step.report !== undefined) return false;
     if (step.kind !== "step")
-      return this.messages.noteSent(step) || step.isSent === true || this.messages.isInDoubt(step);
+      return this.messages.noteSent(step) || step.state === "sent" || this.messages.isInDoubt(step);
     const job = this.attempts.jobOf(step);
-    return job?.hasStarted === true && job.ending === undefined && !step.isQueued;
+    return job?.hasStarted === true && job.ending === undefined && step.state !== "quarantined";
   }
 
   /** Like `askToStop`, but only cleanup steps wait. */
   stop(step: OpenStep, reason: Error): void {
+    const wasAsked = step.stop !== undefined;
     if (step.kind === "child" || step.kind === "task") this.messages.cancel(step);
-    const mayRun = step.isSent || this.messages.isInDoubt(step);
-    if (step.kind === "child" && mayRun && step.report === undefined && !step.isStopping)
+    const mayRun = step.state === "sent" || this.messages.isInDoubt(step);
+    if (step.kind === "child" && mayRun && step.report === undefined && !wasAsked)
       addStopping(this.#run, step, this.now);
     this.messages.drop(step, reason);
   }

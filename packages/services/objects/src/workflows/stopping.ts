@@ -37,7 +37,7 @@ export function noteStopped(object: RunObject, alias: number, outcome: Outcome):
   if (outcome.error) return true;
   const item = object.items.add(outcome);
   // A retry has opened the step again, which has waited for this job.
-  if (step && !step.isStopping && !step.isSent && !step.mayBeSent) step.report = { item, at: item };
+  if (step?.state === "pending" && !step.stop) step.report = { item, at: item };
   else run.unseen = [...(run.unseen ?? []), { step: number, item }].slice(-openStepsMax);
   return true;
 }
