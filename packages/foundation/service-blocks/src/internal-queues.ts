@@ -1,3 +1,5 @@
+import { OptionError } from "@coterie/host";
+
 /** A queue that Coterie keeps for itself. Its messages are not jobs. */
 export interface InternalQueue {
   /** What the queue works for, if a worker of the user must consume it. Problems are reported under this name. */
@@ -32,4 +34,15 @@ export function internalQueueOf(
   const name = queue.replace(/\.failures$/, "");
   if (name === queue || failureQueueOf(name) !== queue) return undefined;
   return { owner: { kind: "job", name, label: `onFailure calls of ${name}` } };
+}
+
+/** Throws `OptionError` if an operator must not delete or move the messages of one of these queues. */
+export function demandRemovable(queues: readonly string[]): void {
+  const queue = queues.find(
+    (name) => !name.endsWith(".dead") && internalQueueOf(name, () => null)?.owner?.kind === "workflow",
+  );
+  if (queue !== undefined)
+    throw new OptionError(
+      `Nothing was changed, because runs wait for the job outputs in ${queue}, and would never end without them. Start a worker of the workflow, or cancel the runs.`,
+    );
 }

@@ -12,7 +12,13 @@ export {
   validateInput,
 } from "./input-schema.ts";
 export { insist } from "./insist.ts";
-export { type InternalQueue, internalQueueOf, isReservedQueue, type QueueOwner } from "./internal-queues.ts";
+export {
+  demandRemovable,
+  type InternalQueue,
+  internalQueueOf,
+  isReservedQueue,
+  type QueueOwner,
+} from "./internal-queues.ts";
 export { type OwningRun, ownerOption, owning } from "./job-owner.ts";
 export { checkTags } from "./job-tags.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";

@@ -126,7 +126,7 @@ export interface QueueOptions {
   readonly backoffMs?: number;
   /** The maximum delay before a redelivery. Default: 3,600,000. */
   readonly backoffMsMax?: number;
-  /** The largest share by which each back-off is shortened at random, from 0 to 1. Default: 0. */
+  /** The largest share by which each back-off is shortened at random. Default: 0. */
   readonly jitter?: number;
   /** How long a consumer can hold a message before the attempt counts as failed. Default: no limit. */
   readonly holdMsMax?: number;

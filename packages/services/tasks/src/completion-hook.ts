@@ -13,9 +13,16 @@ export function reportCompletion<Input, Output>(
   onCompleted: (job: CompletedTask<Input, Output>) => unknown,
 ): void {
   onAcknowledged(message, () => {
-    const { id, attempt, body } = message;
+    const { id, customId, attempt, body } = message;
     asRunningWork(async () =>
-      onCompleted({ id, name, attempt, input: body.input, output: (await output) as Output }),
+      onCompleted({
+        id,
+        ...(customId && { customId }),
+        name,
+        attempt,
+        input: body.input,
+        output: (await output) as Output,
+      }),
     ).catch((error: unknown) =>
       warn(
         `onCompleted of ${name} has thrown an error, and the job stays completed: ${errorText(error, "stack")}`,

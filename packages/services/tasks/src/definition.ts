@@ -2,10 +2,10 @@ import { type NoFaults, OptionError, type Storable, type Wait } from "@coterie/h
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import { knownOptions } from "./known-options.ts";
-import { checkOptions, type FailedTaskContext } from "./options.ts";
+import { checkOptions, type FailedTaskContext, type ScheduleOptions } from "./options.ts";
 
 /** The options that each job gets unless its call sets them. */
-export type TaskDefaults = Pick<PutOptions, "key" | "priority" | "ttlMs">;
+export type TaskDefaults = Pick<PutOptions, "key" | "keyOrder" | "priority" | "ttlMs">;
 
 /** Options of `defineTask`: schemas, the options of the queue, and defaults for each job. */
 export interface DefineTaskOptions<In = unknown, Out = unknown, Parsed = In>
@@ -75,7 +75,10 @@ export function defineTask<In = unknown, Out = unknown, Parsed = In>(
   if (typeof name !== "string" || name === "")
     throw new OptionError(`defineTask needs a name, as in defineTask("email"), not ${String(name)}.`);
   checkOptions("defineTask", options, "{ attemptsMax: 3 }");
-  const { input, output, onFailure, key, priority, ...queueOptions } = knownOptions("defineTask", options);
+  const { input, output, onFailure, key, keyOrder, priority, ...queueOptions } = knownOptions(
+    "defineTask",
+    options,
+  );
   if (onFailure !== undefined && typeof onFailure !== "function")
     throw new OptionError(`onFailure must be a function, not ${String(onFailure)}.`);
   for (const [option, schema] of Object.entries({ input, output }))
@@ -89,7 +92,7 @@ export function defineTask<In = unknown, Out = unknown, Parsed = In>(
     output,
     ...(onFailure && { onFailure }),
     queueOptions: setOptions(queueOptions),
-    defaults: setOptions({ key, priority, ttlMs: options.ttlMs }),
+    defaults: setOptions({ key, keyOrder, priority, ttlMs: options.ttlMs }),
     with: (value: unknown, own = {}) =>
       ({ ...withDefaults(definition, own), name, input: value, definition }) as DefinedTask<Out>,
   });
@@ -117,7 +120,20 @@ export function withDefaults<Options extends object>(
   task: string | AnyTaskDefinition,
   own: Options,
 ): Options {
-  return isDefinition(task) ? ({ ...task.defaults, ...setOptions(own) } as Options) : own;
+  if (!isDefinition(task)) return own;
+  // Until a worker has set the queue's options, the queue would remember the id, and drop the next job that has it.
+  const freesId = task.queueOptions.rememberMs === 0 && (own as PutOptions).id !== undefined;
+  return { ...task.defaults, ...(freesId && { rememberMs: 0 }), ...setOptions(own) } as Options;
+}
+
+/** A schedule takes only some of the defaults, and its `id` is not that of a job. */
+export function withScheduleDefaults(
+  task: string | AnyTaskDefinition,
+  own?: ScheduleOptions,
+): ScheduleOptions | undefined {
+  if (!isDefinition(task)) return own;
+  const { keyOrder: _, ...defaults } = task.defaults;
+  return Object.keys(defaults).length > 0 ? { ...setOptions(defaults), ...setOptions(own ?? {}) } : own;
 }
 
 /** Throws `InvalidInputError`. Returns a promise only for an asynchronous schema, so that other calls keep their order. */

@@ -29,7 +29,7 @@ export class TaskFailedError extends Error {
     cause?: ErrorInfo,
   ) {
     const what = {
-      failed: `has failed ${attempts === 0 ? "without an attempt" : `after ${attempts} attempts`}: ${reason}`,
+      failed: `has failed ${attempts === 0 ? "without an attempt" : `after ${attempts} ${attempts === 1 ? "attempt" : "attempts"}`}: ${reason}`,
       done: `has completed, but its output could not be sent: ${reason} Store the output on the worker's side, and return its location.`,
       unknown: `is no longer in its queue, and no output has arrived: ${reason}`,
     };
@@ -76,14 +76,14 @@ export class TaskNotFoundError extends Error {
 /**
  * `run`, `runFlow` or `result` has stopped waiting, and the job continues. The name and the code are those of `TimeoutError`.
  * - May have happened: check `mayCommit`
- * - What to do: Pass the error's `id` to `result` to wait longer, or to `cancel`.
+ * - What to do: Pass the error's `id` to `result` to wait longer, or to `cancel` with `running: true`.
  */
 export class TaskTimeoutError extends TimeoutError {
   /** The job's id. */
   readonly id: number;
   constructor(task: string, id: number, timeoutMs: number, mayCommit: boolean) {
     super(
-      `Job ${id} of ${task} was not done within ${timeoutMs} ms. The job continues: wait with result(${id}), or call cancel(${id}).`,
+      `Job ${id} of ${task} was not done within ${timeoutMs} ms. The job continues: wait with result(${id}), or call cancel(${id}, { running: true }).`,
       { mayCommit },
     );
     this.id = id;

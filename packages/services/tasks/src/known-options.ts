@@ -88,6 +88,8 @@ type Call =
   | "search"
   | "stream"
   | "cancel"
+  | "retry"
+  | "reschedule"
   | "work"
   | "configure"
   | "storedSchedules"
@@ -101,9 +103,19 @@ const namesOf: Readonly<Record<Call, object>> = {
   runFlow: { ...addAll, onProgress: true },
   work,
   configure: { ...queue, ...wait },
-  defineTask: { ...queue, input: true, output: true, onFailure: true, key: true, priority: true },
+  defineTask: {
+    ...queue,
+    input: true,
+    output: true,
+    onFailure: true,
+    key: true,
+    keyOrder: true,
+    priority: true,
+  },
   get: read,
   result: wait,
+  retry: wait,
+  reschedule: wait,
   search: {
     name: true,
     status: true,

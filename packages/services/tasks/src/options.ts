@@ -58,6 +58,8 @@ export interface FailedTaskContext<Input = unknown> extends FailedTask<Input> {
 /** A completed job, as `onCompleted` gets it. A release may add members. */
 export interface CompletedTask<Input = unknown, Output = unknown> {
   readonly id: number;
+  /** The option `id` with which the job was added. */
+  readonly customId?: string;
   readonly name: string;
   /** The value that was added. */
   readonly input: Input;

@@ -11,7 +11,7 @@ import {
   isDefinition,
   type NewTask,
   nameOf,
-  withDefaults,
+  withScheduleDefaults,
 } from "./definition.ts";
 import { consumeFailures, failureQueueOf } from "./failure-hook.ts";
 import type { AddedTask } from "./flows.ts";
@@ -59,6 +59,7 @@ import type { TasksHandle } from "./tasks-handle.ts";
 import { UnservedTasks } from "./unserved.ts";
 
 type Named = string | AnyTaskDefinition;
+type Due = Date | number;
 
 /** What differs between a node and a client. */
 export interface TasksParts {
@@ -239,13 +240,7 @@ export class QueuedTasks implements TasksHandle {
     checkInput(task, input)?.catch((error) =>
       this.#warn(`The jobs of the schedule ${JSON.stringify(pattern)} will fail. ${errorText(error)}`),
     );
-    const hasDefaults = isDefinition(task) && Object.keys(task.defaults).length > 0;
-    return this.#schedules.declare(
-      name,
-      pattern,
-      input,
-      hasDefaults ? withDefaults(task, options ?? {}) : options,
-    );
+    return this.#schedules.declare(name, pattern, input, withScheduleDefaults(task, options));
   }
 
   schedules(): readonly ScheduleInfo[] {
@@ -298,7 +293,16 @@ export class QueuedTasks implements TasksHandle {
     return this.#stored.cancel(id, options, name);
   }
 
-  reschedule(id: number, due: Date | number, wait: Wait = {}): Promise<boolean> {
+  async reschedule(
+    ...args: [number, Due, (Wait | undefined)?] | [Named, number | string, Due, (Wait | undefined)?]
+  ): Promise<boolean> {
+    const at = typeof args[0] === "number" || args.length < 3 ? 1 : 2;
+    return this.#change("reschedule", args.toSpliced(at, 1) as Lookup<Wait>, (id, wait) =>
+      this.#reschedule(id, args[at] as Due, wait),
+    );
+  }
+
+  #reschedule(id: number, due: Due, wait: Wait): Promise<boolean> {
     if (typeof due === "number" && due >= timestampMin && !this.#hasWarnedOfTimestamp) {
       this.#hasWarnedOfTimestamp = true;
       this.#warn(
@@ -308,8 +312,21 @@ export class QueuedTasks implements TasksHandle {
     return this.#stored.reschedule(id, due, wait);
   }
 
-  retry(id: number, wait: Wait = {}): Promise<boolean> {
-    return this.#stored.retry(id, wait);
+  retry(...args: Lookup<Wait>): Promise<boolean> {
+    return this.#change("retry", args, (id, wait) => this.#stored.retry(id, wait));
+  }
+
+  /** Calls `change` with the job's number. Returns false if the name has no such job. */
+  async #change(
+    call: "retry" | "reschedule",
+    args: Lookup<Wait>,
+    change: (id: number, wait: Wait) => Promise<boolean>,
+  ): Promise<boolean> {
+    if (typeof args[0] === "number") return change(args[0], (args[1] ?? {}) as Wait);
+    const { name, id, options } = lookupOf(call, args);
+    const time = new Deadline(this.#host.clock, options);
+    const job = await this.#history.get([name!, id, time.left]);
+    return job !== null && change(job.id, time.left);
   }
 
   retryAll(task: Named, wait: Wait = {}): Promise<number> {

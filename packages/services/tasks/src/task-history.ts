@@ -193,7 +193,7 @@ export class TaskHistory {
 }
 
 export function lookupOf<Options extends object>(
-  call: "get" | "result" | "stream" | "cancel",
+  call: "get" | "result" | "stream" | "cancel" | "retry" | "reschedule",
   args: Lookup<Options>,
 ): { name: string | undefined; id: number | string; options: Options } {
   const isNamed = typeof args[0] !== "number" && args.length > 1 && typeof args[1] !== "object";

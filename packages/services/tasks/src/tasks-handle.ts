@@ -109,7 +109,7 @@ export interface TasksHandle extends Tasks {
   /** Returns a job in any state; null if it is unknown, or has ended and is no longer kept. */
   get(id: number, options?: TaskReadOptions): Promise<FoundTask | null>;
   /**
-   * Also returns null if the job has another name. A string is the option `id` of `add`, also in `result`, `stream` and `cancel`.
+   * Also returns null if the job has another name. A string is the option `id` of `add`, also in the other calls that take an id.
    * It means the unfinished job with that id, or else the one that was added last.
    */
   get<Definition extends AnyTaskDefinition>(
@@ -148,6 +148,19 @@ export interface TasksHandle extends Tasks {
   cancel(task: string | AnyTaskDefinition, id: number | string, options?: CancelOptions): Promise<boolean>;
   /** The same, for a job of any name. */
   cancel(id: number, options?: CancelOptions): Promise<boolean>;
+  /** Makes a waiting or delayed job due at a date, or after a delay in milliseconds. Returns whether it did. */
+  reschedule(
+    task: string | AnyTaskDefinition,
+    id: number | string,
+    due: Date | number,
+    wait?: Wait,
+  ): Promise<boolean>;
+  /** The same, for a job of any name. */
+  reschedule(id: number, due: Date | number, wait?: Wait): Promise<boolean>;
+  /** Retries a failed job with a fresh set of attempts. Returns false if its dead-letter queue has no such job. */
+  retry(task: string | AnyTaskDefinition, id: number | string, wait?: Wait): Promise<boolean>;
+  /** The same, for a job of any name. */
+  retry(id: number, wait?: Wait): Promise<boolean>;
   /** Retries all failed jobs with this name, and returns their number. */
   retryAll(task: string | AnyTaskDefinition, wait?: Wait): Promise<number>;
   /** Pauses delivery of jobs with this name until `resume`. Running jobs continue, and you can still add jobs. */

@@ -60,8 +60,8 @@ test("an invalid input that was added by name fails at once, and so does an inva
   const onError = (error) => errors.push(error.code);
   await ask(({ tasks }) => tasks.work(count, ({ input }) => void seen.push(input), { onError }));
   const run = (input) => ask(({ tasks }) => tasks.run("count", input));
-  await t.throwsAsync(run(5), { code: "TASK_FAILED", message: /after 1 attempts.*input of count/ });
-  await t.throwsAsync(run("a"), { code: "TASK_FAILED", message: /after 1 attempts.*output of count/ });
+  await t.throwsAsync(run(5), { code: "TASK_FAILED", message: /after 1 attempt:.*input of count/ });
+  await t.throwsAsync(run("a"), { code: "TASK_FAILED", message: /after 1 attempt:.*output of count/ });
   t.deepEqual(seen, ["a"]);
   t.deepEqual(errors, [invalid.code, invalid.code]);
 });
@@ -91,4 +91,39 @@ test("a definition gives defaults to its tasks, and its worker sets the options 
 test("defineTask explains a missing name, and an input that is no schema", (t) => {
   t.throws(() => defineTask({ name: "email" }), { message: /needs a name/ });
   t.throws(() => defineTask("email", { input: { to: "string" } }), { message: /must be a Standard Schema/ });
+});
+
+test("a definition's rememberMs of 0 and its keyOrder apply before a worker has started", async (t) => {
+  const { ask } = await start();
+  const job = defineTask("early", { rememberMs: 0, key: "k", keyOrder: "priority" });
+  await ask(async ({ tasks }) => {
+    await tasks.add(job, "first", { id: "a" });
+    t.true(await tasks.cancel(job, "a"));
+    await tasks.addAll([job.with("second", { id: "a" })]);
+    t.true(await tasks.cancel(job, "a"));
+    await tasks.add(job, "low", { id: "a" });
+    await tasks.add(job, "high", { priority: 1 });
+    const started = [];
+    await tasks.work(job, ({ input }) => void started.push(input));
+    await tasks.result(job, "a");
+    t.deepEqual(started, ["high", "low"]);
+  });
+});
+
+test("reschedule, retry and onCompleted know a job by its own id", async (t) => {
+  const { ask } = await start();
+  const job = defineTask("own", { attemptsMax: 1 });
+  await ask(async ({ tasks }) => {
+    const { promise: completed, resolve: onCompleted } = Promise.withResolvers();
+    let calls = 0;
+    await tasks.work(job, () => calls++ || Promise.reject(new Error("no")), { onCompleted, onError() {} });
+    const id = await tasks.add(job, 1, { id: "a", delayMs: 1e9 });
+    t.false(await tasks.reschedule("other", id, 0));
+    t.true(await tasks.reschedule(job, "a", 0));
+    await t.throwsAsync(tasks.result(id), { code: "TASK_FAILED" });
+    t.false(await tasks.retry(job, "b"));
+    await t.throwsAsync(tasks.retry("a"), { message: /retry\(name, id\)/ });
+    t.true(await tasks.retry(job, "a"));
+    t.like(await completed, { id, customId: "a" });
+  });
 });

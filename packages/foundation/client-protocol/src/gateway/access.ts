@@ -62,7 +62,8 @@ export class Access {
 
 /** The error for a call that needs the scope `service:right:name`. */
 export function denied(service: string, right: Right, name: string): AccessDeniedError {
-  const scope = [service, right, ...(name === "" ? [] : [name.slice(0, 200)])].join(":");
+  const rest = name === "" ? right : `${right}:${name.slice(0, 200)}`;
+  const scope = service === "queues" ? `jobs:${rest} or queues:${rest}` : `${service}:${rest}`;
   const adding = service === "queues" ? ", the right add to add jobs" : "";
   return new AccessDeniedError(
     `The client's token does not allow this call. It needs a scope such as ${scope}${right === "read" ? `${adding}, or the right write to make changes` : ""}.`,

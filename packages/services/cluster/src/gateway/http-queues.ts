@@ -10,6 +10,7 @@ import {
   type Routes,
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
+import { demandRemovable } from "@coterie/service-blocks/internal";
 import type { TasksHandle, TasksPage } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { jsonBody, malformed, numberOf, plain } from "./http-values.ts";
@@ -73,6 +74,7 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     },
     "/queues/{name}/purge": {
       POST: changing(async (queue, { query: { only }, wait }) => {
+        demandRemovable([queue.name]);
         if (only === "waiting") return queue.purge(wait);
         if (only === "failed") return deleteFailed(cluster, queue, wait);
         throw malformed("only must be waiting or failed.");
@@ -81,6 +83,7 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     "/queues/{name}/move": {
       POST: changing(async (queue, { query: { to }, wait }) => {
         if (to === undefined) throw malformed("Name the other queue in the parameter to.");
+        demandRemovable([queue.name]);
         return queue.moveTo((await open(to, wait)).name, wait);
       }),
     },

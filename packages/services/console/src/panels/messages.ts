@@ -1,6 +1,7 @@
 // What the pages of jobs and of messages have in common.
 import { inspect } from "node:util";
 import type { MessageInfo, Queues } from "@coterie/queue";
+import { demandRemovable } from "@coterie/service-blocks/internal";
 import { counted } from "../format.ts";
 import type { Action, ActionContext, Cell, Field, Row } from "../panel.ts";
 import type { QueueReader } from "./queue-reader.ts";
@@ -116,6 +117,7 @@ export function moveAction(reader: QueueReader, noun: Noun): Action {
     field: targetField(reader),
     async run(ids, signal, context) {
       const { value } = context;
+      demandRemovable(ids.map((id) => partsOf(id)[1]));
       await checkTarget(reader, value, signal);
       const queues = await reader.queues(signal);
       const messages = await stillThere(queues, ids, signal, context);
@@ -172,6 +174,7 @@ export function removeAction(reader: QueueReader, label: "Cancel" | "Delete", no
     explanation: `The ${noun} is deleted from its queue. This cannot be undone.`,
     async run(ids, signal, context) {
       const queues = await reader.queues(signal);
+      demandRemovable(ids.map((id) => partsOf(id)[1]));
       const remove = async ({ id, queue, body }: MessageInfo): Promise<boolean> => {
         if (isTask(body) && "replyTo" in body)
           return (await reader.cluster.tasks({ signal })).cancel(id, { signal });

@@ -1,4 +1,5 @@
 import type { MessageInfo, Queue } from "@coterie/queue";
+import { demandRemovable } from "@coterie/service-blocks/internal";
 import { counted, durationText } from "../format.ts";
 import type { Cell, Panel, Problem, Row } from "../panel.ts";
 import { failedTitle } from "./failed-jobs.ts";
@@ -156,6 +157,7 @@ export function queuesPanel(reader: QueueReader): Panel {
         button: "Move",
         field: targetField(reader),
         async run(ids, signal, { value }) {
+          demandRemovable(ids);
           await checkTarget(reader, value, signal);
           if (ids.includes(value)) throw new Error(`Choose another queue than ${value}.`);
           const moved = await each(ids, signal, (queue) => queue.moveTo(value, { signal }));
@@ -168,6 +170,7 @@ export function queuesPanel(reader: QueueReader): Panel {
         asksFirst: true,
         explanation: "Ready and delayed messages are deleted. This cannot be undone.",
         async run(ids, signal) {
+          demandRemovable(ids);
           const deleted = await each(ids, signal, (queue) => queue.purge({ signal }));
           return `${counted(deleted, "message was", "messages were")} deleted.`;
         },

@@ -195,12 +195,13 @@ export class Inbox {
       this.warn(
         `${capitalized(nounOf(message))} ${message.id} stays in ${message.queue}, and is not processed: ${lostReason}`,
         message.queue,
+        message.id,
       );
     return true;
   }
 
-  warn(text: string, queue: string): void {
-    this.#host.warn?.(text, { queue });
+  warn(text: string, queue: string, id?: number): void {
+    this.#host.warn?.(text, { queue, ...(id !== undefined && { id }) });
   }
 
   /** Returns the receiver's number, for `cancel`. */

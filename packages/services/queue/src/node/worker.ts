@@ -132,6 +132,7 @@ export class Worker<Body> implements Consumer {
         this.#warn(
           "overdue",
           `The handler of ${this.#queue} has exceeded holdMsMax with ${nounOf(message)} ${message.id}, which counts as a failure. Its signal has been aborted.`,
+          message.id,
         ),
       fail: (error) => {
         if (error instanceof StoppedError) return this.stop();
@@ -238,14 +239,15 @@ export class Worker<Body> implements Consumer {
     this.#warn(
       what,
       `The handler of ${queue} threw an error for ${nounOf(message)} ${id}, so this attempt has failed. To handle these errors yourself, pass the option onError. ${what}`,
+      id,
     );
   }
 
   /** Warns only once about a handler that keeps failing in the same way. */
-  #warn(what: string, text: string): void {
+  #warn(what: string, text: string, id?: number): void {
     if (what === this.#warned) return;
     this.#warned = what;
-    this.#inbox.warn(text, this.#queue);
+    this.#inbox.warn(text, this.#queue, id);
   }
 
   /** Stops receiving messages, requeues messages that have not been started, and waits for the running handlers. */

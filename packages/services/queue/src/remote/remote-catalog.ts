@@ -70,7 +70,7 @@ export class RemoteCatalog implements Catalog {
   demandConsumer(queue: string): void {
     if (this.#known.get(queue)?.mayConsume === false)
       throw new AccessDeniedError(
-        `The client's token does not allow consuming. It needs a scope such as queues:write:${queue}.`,
+        `The client's token does not allow consuming. It needs a scope such as jobs:write:${queue} or queues:write:${queue}.`,
       );
   }
 
