@@ -94,6 +94,13 @@ test.serial("failed jobs and runs are retried, deleted and cancelled", async (t)
   t.is(await ask("jobs move other mail"), "moved 2");
   t.regex(await ask("jobs counts"), /mail +│ 3 .* yes/);
   t.is(await ask("jobs purge mail --state waiting"), "deleted 3");
+  for (const name of ["workflow-results-0123abcd", "coterie.workflow-results.order"]) {
+    const reports = await (await cluster.queues()).open(name);
+    await reports.put(1);
+    for (const line of [`purge ${name} --status waiting`, `move ${name} mail`])
+      t.regex(await ask(`jobs ${line}`), /^failed.*(runs wait|no queue)/);
+    t.is(await reports.purge(), 1);
+  }
   t.is(await ask("jobs resume mail"), "resumed");
   await tasks.every("mail", "0 0 1 1 *", null, { stored: true, id: "yearly" }).stored;
   t.regex(await ask("jobs schedules"), /mail +│ yearly/);

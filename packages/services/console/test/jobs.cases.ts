@@ -111,3 +111,12 @@ test("queues are paused, resumed, moved and purged", async (t) => {
   t.regex((await user.press("Purge")).text, /2 messages were deleted/);
   t.is((await b.counts()).ready, 0);
 });
+
+test("the job outputs that runs wait for are not purged", async (t) => {
+  const { cluster, user } = await visited(t);
+  const reports = await (await cluster.queues()).open("coterie.workflow-results.order");
+  await reports.put(1);
+  await (await user.open("Queues", { search: reports.name })).press(`Purge ${reports.name}`);
+  t.regex((await user.press("Purge")).text, /runs wait for the job outputs/);
+  t.is((await reports.counts()).ready, 1);
+});

@@ -9,6 +9,7 @@ import { awaitsEnd, startWithOptions } from "../core/runtime.ts";
 import type { CallOptions } from "../definition.ts";
 import { CallCycleError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { timeoutMsMax } from "../options.ts";
+import { demandSuccess, unknownType, withdrawn } from "./call-errors.ts";
 import { endWithCall, traceCall } from "./call-spans.ts";
 import { checkCall } from "./checks.ts";
 import type { Parts } from "./parts.ts";
@@ -482,26 +483,6 @@ export class Caller {
         }),
     );
   }
-}
-
-function unknownType(type: string, known: Iterable<string>): Error {
-  return new UnknownMethodError(
-    `There is no type ${String(type).slice(0, 100)}. The types are: ${[...known].join(", ")}.`,
-  );
-}
-
-function demandSuccess(outcome: Outcome): Outcome {
-  if (isFailure(outcome)) throw errorOf(outcome);
-  return outcome;
-}
-
-function withdrawn({ method, object, isRetry }: Call): Error {
-  return new TimeoutError(
-    `The call of ${method} on ${object} was withdrawn, because its caller has failed.`,
-    {
-      mayCommit: isRetry,
-    },
-  );
 }
 
 export function busy(what: string, max: number): BusyError {
