@@ -13,7 +13,15 @@ export function demandSuccess(outcome: Outcome): Outcome {
   return outcome;
 }
 
-export function withdrawn({ method, object, isRetry }: { method: string; object: string; isRetry: boolean }): Error {
+export function withdrawn({
+  method,
+  object,
+  isRetry,
+}: {
+  method: string;
+  object: string;
+  isRetry: boolean;
+}): Error {
   return new TimeoutError(
     `The call of ${method} on ${object} was withdrawn, because its caller has failed.`,
     {
@@ -21,4 +29,3 @@ export function withdrawn({ method, object, isRetry }: { method: string; object:
     },
   );
 }
-
