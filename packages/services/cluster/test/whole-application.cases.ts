@@ -122,8 +122,6 @@ for (const caller of ["web half", "console"])
       t.like(await tasks.counts("unserved"), { waiting: 0 });
       t.like(await tasks.counts("sweep"), { waiting: 1 });
 
-      // The reports of the cancelled jobs then reach the run before its alarm does.
-      if (caller === "web half") await connectTasks(web, tasks);
       await cluster.advance(1_000);
       await connectTasks(await cluster.objects({ film, part, tidy }), tasks);
       await cluster.advance(30_000);
