@@ -66,9 +66,9 @@ async function nestjs(project: Project): Promise<void> {
     await listens(port);
     await assert.rejects(request(port, "/emails", { to: "ada" }), /status 400/);
     const { id } = JSON.parse(await request(port, "/emails", { to: "ada@example.com" }));
-    assert.equal(await request(port, `/emails/${id}`), '{"state":"waiting"}');
+    assert.equal(await request(port, `/emails/${id}`), '{"status":"waiting"}');
     const worker = project.start("dist/worker.js", variables);
-    const done = '{"state":"done","output":"Sent to ada@example.com"}';
+    const done = '{"status":"completed","output":"Sent to ada@example.com"}';
     await until("the worker has run the job", async () => (await request(port, `/emails/${id}`)) === done);
     await worker.stop();
     await app.stop();

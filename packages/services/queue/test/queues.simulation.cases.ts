@@ -335,7 +335,7 @@ testOnNodes("the last node to stop does not wait long for nodes that have stoppe
   const put = async (node: Queues) => (await node.open("q")).put("x", { timeoutMs: 1_000 });
   await t.throwsAsync(group.ask("n1", put), {
     name: "TimeoutError",
-    message: /^The put was not confirmed within 1000 ms.*with an `id`/,
+    message: /^The put was not confirmed within 1000 ms.*With the option `id`/,
   });
   const closing = group.start("n1", async (node) => {
     await worker[Symbol.asyncDispose]();

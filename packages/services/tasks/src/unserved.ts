@@ -1,5 +1,6 @@
 import type { Host } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
+import { internalQueueOf } from "@coterie/service-blocks/internal";
 import { isTaskMessage } from "./stored-tasks.ts";
 
 const warnEveryMs = 60_000;
@@ -36,7 +37,8 @@ export class UnservedTasks implements Disposable {
     this.#waiting = waiting;
     for (const name of known.keys()) if (!waiting.has(name)) known.delete(name);
     for (const name of waiting.keys()) {
-      if (known.has(name)) continue;
+      // The cluster's status reports an internal queue under the workflow that it belongs to.
+      if (known.has(name) || internalQueueOf(name, () => null)) continue;
       known.set(name, "asked");
       const first = await this.#queues
         .existing(name)

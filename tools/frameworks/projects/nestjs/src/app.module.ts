@@ -23,7 +23,7 @@ export class EmailsController {
   async status(@Param("id", ParseIntPipe) id: number) {
     const tasks = await this.coterie.tasks();
     const job = await tasks.get(email, id);
-    return { state: job?.state ?? "unknown", output: job?.output };
+    return { status: job?.status ?? "unknown", output: job?.output };
   }
 }
 
