@@ -22,6 +22,12 @@ export const features = {
   "key-priority": ["queues.propose/command/*/keyPriority"],
   outcomes: ["queues.outcomes", "queues.follow", "queues.propose/command/*/awaitedBy"],
   "owned-jobs": ["queues.propose/command/flows/owns"],
+  "store-batches": [
+    "store.batchCounts",
+    "store.getMany",
+    "store.propose/command/type=batch",
+    "store.propose/command/omitsAnswers",
+  ],
 } as const;
 
 export type Feature = keyof typeof features;

@@ -126,7 +126,7 @@ export function done<Value extends Pick<Done, "refused"> = Done>(result: Value |
   throw errorOf(result as Refusal);
 }
 
-function errorOf(refusal: Refusal): Error {
+export function errorOf(refusal: Refusal): Error {
   switch (refusal.refused) {
     case "lost":
       return new LeaseLostError(refusal.lease);

@@ -13,4 +13,5 @@ import "./resuming.simulation.cases.ts";
 import "./sharded-clients.simulation.cases.ts";
 import "./store.simulation.cases.ts";
 import "./suite.simulation.cases.ts";
+import "./turns.simulation.cases.ts";
 import "./view.simulation.cases.ts";

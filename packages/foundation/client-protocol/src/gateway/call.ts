@@ -12,6 +12,8 @@ export interface Caller {
   readonly closed: AbortSignal;
   /** Slows the client down for costly work: as much as this many calls do at the default rate, or this many bytes. */
   charge(calls: number, bytes?: number): void;
+  /** Counts the current call as this many against the client's rate. */
+  countBatch?(calls: number): void;
 }
 
 export interface Call {

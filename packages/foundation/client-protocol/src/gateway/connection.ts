@@ -149,6 +149,10 @@ export class Connection implements Caller {
     this.#expressThrottle.chargeWork(calls, 0);
   }
 
+  countBatch(calls: number): void {
+    if (calls > 1) this.#throttle.charge(calls - 1, 0);
+  }
+
   suggestMove(clients: number): void {
     this.#wire.tell({ kind: kinds.move, number: 0, value: encode(clients) });
   }

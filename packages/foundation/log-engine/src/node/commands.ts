@@ -29,17 +29,19 @@ export class Commands<Command, Result> {
 
   propose(command: Command, options: ProposeOptions): Promise<Result> {
     try {
-      return this.#propose(this.#opened.options.stateMachine.commands.encode(command), options);
+      const { stateMachine } = this.#opened.options;
+      return this.#propose(stateMachine.commands.encode(command), options, stateMachine.versionOf?.(command));
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  async #propose(command: Uint8Array, given: ProposeOptions): Promise<Result> {
+  /** `known` is the version of the command. Without it, the command must be decoded. */
+  async #propose(command: Uint8Array, given: ProposeOptions, known?: number): Promise<Result> {
     let options = given;
     const { once } = options;
     if (once) this.#checks.once(once);
-    const version = this.#opened.replica.versionOf(command);
+    const version = known ?? this.#opened.replica.versionOf(command);
     if (version > this.#opened.replica.level) {
       const { timeoutMs = this.#opened.limits.timeoutMs } = options;
       options = { ...options, timeoutMs: await this.#parts.agreement.allCan(version, options, timeoutMs) };

@@ -30,7 +30,7 @@ export const storeService: ServiceDescription<Store> = {
         : { servesCopies: store?.folder === undefined };
       return storeMachines(host, "store", { folder, ...layout }) as Map<string, ServiceMachine>;
     },
-    versionsByRecord: (hasShards) => (hasShards ? { 3: 3, 4: 5, 5: 5 } : { 3: 2, 4: 4, 5: 4 }),
+    versionsByRecord: (hasShards) => (hasShards ? { 3: 3, 4: 5, 5: 7 } : { 3: 2, 4: 4, 5: 6 }),
     upgrade(latest, hasShards) {
       // Odd versions mean shards. A store with `folder` has one too, but nodes without that option must read its data.
       const version = hasShards ? latest : latest - (latest % 2);

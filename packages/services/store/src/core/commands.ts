@@ -71,6 +71,8 @@ type OwnCommand =
       readonly after?: number;
       /** The share of the reserve that the transaction may fill. All releases ignore it before the first command of version 4. */
       readonly reserveShare?: number;
+      /** The result has no answers. A command with this field must have `version: 6`. */
+      readonly omitsAnswers?: true;
     } & Transaction)
   | { readonly type: "grant"; readonly ttlMs: number; readonly lease?: number; readonly exactLease?: bigint }
   | ({ readonly type: "renew" | "revoke" } & Leased)
@@ -95,12 +97,17 @@ export type ServerCommand = Guarded &
 
 /** The first command with at least this version gives the store a reserve for running work. */
 export const reserveVersion = 4;
+/** The version of batches, and of transactions without answers. */
+export const batchVersion = 6;
 
-export function isOfVersion2(command: Command | ServerCommand): boolean {
+export function isOfVersion2(
+  command: Guarded & { readonly type: string; readonly exactLease?: bigint },
+): boolean {
   const { type, version } = command;
   return (
     version === 2 ||
     version === reserveVersion ||
+    (version === batchVersion && type === "tick") ||
     type === "limit" ||
     type === "load" ||
     (type === "grant" && command.exactLease !== undefined)

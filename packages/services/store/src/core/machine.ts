@@ -1,4 +1,5 @@
 import type { ByteCodec, LogPosition, StateMachine, Urgency } from "@coterie/state-machine";
+import type { Batch } from "./batch.ts";
 import { type Command, isOfVersion2, type Query, type Result } from "./commands.ts";
 import { commands, results } from "./put-codec.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
@@ -8,9 +9,9 @@ import type { KeyValue } from "./versions.ts";
 
 /**
  * The versions of members. An odd version means that the member was opened with shards, and an even version that it was not.
- * Members of earlier releases have versions 0 to 3.
+ * Members of earlier releases have versions 0 to 5.
  */
-export const versions = { plain: 4, sharded: 5 } as const;
+export const versions = { plain: 6, sharded: 7 } as const;
 
 /** The store's state machine, with its state in memory or on disk. */
 export abstract class StoreMachine {
@@ -148,9 +149,12 @@ function shardsVersion(command: Command): number {
 }
 
 /** A revocation must not overtake a put with its lease. The store's own upkeep goes on during overload. */
-function urgencyOf(command: Command): Urgency | undefined {
+function urgencyOf(command: Command | Batch): Urgency | undefined {
   if (command.type === "renew") return "first";
   // A grant with a number extends a new lease to another shard.
-  const isNewWork = command.type === "transaction" || (command.type === "grant" && !command.lease);
+  const isNewWork =
+    command.type === "transaction" ||
+    command.type === "batch" ||
+    (command.type === "grant" && !command.lease);
   return isNewWork ? undefined : "in-order";
 }

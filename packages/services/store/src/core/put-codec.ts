@@ -2,6 +2,7 @@ import { type ByteCodec, values } from "@coterie/state-machine";
 import { compact } from "./codec.ts";
 import type { Command, Done, Result } from "./commands.ts";
 import type { Bytes } from "./key-range.ts";
+import { decodePacked, encodePacked } from "./packed-transaction.ts";
 import { Template } from "./template.ts";
 import type { KeyValue } from "./versions.ts";
 
@@ -25,12 +26,14 @@ function guardedPutOf(key: Bytes, value: Bytes, guard: number): Command {
 }
 
 export const commands: ByteCodec<Command> = {
-  encode: (command) => written(command) ?? general.encode(command),
+  encode: (command) => written(command) ?? encodePacked(command) ?? general.encode(command),
   decode: (bytes) => {
     const put = alone.read(bytes) ?? behind.read(bytes);
     if (put) return putOf(...(put as Parameters<typeof putOf>));
     const fields = guarded.read(bytes);
-    return fields ? guardedPutOf(...(fields as Parameters<typeof guardedPutOf>)) : general.decode(bytes);
+    return fields
+      ? guardedPutOf(...(fields as Parameters<typeof guardedPutOf>))
+      : (decodePacked(bytes) ?? general.decode(bytes));
   },
 };
 

@@ -1,4 +1,5 @@
 import { type LogPosition, reserveStartOf } from "@coterie/state-machine";
+import { type Batch, type BatchResult, resultFor, transactionFor, type WriteResult } from "./batch.ts";
 import {
   type Command,
   type Done,
@@ -153,7 +154,7 @@ export class State implements ShardSummary {
   }
 
   /** Between two steps, `read` sees each revision completely or not at all. No other command may begin. */
-  *applyInSteps(command: Command | ServerCommand, { index, time }: LogPosition): Steps<Result> {
+  *applyInSteps(command: Command | ServerCommand | Batch, { index, time }: LogPosition): Steps<Result> {
     this.time = time;
     this.keyspace.step.reset();
     for (let ended = 0; ended < endedMax; ended++) {
@@ -168,14 +169,12 @@ export class State implements ShardSummary {
       this.reserveStart ??= reserveStartOf(this.bytesMax, this.bytes);
     switch (command.type) {
       case "transaction": {
-        if (!this.#has(command)) return { refused: "elsewhere" };
-        if (command.after !== undefined && command.after > 0) this.#advance(command.after);
         const changesMax = isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax;
-        const answers = this.#putAlone(command);
-        if (answers === undefined) return yield* this.#transact(command, changesMax, command.reserveShare);
-        yield* this.keyspace.commitInSteps();
-        return this.#done({ answers });
+        const result = yield* this.#write(command, command, changesMax);
+        return command.omitsAnswers && !result.refused ? { ...result, answers: [] } : result;
       }
+      case "batch":
+        return yield* this.#writeEach(command);
       case "grant":
         return this.#grant(
           command.exactLease ?? command.lease ?? this.#freeLease(index),
@@ -227,11 +226,35 @@ export class State implements ShardSummary {
   readonly #moveLease: OnChange = (key, before, lease) =>
     this.leases.move(key, before ? leaseOf(before) : 0, lease);
 
+  *#write(
+    transaction: Transaction,
+    command: Omit<Batch, "type" | "writes">,
+    changesMax: number,
+  ): Steps<Result> {
+    if (!this.#has(transaction)) return { refused: "elsewhere" };
+    if (command.after !== undefined && command.after > 0) this.#advance(command.after);
+    const answers = this.#putAlone(transaction);
+    if (answers === undefined) return yield* this.#transact(transaction, changesMax, command.reserveShare);
+    yield* this.keyspace.commitInSteps();
+    // A batch has few enough writes for one step, unless they replace large values.
+    const [{ previous }] = answers;
+    if (previous && "writes" in command && this.keyspace.step.ends(workOf(previous) - 1)) yield;
+    return this.#done({ answers });
+  }
+
+  *#writeEach(batch: Batch): Steps<BatchResult> {
+    const { changesMax } = this.limits;
+    const results: WriteResult[] = [];
+    for (const write of batch.writes)
+      results.push(write && resultFor(write, yield* this.#write(transactionFor(write), batch, changesMax)));
+    return { ...this.#done(), results };
+  }
+
   /**
    * Executes the most common transaction, one put that cannot be refused, without the generators of `#transact`. Returns undefined
    * for any other transaction.
    */
-  #putAlone({ if: comparisons, do: steps }: Transaction): Done["answers"] | undefined {
+  #putAlone({ if: comparisons, do: steps }: Transaction): [{ previous: KeyValue | null }] | undefined {
     const put = steps[0];
     if (comparisons.length > 0 || steps.length > 1 || put?.type !== "put" || leaseOf(put) !== 0)
       return undefined;

@@ -1,8 +1,9 @@
 import type { Cancel, Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
+import type { Batch, WriteResult } from "../core/batch.ts";
 import type { Command, Done, Operation, Query, Refusal, Result } from "../core/commands.ts";
-import type { KeyRange } from "../core/key-range.ts";
-import type { Version } from "../core/versions.ts";
+import type { Bytes, KeyRange } from "../core/key-range.ts";
+import type { KeyValue, Version } from "../core/versions.ts";
 
 /** The backend of a store: a single group, several shards, or a gateway. */
 export interface Base extends AsyncDisposable {
@@ -20,8 +21,22 @@ export interface Base extends AsyncDisposable {
   readonly isRemote?: boolean;
   /** Puts one key, if that is cheaper than a transaction whose result contains the previous entry. */
   put?(put: Put, wait: Wait): Promise<Written | Refusal>;
+  /** Reads the latest entry of a key, if that is cheaper than a query. */
+  get?(key: Bytes, options: ReadOptions): Promise<KeyValue | undefined>;
+  /** Takes the place of `propose` for a batch whose writes may end at different times. */
+  proposeEach?(batch: Batch, wait: Wait): Promise<WriteResult>[];
+  /** Without an offer, the version in `status` says whether the base takes batches. */
+  readonly offer?: BatchOffer;
   /** Called for each new lease, if its commands need more than `propose`. */
   keepLease?(granted: Done): KeptLease;
+}
+
+/** What a client knows about the batches that its gateway takes. */
+export interface BatchOffer {
+  readonly writesMax: number;
+  /** Whether the gateway's first answer is on its way. `wait` then waits briefly for it. */
+  readonly isAwaited: boolean;
+  wait(): Promise<void>;
 }
 
 export type Put = Extract<Operation, { readonly type: "put" }>;

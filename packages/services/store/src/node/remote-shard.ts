@@ -41,8 +41,9 @@ interface News extends ReportedMembers {
   readonly revision: number;
   readonly reach: number;
   readonly bytes: number;
-  /** Earlier releases leave it out. */
+  /** Earlier releases leave these two out. */
   readonly keys?: number;
+  readonly requiredVersion?: number;
   readonly written: number;
   /** Null if the owned ranges have not changed. */
   readonly holdings: { readonly now: readonly OwnedRange[]; readonly past: readonly OwnedRange[] } | null;
@@ -111,6 +112,7 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
   reach = 0;
   bytes = 0;
   keys = 0;
+  requiredVersion = 0;
   written = 0;
   voters: readonly NodeId[] = [];
   learners: readonly NodeId[] | undefined;
@@ -127,6 +129,7 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
     if (message.type !== "news") return null;
     const { revision, reach, bytes, keys = 0, written, voters, learners, settled, holdings } = message;
     Object.assign(this, { revision, reach, bytes, keys, written, voters, learners, settled });
+    this.requiredVersion = message.requiredVersion ?? 0;
     if (holdings) this.owned = new OwnedRanges(holdings.now, holdings.past);
     this.#onChange();
     return null;
@@ -169,6 +172,7 @@ export async function serveRemoteShards(
   const read = (before?: OwnedRanges): News => ({
     ...newsOf(member.state, membersOf(log), before),
     keys: member.state.keyspace.size,
+    requiredVersion: log.status().requiredVersion ?? 0,
   });
   const stateMachine = new SummaryMachine({ read });
   const { encode, decode } = stateMachine.commands;
@@ -281,7 +285,8 @@ export class RemoteShard implements AsyncDisposable {
   readonly #patience = new Patience(patienceMs);
   readonly #timeoutMs: number;
   /** `voters` is empty until a member has responded. */
-  readonly summary: ShardSummary & ReportedMembers & { readonly keys: number };
+  readonly summary: ShardSummary &
+    ReportedMembers & { readonly keys: number; readonly requiredVersion: number };
   readonly #log: FollowedLog<Message, Reply, never, never>;
   readonly #history: SharedHistory = new SharedHistory(
     (keys, after) => this.#ask({ type: "history", keys, after }) as Promise<History>,
@@ -365,7 +370,8 @@ export class RemoteShard implements AsyncDisposable {
   }
 
   status(): LogStatus {
-    return this.#log.status();
+    const { requiredVersion } = this.summary;
+    return { ...this.#log.status(), ...(requiredVersion > 0 && { requiredVersion }) };
   }
 
   metrics(): Readonly<Record<string, number>> {

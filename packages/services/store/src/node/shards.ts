@@ -1,5 +1,6 @@
 import { Deadline, type Host, type Wait } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
+import { type Batch, takesBatches, type WriteResult } from "../core/batch.ts";
 import {
   type Command,
   isListing,
@@ -23,6 +24,7 @@ import type { Group, GroupParts } from "./group.ts";
 import { LeaderColocation } from "./leader-colocation.ts";
 import { Migrator } from "./migrator.ts";
 import { type PlacementPlan, ReplicaPlacement } from "./replica-placement.ts";
+import { proposeByShard } from "./shard-batches.ts";
 import { ShardMap } from "./shard-map.ts";
 import { ShardReplica, type ShardReplicaParts } from "./shard-replica.ts";
 import { ShardsPosition } from "./shards-position.ts";
@@ -104,7 +106,7 @@ export class Shards implements Base {
     switch (command.type) {
       case "transaction":
         return this.#whereKeysAre(command, wait, (shard, left) =>
-          shard.propose(this.#behindOthers(command, shard), { ...wait, ...left }),
+          shard.propose(this.#behindOthers(readableBy(shard, command), shard), { ...wait, ...left }),
         );
       case "grant":
         return this.#grant(command.ttlMs, wait);
@@ -113,6 +115,14 @@ export class Shards implements Base {
       default:
         return this.#proposeToAll(command, wait);
     }
+  }
+
+  proposeEach(batch: Batch, wait: Wait): Promise<WriteResult>[] {
+    const { timeoutMs = this.#timeoutMs } = wait;
+    this.#demandUsable();
+    if (timeoutMs <= 0) throw new TimeoutError("A transaction", timeoutMs, this.status().leader, false);
+    const parts = { clock: this.#host.clock, map: this.#map, bytesMax: this.#pieceBytes };
+    return proposeByShard({ ...parts, proposeAlone: this.propose.bind(this) }, batch, { ...wait, timeoutMs });
   }
 
   /** Each lease exists in all shards, because its keys may be in any shard. */
@@ -266,6 +276,15 @@ export class Shards implements Base {
     return this.all.find(({ state }) => state)?.state?.limits ?? stateLimits;
   }
 
+  #demandUsable(): void {
+    this.#map.feed.check();
+    const { reach } = this.#map;
+    if (reach >= this.all.length && reach < groupsMax)
+      throw new StoreOptionError(
+        `This store has at least ${reach + 1} groups: open it with \`groups: ${reach + 1}\` or more.`,
+      );
+  }
+
   /** Repeats an attempt until it returns a result. Attempts return undefined while keys are migrating. */
   async #retry<Answer>(
     what: string,
@@ -276,12 +295,7 @@ export class Shards implements Base {
     const deadline = new Deadline(clock, { timeoutMs }).at;
     for (;;) {
       signal?.throwIfAborted();
-      this.#map.feed.check();
-      const { reach } = this.#map;
-      if (reach >= this.all.length && reach < groupsMax)
-        throw new StoreOptionError(
-          `This store has at least ${reach + 1} groups: open it with \`groups: ${reach + 1}\` or more.`,
-        );
+      this.#demandUsable();
       const left = deadline - clock.now();
       if (left <= 0) throw new TimeoutError(what, timeoutMs, this.status().leader, false);
       const answer = await attempt({ timeoutMs: left, signal });
@@ -382,6 +396,13 @@ export class Shards implements Base {
     for (const migrator of this.#migrators) migrator.close();
     await Promise.all(this.all.map((shard) => shard[Symbol.asyncDispose]()));
   }
+}
+
+/** A shard may get its new version later than the first shard. */
+function readableBy(shard: ShardReplica, command: Extract<Command, { type: "transaction" }>): typeof command {
+  if (!command.omitsAnswers || takesBatches(shard.status())) return command;
+  const { omitsAnswers: _, version: __, ...earlier } = command;
+  return earlier;
 }
 
 /** Ignores an error if the command may have been committed. The caller then checks again. */

@@ -1,8 +1,7 @@
-import { type Host, reserveShare, StoppedError, sleep, type Wait } from "@coterie/host";
+import { type Host, StoppedError, sleep, type Wait } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import { type Data, type Keys, keyOf, rangeOf } from "../bytes.ts";
 import { fromLatin1 } from "../core/codec.ts";
-import type { Command, Done } from "../core/commands.ts";
 import { oneKey } from "../core/key-range.ts";
 import type { Page as StoredPage } from "../core/keyspace.ts";
 import { Entry } from "../entry.ts";
@@ -29,11 +28,13 @@ import {
   type TxnResult,
   transactionOf,
 } from "../transaction.ts";
-import type { Base, Written } from "./base.ts";
+import { isWithoutResults } from "../without-results.ts";
+import type { Base } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import { deleteInParts, exceedsLimit } from "./delete-in-parts.ts";
 import { LeaseKeeper } from "./lease.ts";
 import { Watcher } from "./watch.ts";
+import { Writer } from "./writer.ts";
 
 const retryMs = 200;
 /** No history has so many revisions, unless they have jumped after a restore or a recovery. */
@@ -45,6 +46,7 @@ export class StoreNode implements Store {
   readonly #host: Host;
   readonly base: Base;
   readonly feed: ChangeFeed;
+  readonly #writer: Writer;
   readonly #leases: Set<LeaseKeeper> = new Set();
   readonly #onFailed: () => void;
 
@@ -53,13 +55,9 @@ export class StoreNode implements Store {
     this.#host = host;
     this.base = base;
     this.feed = feed;
+    this.#writer = new Writer(base);
     this.#onFailed = () => this.feed.stop(host.failed.reason);
     host.failed.addEventListener("abort", this.#onFailed, { once: true });
-  }
-
-  async #propose(command: Command, wait: Wait = {}): Promise<Done> {
-    const share = command.type === "transaction" && reserveShare();
-    return done(await this.base.propose(share ? { ...command, reserveShare: share } : command, wait));
   }
 
   async #page(
@@ -76,16 +74,18 @@ export class StoreNode implements Store {
   }
 
   async get(key: Data, options?: GetOptions): Promise<Entry | null> {
-    const { entries } = await this.#page(keyOf(key) && key, 1, given("get", options));
-    return entries[0] ? new Entry(entries[0]) : null;
+    const [bytes, read] = [keyOf(key), given("get", options)];
+    const found =
+      this.base.get && read.revision === undefined
+        ? await this.base.get(bytes, { ...read })
+        : (await this.#page(key, 1, read)).entries[0];
+    return found ? new Entry(found) : null;
   }
 
   async put(key: Data, value: Data, options?: PutOptions & Wait): Promise<number> {
     const { lease, ...wait } = given("put", options);
     const put = putOf(key, value, { lease });
-    if (this.base.put && reserveShare() === 0) return done<Written>(await this.base.put(put, wait)).revision;
-    const { revision } = await this.#propose({ type: "transaction", if: [], do: [put], else: [] }, wait);
-    return revision;
+    return await this.#writer.put([put.key, put.value, put.lease], wait);
   }
 
   async delete(keys: Keys, options?: Wait): Promise<number> {
@@ -139,7 +139,7 @@ export class StoreNode implements Store {
     const isRead = [...transaction.do, ...transaction.else].every(({ type }) => type === "get");
     const { succeeded, revision, answers } = isRead
       ? done(await this.base.read({ revision: 0, ...transaction }, wait))
-      : await this.#propose({ type: "transaction", ...transaction }, wait);
+      : await this.#writer.transact(transaction, { ...wait }, !isWithoutResults(txn));
     const steps = (succeeded ? txn.do : txn.else) ?? [];
     const results = answers.map((answer, i) => resultOf(answer, steps[i]!));
     return { succeeded, revision, results } as unknown as TxnResult<Do, Else>;
@@ -189,14 +189,14 @@ export class StoreNode implements Store {
     const ttlMs = longLeases.get(this) ?? askedMs;
     const { clock } = this.#host;
     const askedAt = clock.now();
-    const granted = await this.#propose({ type: "grant", ttlMs }, wait);
+    const granted = await this.#writer.propose({ type: "grant", ttlMs }, wait);
     const kept = this.base.keepLease?.(granted);
     const lease = new LeaseKeeper({
       clock,
       id: granted.lease,
       ttlMs,
       askedAt,
-      propose: async (command, wait) => done(await (kept ?? this.base).propose(command, wait)),
+      propose: (command, wait) => this.#writer.propose(command, wait, kept),
       closed: (closed) => {
         this.#leases.delete(closed);
         kept?.release();
@@ -209,7 +209,7 @@ export class StoreNode implements Store {
   async compact(revision: number, options?: Wait): Promise<void> {
     const wait = given("compact", options);
     if (revision === undefined) throw new StoreOptionError("compact takes a revision.");
-    await this.#propose({ type: "compact", revision: revisionOf(revision, "revision") ?? 0 }, wait);
+    await this.#writer.propose({ type: "compact", revision: revisionOf(revision, "revision") ?? 0 }, wait);
   }
 
   get revision(): number {
@@ -228,6 +228,8 @@ export class StoreNode implements Store {
     this.#host.failed.removeEventListener("abort", this.#onFailed);
     for (const lease of [...this.#leases]) lease.stop();
     this.feed.stop(new StoppedError("The store has been closed."));
+    const { sending } = this.#writer;
+    if (sending) await sending;
     await this.base[Symbol.asyncDispose]();
   }
 }

@@ -1,7 +1,9 @@
 import type { Call, ServedLog } from "@coterie/client-protocol/internal/gateway";
+import type { ReadOptions } from "@coterie/log-engine";
 import type { Command, Query, Result, Transaction } from "../core/commands.ts";
+import type { Bytes } from "../core/key-range.ts";
 import type { Position } from "../node/base.ts";
-import type { Cursor, Recent } from "./messages.ts";
+import type { Cursor, FoundKeys, Recent } from "./messages.ts";
 
 /** What differs at a gateway between a store with one group and a sharded store. */
 export interface Backend {
@@ -12,6 +14,11 @@ export interface Backend {
   afford(transaction: Command & Transaction, call: Call): Command | Promise<Command>;
   /** When this node reached which revision. The client knows that the store has reached the revision `known`. */
   recent(known: number, call: Call): Recent;
+  /**
+   * Reads the keys of a batch of gets. Only a backend with this method offers batches. With shards, one answer for many calls
+   * would let a shard without a leader delay the calls to all others.
+   */
+  getMany?(keys: readonly (Bytes | null)[], options?: ReadOptions): Promise<() => FoundKeys>;
   follow(cursor: Cursor): ClientPosition;
 }
 

@@ -1,5 +1,6 @@
 // Bounds the work and the size of the results that a client's request causes.
 import type { Caller } from "@coterie/client-protocol/internal/gateway";
+import { hasFewKeys } from "../core/batch.ts";
 import { isListing, type Operation, type Query, type Transaction } from "../core/commands.ts";
 import { isOneKey, type KeyRange, oneKey } from "../core/key-range.ts";
 import type { Keyspace } from "../core/keyspace.ts";
@@ -14,8 +15,6 @@ const resultBytesMax = 16 * 1_048_576;
 const overlapsMax = 8;
 /** Looking at this many keys counts as one call against the client's rate. */
 const keysPerCall = 10;
-/** This many values fit into a result, even if each has the size of a whole command. */
-const fewKeys = 16;
 
 export interface Cost {
   /** The keys that are looked at. */
@@ -67,13 +66,8 @@ export function totalOf(costs: readonly Cost[]): Cost {
  * returns the value that it replaces, but the writer of that value has paid for its size.
  */
 export function costOfFewKeys(transaction: Transaction): Cost | undefined {
-  const steps = [...transaction.do, ...transaction.else] as Operation[];
-  const count = transaction.if.length + steps.length;
-  const isCheap = (step: Operation): boolean =>
-    step.type === "put" || (step.type === "delete" && isOneKey(step.keys));
-  return count <= fewKeys && steps.every(isCheap) && transaction.if.every(({ keys }) => isOneKey(keys))
-    ? { count, bytes: 0 }
-    : undefined;
+  const count = transaction.if.length + transaction.do.length + transaction.else.length;
+  return hasFewKeys(transaction) ? { count, bytes: 0 } : undefined;
 }
 
 export function charge(caller: Caller, { count, bytes }: Cost): void {

@@ -6,6 +6,7 @@ import type { ChangeFeed } from "../node/change-feed.ts";
 import type { Group } from "../node/group.ts";
 import type { Backend } from "./backend.ts";
 import { bounded, charge, costOf, costOfFewKeys } from "./costs.ts";
+import { findKeys, nothingFound } from "./served-batches.ts";
 
 /** An answer to a poll takes about as long as this many changes. */
 const answerWork = 10;
@@ -22,6 +23,10 @@ export function groupBackend(group: Group, feed: ChangeFeed): Backend {
         return transaction;
       };
       return ifAvailable(() => pay(group.state)) ?? group.inspect(pay, { timeoutMs });
+    },
+    async getMany(keys, options) {
+      await group.read(nothing, options);
+      return () => ifAvailable(() => findKeys(group.state, keys)) ?? nothingFound;
     },
     recent: (known) => group.recent.after(known),
     follow({ keys, after, offset }) {

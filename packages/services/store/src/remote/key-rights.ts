@@ -6,7 +6,7 @@ import { type KeyRange, keysWithPrefix, oneKey } from "../core/key-range.ts";
 /** Returns key prefixes for which a client has a right, in addition to those of its `store` scopes. */
 export type PrefixRule = (caller: Caller, right: Right) => readonly string[];
 
-/** The keys that one client may read and write. The methods throw `AccessDeniedError`. */
+/** The keys that one client may read and write. The `demand` methods throw `AccessDeniedError`. */
 export class KeyRights {
   readonly #ranges: Readonly<Record<Right, readonly KeyRange[]>>;
 
@@ -25,11 +25,16 @@ export class KeyRights {
   }
 
   /** The range must lie within one prefix. An empty range lies within all. */
-  demand(right: Right, { from, to }: KeyRange): void {
+  allows(right: Right, { from, to }: KeyRange): boolean {
     for (const allowed of this.#ranges[right])
       if (from === to || (from >= allowed.from && (allowed.to === null || (to !== null && to <= allowed.to))))
-        return;
-    throw denied("store", right, to === null ? "" : textOf(from.slice(0, 200)));
+        return true;
+    return false;
+  }
+
+  demand(right: Right, keys: KeyRange): void {
+    if (!this.allows(right, keys))
+      throw denied("store", right, keys.to === null ? "" : textOf(keys.from.slice(0, 200)));
   }
 
   /** Checks both branches, so that the answer does not depend on the state. A condition reads its keys. */

@@ -1,6 +1,6 @@
 // What clients and gateways send each other, besides the store's commands, queries and results. Fields may only be added.
 import type { Done } from "../core/commands.ts";
-import type { KeyRange } from "../core/key-range.ts";
+import type { Bytes, KeyRange } from "../core/key-range.ts";
 import type { Version } from "../core/versions.ts";
 
 /** The id of a lease is easy to guess. So a client renews or revokes a lease with the signatures that came with it. */
@@ -42,4 +42,22 @@ export type Recent = Samples | { readonly shards: readonly Samples[] };
 /** The mark of the error with which the gateway of a sharded store refuses to open a session. */
 export interface NoSessions {
   readonly hasNoSessions: true;
+}
+
+/** The result of `batchCounts`: how many calls may share one. 0: the gateway takes no such batch now. */
+export interface BatchCounts {
+  readonly writesMax: number;
+  readonly getsMax: number;
+}
+
+/** Null: the key does not exist. Undefined: the client must read this key alone, and then gets its value or its error. */
+export type Found =
+  | readonly [value: Bytes, created: number, revision: number, version: number, lease: number]
+  | null
+  | undefined;
+
+/** The result of `getMany`, in the order of its keys. */
+export interface FoundKeys {
+  readonly revision: number;
+  readonly found: readonly Found[];
 }

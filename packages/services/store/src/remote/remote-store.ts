@@ -1,7 +1,8 @@
-import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
+import { type Link, RemoteLog, receivedError, type SentError } from "@coterie/client-protocol/internal";
 import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
 import { type LogStatus, OutcomeUnknownError, type ReadOptions } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
+import { type BatchResult, isFailure } from "../core/batch.ts";
 import {
   type Command,
   type Done,
@@ -10,14 +11,17 @@ import {
   type Refusal,
   type Result,
 } from "../core/commands.ts";
-import { type KeyRange, oneKey } from "../core/key-range.ts";
+import { type Bytes, type KeyRange, oneKey } from "../core/key-range.ts";
 import type { Page } from "../core/keyspace.ts";
-import { StoreLimitError, StoreOptionError } from "../errors.ts";
+import type { KeyValue } from "../core/versions.ts";
+import { done, StoreLimitError, StoreOptionError } from "../errors.ts";
 import type { Base, KeptLease, Position, Put, Written } from "../node/base.ts";
 import { ChangeFeed } from "../node/change-feed.ts";
 import { StoreNode } from "../node/store-node.ts";
 import type { Store } from "../store.ts";
-import type { Granted, NoSessions } from "./messages.ts";
+import { GatewayOffer } from "./batch-offer.ts";
+import { GetBatcher } from "./get-batcher.ts";
+import type { Found, FoundKeys, Granted, NoSessions } from "./messages.ts";
 import { type PositionParts, RemotePosition } from "./remote-position.ts";
 
 export interface RemoteStoreOptions {
@@ -35,12 +39,30 @@ export function remoteStore(host: Host, link: Link, options: RemoteStoreOptions 
 const isRepeatable = ({ type }: Command | Put): boolean =>
   type === "renew" || type === "revoke" || type === "compact";
 
+const errors = { StoreLimitError, StoreOptionError };
+
+/** The gateway adds the version itself. */
+function withoutVersion(command: Command | Put): Command | Put {
+  if (!("version" in command)) return command;
+  const { version: _, ...rest } = command;
+  return rest;
+}
+
+function withErrors(batch: BatchResult): BatchResult {
+  const results = batch.results.map((one) =>
+    isFailure(one) ? { error: receivedError(one.error as SentError, errors) } : one,
+  );
+  return { ...batch, results };
+}
+
 /** Sends every request to a gateway. */
 class RemoteBase implements Base {
   readonly isRemote = true;
   /** The latest revision in any reply. An empty store has revision 1. */
   revision = 1;
   readonly #log: RemoteLog<Command | Put, Result, Query, Result>;
+  readonly offer: GatewayOffer;
+  readonly #gets: GetBatcher;
   readonly #parts: PositionParts;
   readonly #timeoutMs: number;
   /** False once a gateway has said that the store is sharded. */
@@ -52,9 +74,17 @@ class RemoteBase implements Base {
       service: "store",
       timeoutMs,
       isRepeatable,
-      errors: { StoreLimitError, StoreOptionError },
+      errors,
     });
     this.#timeoutMs = timeoutMs;
+    this.offer = new GatewayOffer(this.#log);
+    this.#gets = new GetBatcher({
+      clock: link.clock,
+      timeoutMs,
+      countMax: () => this.offer.getsMax,
+      readOne: (key, options) => this.#readOne(key, options),
+      readMany: (keys, options) => this.#readMany(keys, options),
+    });
     this.#parts = {
       clock: link.clock,
       hold: (): Cancel => (isBackground ? () => {} : link.hold()),
@@ -72,10 +102,11 @@ class RemoteBase implements Base {
 
   #seen(result: Result): Result {
     if (result.refused === undefined) this.#parts.saw(result.revision);
-    return result;
+    return "results" in result ? withErrors(result as BatchResult) : result;
   }
 
-  async propose(command: Command | Put, wait: Wait = {}): Promise<Result> {
+  async propose(given: Command | Put, wait: Wait = {}): Promise<Result> {
+    const command = withoutVersion(given);
     this.#demandOpen();
     const { signal, timeoutMs = this.#timeoutMs } = wait;
     if (!this.#hasSessions && !isRepeatable(command)) return this.#proposeOnce(command, signal, timeoutMs);
@@ -112,6 +143,29 @@ class RemoteBase implements Base {
 
   put(put: Put, wait: Wait): Promise<Written | Refusal> {
     return this.propose(put, wait);
+  }
+
+  get(key: Bytes, options: ReadOptions): Promise<KeyValue | undefined> {
+    this.#demandOpen();
+    return this.#gets.get(key, options);
+  }
+
+  async #readOne(key: Bytes, options: ReadOptions): Promise<KeyValue | undefined> {
+    const query: Query = {
+      revision: 0,
+      if: [],
+      do: [{ type: "get", keys: oneKey(key), limit: 1 }],
+      else: [],
+    };
+    return (done(this.#seen(await this.#log.read(query, options))).answers[0] as Page).entries[0];
+  }
+
+  async #readMany(keys: readonly Bytes[], options: ReadOptions): Promise<readonly Found[]> {
+    const { consistency, maxStalenessMs, signal, timeoutMs } = options;
+    const reading = { query: keys, seen: this.#log.seen, consistency, maxStalenessMs };
+    const { revision, found } = await this.#log.call<FoundKeys>("getMany", reading, { signal, timeoutMs });
+    this.#parts.saw(revision);
+    return found;
   }
 
   async read(query: Query, options: ReadOptions = {}): Promise<Result> {

@@ -10,6 +10,7 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import { keyBytesMax } from "../bytes.ts";
+import { batchLimits, type Write } from "../core/batch.ts";
 import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
 import { groupsMax } from "../core/keyspace.ts";
@@ -73,10 +74,13 @@ function transactionFields(known: typeof reads): Record<keyof Transaction, Check
   return { if: listOf(comparison, partsMax), do: steps, else: steps };
 }
 
+const writeFields = transactionFields(operations);
 const signedLease = { lease: whole, signatures: listOf(text(64), 32) };
 /** The other commands are for nodes only. */
 const commands = {
-  transaction: { ...transactionFields(operations), reserveShare: optional(share) },
+  transaction: { ...writeFields, reserveShare: optional(share), omitsAnswers: optional(oneOf(true)) },
+  // `writeOf` checks the writes, so that each fails alone.
+  batch: { writes: listOf((_, write) => write, batchLimits.count), reserveShare: optional(share) },
   put: operations.put,
   grant: { ttlMs: (name: string, value: never) => demandTtl(whole(name, value)) },
   renew: signedLease,
@@ -92,11 +96,25 @@ const cursorFields = {
   starts: optional(listOf(whole, groupsMax)),
 };
 
+export interface SentBatch {
+  readonly type: "batch";
+  readonly writes: readonly unknown[];
+  readonly reserveShare?: number;
+}
+
 export type ClientCommand =
+  | SentBatch
   | Put
   | Extract<Command, { readonly type: "transaction" | "grant" | "compact" }>
   | (Extract<Command, { readonly type: "renew" | "revoke" }> & Signed);
 
+export function writeOf(sent: unknown): Write {
+  if (!Array.isArray(sent)) return fieldsOf("A write", sent, writeFields);
+  if (sent.length !== 3) throw new StoreOptionError("A put in a batch must have a key, a value and a lease.");
+  return [key("key", sent[0] as never), bytes("value", sent[1] as never), integer("lease", sent[2] as never)];
+}
+
+export const keyListOf = (sent: unknown): Bytes[] => listOf(key, batchLimits.count)("keys", sent as never);
 export const commandOf = (sent: unknown): ClientCommand => fieldsByType("command", sent, commands);
 export const queryOf = (sent: unknown): Query => fieldsOf("The query", sent, queryFields);
 export const cursorOf = (sent: unknown): Cursor => fieldsOf("The cursor", sent, cursorFields);

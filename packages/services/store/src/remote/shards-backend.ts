@@ -4,6 +4,7 @@ import type { Clock } from "@coterie/host";
 import { type ReadOptions, TimeoutError } from "@coterie/log-engine";
 import { Admission } from "@coterie/service-blocks/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
+import type { Batch } from "../core/batch.ts";
 import { type Command, isListing, type Result, type Transaction } from "../core/commands.ts";
 import { StoreOptionError } from "../errors.ts";
 import type { ChangeFeed } from "../node/change-feed.ts";
@@ -38,7 +39,11 @@ export class ShardsBackend implements Backend {
         // The client has opened this session before the store was sharded.
         if (once) throw new SessionExpiredError(once.session);
         const wait = { timeoutMs, caller };
-        return shards.propose(command, wait);
+        const batch = command as Command | Batch;
+        if (batch.type !== "batch") return shards.propose(command, wait);
+        // The client has learned its batch size before the store was sharded.
+        const results = await Promise.all(shards.proposeEach(batch, wait));
+        return { revision: shards.revision, succeeded: true, answers: [], lease: 0, results };
       },
       read: (reading, options = {}) => this.#read(reading, options),
       barrier: (wait = {}) => shards.barrier(wait),

@@ -9,8 +9,9 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import type { Clock } from "@coterie/host";
-import type { Command, Done } from "../core/commands.ts";
-import { allKeys } from "../core/key-range.ts";
+import { type BatchResult, batchLimits, takesBatches } from "../core/batch.ts";
+import { batchVersion, type Command, type Done } from "../core/commands.ts";
+import { allKeys, oneKey } from "../core/key-range.ts";
 import { onlyGroupOf } from "../node/only-group.ts";
 import { Shards } from "../node/shards.ts";
 import { StoreNode } from "../node/store-node.ts";
@@ -20,7 +21,9 @@ import { pollChanges } from "./change-polls.ts";
 import { demandFewOverlaps } from "./costs.ts";
 import { groupBackend } from "./group-backend.ts";
 import { KeyRights, type PrefixRule } from "./key-rights.ts";
-import { type ClientCommand, commandOf, cursorOf, queryOf } from "./requests.ts";
+import type { BatchCounts } from "./messages.ts";
+import { type ClientCommand, commandOf, cursorOf, keyListOf, queryOf } from "./requests.ts";
+import { batchReply, checkedBatch, nothingFound } from "./served-batches.ts";
 import { ShardsBackend } from "./shards-backend.ts";
 
 export interface StoreMethodsOptions {
@@ -47,12 +50,14 @@ export function storeMethods(
     const rights = rightsOf(call.caller);
     rights.demandAny("write");
     if (valid.type === "grant") return valid;
+    if (valid.type === "batch") return checkedBatch(valid, rights, backend, call) as unknown as Command;
     if (valid.type === "transaction" || valid.type === "put") {
       const transaction =
         valid.type === "put" ? ({ type: "transaction", if: [], do: [valid], else: [] } as const) : valid;
       rights.demandFor(transaction);
       if (valid.type === "transaction") demandFewOverlaps(valid);
-      return backend.afford(transaction, call);
+      const isNew = valid.type === "transaction" && valid.omitsAnswers;
+      return backend.afford(isNew ? { ...valid, version: batchVersion } : transaction, call);
     }
     if (valid.type === "compact") {
       rights.demand("write", allKeys);
@@ -72,14 +77,41 @@ export function storeMethods(
       return { query, call };
     },
     isRenewal: ({ type }) => type === "renew",
-    result(result, { caller }, sent) {
+    result(result, call, sent) {
+      if ((sent as ClientCommand).type === "batch") return batchReply(result as BatchResult, call);
       const { refused, lease, revision } = result as Done;
       if (!refused && (sent as ClientCommand).type === "put") return { revision };
-      return refused || !lease ? result : { ...(result as Done), signatures: signaturesOf(lease, caller) };
+      return refused || !lease
+        ? result
+        : { ...(result as Done), signatures: signaturesOf(lease, call.caller) };
     },
   });
+  const { getMany = async () => () => nothingFound } = backend;
+  const ofManyKeys = logMethods(
+    gateway,
+    { ...log, read: getMany },
+    {
+      command,
+      query(sent, { caller }) {
+        const [keys, rights] = [keyListOf(sent), rightsOf(caller)];
+        rights.demandAny("read");
+        caller.countBatch?.(keys.length);
+        return keys.map((key) => (rights.allows("read", oneKey(key)) ? key : null));
+      },
+    },
+  );
   return {
     ...methods,
+    getMany: ofManyKeys.read!,
+    batchCounts: {
+      run(_, { caller }) {
+        rightsOf(caller).demandAny("read");
+        // A client pays for a batch afterwards. At a low rate, a large one would stop it for long.
+        const count = Math.min(batchLimits.count, Math.ceil(gateway.limits.callsPerSecond / 100));
+        const getsMax = backend.getMany ? count : 0;
+        return logReply<BatchCounts>(log, { getsMax, writesMax: takesBatches(log.status()) ? getsMax : 0 });
+      },
+    },
     recent: {
       run(after, call) {
         rightsOf(call.caller).demandAny("read");

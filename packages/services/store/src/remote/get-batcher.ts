@@ -1,0 +1,68 @@
+import { UnsupportedError } from "@coterie/client-protocol/internal";
+import { type Clock, Deadline } from "@coterie/host";
+import type { ReadOptions } from "@coterie/log-engine";
+import { Batcher } from "@coterie/service-blocks/internal";
+import type { Bytes } from "../core/key-range.ts";
+import type { KeyValue } from "../core/versions.ts";
+import { type BatchedCall, inBatches } from "../node/batched-calls.ts";
+import type { Found } from "./messages.ts";
+
+export interface GetBatcherParts {
+  readonly clock: Clock;
+  /** The default time limit. */
+  readonly timeoutMs: number;
+  readonly countMax: () => number;
+  readonly readOne: (key: Bytes, options: ReadOptions) => Promise<KeyValue | undefined>;
+  readonly readMany: (keys: readonly Bytes[], options: ReadOptions) => Promise<readonly Found[]>;
+}
+
+interface GetCall extends BatchedCall<KeyValue | undefined> {
+  readonly key: Bytes;
+}
+
+/** Lets a client's gets of one turn share a call. */
+export class GetBatcher {
+  readonly #parts: GetBatcherParts;
+  readonly #batcher: Batcher<GetCall> = new Batcher({
+    send: async (calls) => {
+      for (const batch of inBatches(calls, this.#parts.countMax())) void this.#send(batch);
+    },
+  });
+
+  constructor(parts: GetBatcherParts) {
+    this.#parts = parts;
+  }
+
+  get(key: Bytes, options: ReadOptions): Promise<KeyValue | undefined> {
+    if (this.#parts.countMax() === 0 || options.timeoutMs === 0) return this.#parts.readOne(key, options);
+    const size = { bytes: key.length, entries: 0 };
+    return new Promise((resolve, reject) => this.#batcher.add({ key, options, size, resolve, reject }));
+  }
+
+  async #send(calls: readonly GetCall[]): Promise<void> {
+    const { clock, timeoutMs, readOne, readMany } = this.#parts;
+    const { options } = calls[0]!;
+    try {
+      const deadline = new Deadline(clock, options, timeoutMs);
+      const all = await readMany(
+        calls.map(({ key }) => key),
+        options,
+      ).catch(unlessUnsupported);
+      calls.forEach(({ key, resolve }, i) => {
+        const found = all[i];
+        if (found === undefined) return resolve(readOne(key, { ...options, ...deadline.rest() }));
+        if (found === null) return resolve(undefined);
+        const [value, created, revision, version, lease] = found;
+        resolve({ key, value, created, revision, version, lease });
+      });
+    } catch (error) {
+      for (const { reject } of calls) reject(error);
+    }
+  }
+}
+
+/** The client may have moved to a node of an earlier release. */
+function unlessUnsupported(error: unknown): readonly Found[] {
+  if (error instanceof UnsupportedError) return [];
+  throw error;
+}
