@@ -133,7 +133,7 @@ test("commands of shards need version 1, and others do not", (t) => {
   const plain = [put([]), ...types("grant", "renew", "revoke", "tick", "compact", "keep")];
   t.true(sharded.every((command) => machine.versionOf(command) === 1));
   t.true(plain.every((command) => machine.versionOf(command) === 0));
-  t.deepEqual([machine.version, new Machine().version], [5, 4]);
+  t.deepEqual([machine.version, new Machine().version], [7, 6]);
 });
 
 test("the size of a range is counted until it exceeds a limit of migrations", (t) => {

@@ -186,7 +186,7 @@ test("commands between shards need members that support shards", (t) => {
   t.is(version({ type: "grant", ttlMs: 5, lease: 7 }), 1);
   for (const type of ["advance", "give", "take", "forget"]) t.is(version({ type }), 1);
   for (const type of ["renew", "revoke", "tick", "compact", "keep"]) t.is(version({ type }), 0);
-  t.deepEqual([machine.version, new Machine().version], [5, 4]);
+  t.deepEqual([machine.version, new Machine().version], [7, 6]);
 });
 
 test("a history has the changes to some keys, in parts, each with the version directly before it", (t) => {

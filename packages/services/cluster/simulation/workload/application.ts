@@ -195,7 +195,9 @@ export async function openApplication(
       return (await store.txn({ do: puts }, wait)).revision;
     },
     async erase(id, wait) {
-      await store.put(`app/erased/${id}`, textOf(id), wait);
+      // Both puts share a log entry.
+      const put = (): Promise<number> => store.put(`app/erased/${id}`, textOf(id), wait);
+      await Promise.all([put(), put()]);
       return store.delete(`app/erased/${id}`, wait);
     },
     async lease(id, wait) {
