@@ -10,12 +10,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { freePorts } from "@coterie/test-support";
-import { type Figures, load } from "./group/load.ts";
+import { type Figures, type Load, load, type Turn, turn } from "./group/load.ts";
 import { serve } from "./group/orders.ts";
 
 type Order =
   | { readonly do: "lead" | "follow"; readonly file: string; readonly port: number; readonly key: string }
   | { readonly do: "load"; readonly callers: number; readonly durationMs: number }
+  | { readonly do: "turn"; readonly load: Load }
   | { readonly do: "usage" };
 type Write = () => Promise<void>;
 
@@ -160,6 +161,10 @@ export class BareGroup implements AsyncDisposable {
     return group;
   }
 
+  get pids(): number[] {
+    return this.#members.map(({ pid }) => pid!);
+  }
+
   #ask<Answer>(member: number, order: Order): Promise<Answer> {
     const child = this.#members[member]!;
     return new Promise((resolve, reject) => {
@@ -175,6 +180,11 @@ export class BareGroup implements AsyncDisposable {
   /** Writes from the leader's process or from a follower's process. */
   load(from: "leader" | "follower", callers: number, durationMs: number): Promise<Figures> {
     return this.#ask(from === "leader" ? 0 : 1, { do: "load", callers, durationMs });
+  }
+
+  /** Writes from one member's process. The member 0 is the leader. */
+  turn(member: number, load: Load): Promise<Turn> {
+    return this.#ask(member, { do: "turn", load });
   }
 
   /** The processor time of the three processes since their start, in milliseconds. */
@@ -194,6 +204,7 @@ if (process.argv[1] === import.meta.filename) {
   let write: Write;
   serve<Order>(async (order) => {
     if (order.do === "load") return load(order.callers, order.durationMs, write);
+    if (order.do === "turn") return turn(order.load, write);
     if (order.do === "usage") return (process.cpuUsage().user + process.cpuUsage().system) / 1000;
     write = await (order.do === "lead" ? lead : follow)(
       order.file,

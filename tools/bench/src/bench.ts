@@ -27,6 +27,13 @@ export interface Comparison extends Omit<Figure, "ours" | "peers"> {
   readonly rounds?: number;
 }
 
+/** Each contender's figure in each round. A contender that is missing or has failed has no figures. */
+export interface Rounds extends Omit<Figure, "ours" | "peers"> {
+  readonly ours: readonly number[];
+  readonly peers: Readonly<Record<string, readonly number[]>>;
+  readonly others: Readonly<Record<string, readonly number[]>>;
+}
+
 /** One row of the result. */
 export interface Row extends Figure {
   readonly suite: string;
@@ -51,6 +58,8 @@ export interface Bench {
   readonly peersFolder: string;
   /** Runs all contenders interleaved, in a new random order each round, and reports the medians. */
   compare(comparison: Comparison): Promise<Row>;
+  /** Reports the medians of rounds that the suite has run itself. */
+  reportRounds(rounds: Rounds): Row;
   /** Reports a figure that was measured or computed elsewhere. */
   report(figure: Figure): void;
   /** Prints a note above the table, such as a description of the machine. */

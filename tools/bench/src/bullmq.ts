@@ -6,6 +6,7 @@ import { Servers } from "./servers.ts";
 
 /** Each method does one piece of work, and checks its result. */
 export interface BullMq extends AsyncDisposable {
+  readonly pids: readonly number[];
   /** Runs a job, and waits until its result is stored. */
   job(): Promise<void>;
   /** Runs a job that increments one of this many keys, like a call to an object. */
@@ -69,6 +70,7 @@ export async function startBullMq(bench: Bench, sync: "always" | "default"): Pro
   const counts = new Map<string, number>();
   let increments = 0;
   return {
+    pids: servers.pids,
     job: () => calls.addOne((call) => queue.add("job", { call, text })),
     async increment(keys) {
       const key = `counter-${increments++ % keys}`;

@@ -70,6 +70,10 @@ export class EtcdGroup implements AsyncDisposable {
     return group;
   }
 
+  get pids(): number[] {
+    return this.#servers.map(({ process }) => process.pid!);
+  }
+
   async #whenReady(server: number): Promise<void> {
     for (let tries = 0; ; tries++) {
       try {

@@ -3,12 +3,13 @@ export type { Bench, Better, Comparison, Contender, Figure, Row, Suite } from ".
 export { type BullMq, startBullMq } from "./bullmq.ts";
 export { EtcdGroup, etcdVersion } from "./etcd.ts";
 export { Group, type GroupOptions } from "./group/group.ts";
-export { type Figures, load, rate } from "./group/load.ts";
+export { type Figures, type Load, load, rate, type Turn, turn } from "./group/load.ts";
 export { type Answer, type Order, serve, type Usage } from "./group/orders.ts";
 export { opsPerSecond } from "./micro.ts";
 export { type PgBoss, startPgBoss } from "./pg-boss.ts";
+export { processorMs } from "./processor-time.ts";
 export { LinkProxy } from "./proxy/link-proxy.ts";
 export { untilQuiet } from "./quiet.ts";
 export { redisVersion, startRedis } from "./redis.ts";
 export { listening, Servers } from "./servers.ts";
-export { median } from "./statistics.ts";
+export { isLevel, median, quantile, shuffled } from "./statistics.ts";

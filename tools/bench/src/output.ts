@@ -59,7 +59,7 @@ function tableOf(rows: readonly Row[]): string {
 }
 
 function cell(figure: number | undefined): string {
-  if (figure === undefined) return "missing";
+  if (figure === undefined || Number.isNaN(figure)) return "missing";
   const digits = Math.abs(figure) >= 100 ? 0 : Math.abs(figure) >= 1 ? 2 : 4;
   return figure.toLocaleString("en-US", { maximumFractionDigits: digits });
 }

@@ -6,6 +6,7 @@ import { postgresVersion, startPostgres } from "./postgres.ts";
 import { Servers } from "./servers.ts";
 
 export interface PgBoss extends AsyncDisposable {
+  readonly pids: readonly number[];
   /** Runs a job, and checks its result. pg-boss cannot wait for a result, so this resolves before the result is stored. */
   job(): Promise<void>;
   /** Throws unless the result of the last job gets stored. */
@@ -32,7 +33,8 @@ export async function startPgBoss(bench: Bench): Promise<PgBoss | undefined> {
   if (!pgBoss) return undefined;
   bench.note(`pg-boss: one PostgreSQL ${version} with its default settings`);
   await using stack = new AsyncDisposableStack();
-  const connectionString = await startPostgres(stack.use(await Servers.open()));
+  const servers = stack.use(await Servers.open());
+  const connectionString = await startPostgres(servers);
   const boss = new pgBoss.PgBoss({ connectionString, useListenNotify: true });
   for (const event of ["error", "warning"])
     boss.on(event, ({ message }: Error) => bench.note(`pg-boss: ${message}`));
@@ -54,6 +56,7 @@ export async function startPgBoss(bench: Bench): Promise<PgBoss | undefined> {
   });
   const started = stack.move();
   return {
+    pids: servers.pids,
     job: () => calls.addOne((call) => boss.send("jobs", { call, text })),
     async verify() {
       const { id, data } = last!;

@@ -1,13 +1,9 @@
-import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { busyMs } from "./processor-time.ts";
 
 const sampleMs = 100;
 /** The operating system counts in steps of 10 ms, and idle servers send heartbeats. */
 const busyMsMax = 30;
-
-function busyMs(): number {
-  return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
-}
 
 /**
  * Waits until the machine is nearly idle, so that a contender does not pay for the compaction or garbage collection of the one

@@ -34,6 +34,10 @@ export class Servers implements AsyncDisposable {
     return new Servers(await mkdtemp(join(tmpdir(), "coterie-bench-")));
   }
 
+  get pids(): number[] {
+    return this.#processes.map(({ pid }) => pid!);
+  }
+
   start(
     program: string,
     args: readonly string[],

@@ -1,4 +1,4 @@
-import type { Bench, Comparison, Contender, Figure, Row } from "./bench.ts";
+import type { Bench, Comparison, Contender, Figure, Rounds, Row } from "./bench.ts";
 import type { Output } from "./output.ts";
 import type { InstalledPeers } from "./peers.ts";
 import { median, ratioToBest, shuffled } from "./statistics.ts";
@@ -51,19 +51,24 @@ export class Session implements Bench {
       }
     }
     progress.stop();
-    const medians = (of: object = {}): Row["peers"] =>
+    const figuresOf = (of: object = {}): Rounds["peers"] =>
       Object.fromEntries(
-        Object.keys(of).map((name) => [name, contenders.has(name) ? median(figures.get(name)!) : undefined]),
+        Object.keys(of).map((name) => [name, contenders.has(name) ? figures.get(name)! : []]),
       );
-    const row = this.#row({
-      ...comparison,
-      ours: median(figures.get(null)!),
-      peers: medians(comparison.peers),
-    });
+    const [others, peers] = [figuresOf(comparison.others), figuresOf(comparison.peers)];
+    return this.reportRounds({ ...comparison, ours: figures.get(null)!, others, peers });
+  }
+
+  reportRounds({ ours, others, peers, ...figure }: Rounds): Row {
+    const medians = (of: Rounds["peers"]): Row["peers"] =>
+      Object.fromEntries(
+        Object.entries(of).map(([name, all]) => [name, all.length > 0 ? median(all) : undefined]),
+      );
+    const row = this.#row({ ...figure, ours: median(ours), peers: medians(peers) });
     const whole: Row = {
       ...row,
-      peers: { ...medians(comparison.others), ...row.peers },
-      rounds: Object.fromEntries([...figures].map(([name, all]) => [name ?? "ours", all])),
+      peers: { ...medians(others), ...row.peers },
+      rounds: { ours, ...others, ...peers },
     };
     this.#output.row(whole);
     return whole;

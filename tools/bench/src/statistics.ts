@@ -6,6 +6,17 @@ export function median(figures: readonly number[]): number {
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
+/** The smallest figure that this share of the figures does not exceed. */
+export function quantile(figures: readonly number[], share: number): number {
+  return figures.toSorted((a, b) => a - b)[Math.ceil(figures.length * share) - 1]!;
+}
+
+/** Whether the mean of the last three figures is within 5 % of the mean of the three before them. */
+export function isLevel(figures: readonly number[]): boolean {
+  const sum = (some: readonly number[]): number => some.reduce((sum, figure) => sum + figure, 0);
+  return figures.length >= 6 && Math.abs(sum(figures.slice(-3)) / sum(figures.slice(-6, -3)) - 1) <= 0.05;
+}
+
 /** Returns the ratio of our figure to the best peer's figure. Above 1, ours is better. `undefined` if no peer has a figure. */
 export function ratioToBest(
   ours: number,
@@ -13,7 +24,7 @@ export function ratioToBest(
   better: Better,
 ): number | undefined {
   const figures = Object.values(peers).filter((figure) => figure !== undefined);
-  if (figures.length === 0) return undefined;
+  if (figures.length === 0 || Number.isNaN(ours)) return undefined;
   const best = better === "higher" ? Math.max(...figures) : Math.min(...figures);
   // Both may be 0.
   if (ours === best) return 1;

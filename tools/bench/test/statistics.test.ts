@@ -1,6 +1,32 @@
 import test from "ava";
+import { openLoop } from "../src/group/load.ts";
 import { opsPerSecond } from "../src/index.ts";
-import { median, ratioToBest, shuffled } from "../src/statistics.ts";
+import { isLevel, median, quantile, ratioToBest, shuffled } from "../src/statistics.ts";
+
+test("costs are level only once they have stopped falling or rising", (t) => {
+  t.true(isLevel([900, 110, 90, 100, 95, 105, 98]));
+  t.false(isLevel([100, 100, 100, 100, 100]));
+  t.false(isLevel([115, 112, 109, 106, 103, 100]));
+  t.false(isLevel([100, 103, 106, 109, 112, 115]));
+});
+
+test("in an open loop, a stall counts for every call that was due during it", async (t) => {
+  let [now, calls] = [0, 0];
+  const clock = { now: () => now, sleep: (ms: number) => Promise.resolve().then(() => (now += ms)) };
+  const call = async (): Promise<void> => {
+    if (++calls === 10) now += 500;
+  };
+  const { latenciesMs } = await openLoop(100, 1_000, call, clock);
+  t.is(calls, 100);
+  t.deepEqual(
+    [0.5, 0.51, 0.99, 1].map((share) => quantile(latenciesMs, share)),
+    [0, 10, 490, 500],
+  );
+  await t.throwsAsync(
+    openLoop(100, 50, () => Promise.reject(new Error("refused")), clock),
+    { message: "refused" },
+  );
+});
 
 test("the median is the middle figure, not the mean", (t) => {
   t.is(median([1, 1000, 2]), 2);

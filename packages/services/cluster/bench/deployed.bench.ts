@@ -1,14 +1,17 @@
-// Coterie as it is deployed, next to its peers: three processes of the built `openCluster`, with a secret and the default storage.
-// npm run bench -- deployed [--only put,tasks,locks,objects,workflows,etcd,failover,start] [--against FOLDER] [--rounds N] [--quick]
+// Coterie as it is deployed, next to its peers: processes of the built `openCluster`, with a secret and the default storage.
+// npm run bench -- deployed [--only PART,PART] [--against FOLDER] [--rounds N] [--quick]
 // `--against` adds another installed checkout of Coterie to the same rounds. `--quick` only shows that everything runs.
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { type Bench, type Contender, untilQuiet } from "@coterie/bench";
+import { BareGroup, type Bench, type Contender } from "@coterie/bench";
 import { root } from "../../../../tools/launch/projects.mjs";
+import { type FilledNode, fillNode } from "./deployed/catch-up.ts";
 import { build, type Checkout } from "./deployed/checkout.ts";
-import { bare, bullMq, coterieEtcd, etcd, pgBoss, type System } from "./deployed/contenders.ts";
-import { Deployment, firstWriteMs, ids } from "./deployed/coterie.ts";
+import { bullMq, coterieEtcd, etcd, pgBoss } from "./deployed/contenders.ts";
+import { Deployment, firstWriteMs, ids, type Setup } from "./deployed/coterie.ts";
 import type { Kind } from "./deployed/process.ts";
+import { Run } from "./deployed/run.ts";
+import { compareSteadily, type Entrant, sample } from "./deployed/steady-state.ts";
 
 export const peers: Readonly<Record<string, string>> = {
   bullmq: "6.7.12",
@@ -17,59 +20,60 @@ export const peers: Readonly<Record<string, string>> = {
   "pg-boss": "12.40.0",
 };
 
-interface Run {
-  readonly bench: Bench;
-  readonly ours: Checkout;
-  readonly against: Checkout | undefined;
-  readonly rounds: number;
-  /** How long the callers stay at one node. */
-  readonly turnMs: number;
-  /** Waits until the other contenders are idle. */
-  settle(): Promise<void>;
-}
-
-/** Resolves with undefined if the system is not installed. */
-type Starter = () => Promise<System | undefined>;
-
-interface Starters {
-  readonly ours: Starter;
-  readonly others: Readonly<Record<string, Starter>>;
-  readonly peers: Readonly<Record<string, Starter>>;
-}
-
-/** Each part starts its own servers, and stops them at its end. */
 const parts: Readonly<Record<string, (run: Run) => Promise<void>>> = {
-  put(run) {
-    const { ours, others } = deployments(run, "put");
-    const unencrypted = () => Deployment.start(run.ours, "put", "unencrypted");
-    const peers = { etcd: () => etcd(run.bench, "put") };
-    return compareRates(run, "put", [1, 64], { ours, others: { ...others, unencrypted, bare }, peers });
-  },
-  tasks(run) {
-    const peers = { ...bullMqs(run, "job"), "pg-boss": () => pgBoss(run.bench) };
-    return compareRates(run, "tasks.run", [1, 64], { ...deployments(run, "job"), peers });
-  },
-  locks(run) {
-    const peers = { etcd: () => etcd(run.bench, "lock") };
-    return compareRates(run, "lock and release", [1], { ...deployments(run, "lock"), peers });
-  },
-  objects: (run) =>
-    compareRates(run, "call to an object", [1], {
-      ...deployments(run, "object"),
-      peers: bullMqs(run, "object"),
-    }),
+  put: (run) => compareSteadily(run, "put", [64, 1], [...threeNodes(run, "put"), etcdPeer(run, "put")]),
+  tasks: (run) =>
+    compareSteadily(
+      run,
+      "job with a result",
+      [64, 1],
+      [
+        ...threeNodes(run, "job"),
+        ...oneNode(run, "job"),
+        ...bullMqs(run, "job"),
+        { name: "pg-boss", role: "peer", start: () => pgBoss(run.bench) },
+      ],
+    ),
   workflows: (run) =>
-    compareRates(run, "workflow of three steps", [64], {
-      ...deployments(run, "workflow"),
-      peers: bullMqs(run, "workflow"),
-    }),
+    compareSteadily(
+      run,
+      "workflow of three steps",
+      [64],
+      [...threeNodes(run, "workflow"), ...oneNode(run, "workflow"), ...bullMqs(run, "workflow")],
+    ),
+  objects: (run) =>
+    compareSteadily(run, "call to an object", [1], [...threeNodes(run, "object"), ...bullMqs(run, "object")]),
+  locks: (run) =>
+    compareSteadily(run, "lock and release", [1], [...threeNodes(run, "lock"), etcdPeer(run, "lock")]),
+  async "catch-up"(run) {
+    await run.stopUnused();
+    await using stack = new AsyncDisposableStack();
+    const [keys, rounds] = [run.isQuick ? 20_000 : 500_000, Math.ceil(run.rounds / 2)];
+    const nodes = new Map<Checkout, FilledNode>();
+    const fill = (checkout: Checkout): Promise<boolean> =>
+      run.attempt(`filling a node of ${checkout.cluster}`, async () => {
+        nodes.set(checkout, stack.use(await fillNode(checkout, keys, rounds)));
+      });
+    await Promise.all([fill(run.ours), run.against && fill(run.against)]);
+    const name = `catch-up with ${keys.toLocaleString("en")} keys of 1 KB`;
+    await compareTimes(run, name, async (checkout) => nodes.get(checkout)?.catchUpMs() ?? Number.NaN, rounds);
+  },
+  overhead: (run) =>
+    compareSteadily(
+      run,
+      "overhead of a put",
+      [64, 1],
+      [
+        coterie(run, "ours", run.ours, "embedded", 3, "put"),
+        coterie(run, "unencrypted", run.ours, "unencrypted", 3, "put"),
+        { name: "bare", role: "three nodes", start: () => BareGroup.start() },
+      ],
+    ),
   etcd(run) {
-    const { bench, ours, against } = run;
-    return compareRates(run, "put of etcd's client", [1, 64], {
-      ours: () => coterieEtcd(bench, ours),
-      others: against ? { against: () => coterieEtcd(bench, against) } : {},
-      peers: { etcd: () => etcd(bench, "put") },
-    });
+    const servers = (name: string, checkout: Checkout | undefined): Entrant[] =>
+      checkout ? [{ name, role: "three nodes", start: () => coterieEtcd(run.bench, checkout) }] : [];
+    const entrants = [...servers("ours", run.ours), ...servers("against", run.against), etcdPeer(run, "put")];
+    return compareSteadily(run, "put of etcd's client", [64, 1], entrants);
   },
   async failover(run) {
     // Sixteen callers soon reach an object of the killed node.
@@ -78,8 +82,9 @@ const parts: Readonly<Record<string, (run: Run) => Promise<void>>> = {
       ["objects", "object", 16],
     ] as const)
       await compareTimes(run, `longest call after kill -9 of the leader, ${name}`, async (checkout) => {
-        await using deployment = await Deployment.start(checkout, kind, "embedded");
-        await rateOf(deployment, callers, run.turnMs / 2);
+        await using deployment = await Deployment.start(checkout, "embedded", 3);
+        await deployment.open(kind);
+        await sample(deployment, { callers, durationMs: run.turnMs / 2 });
         return await deployment.longestCallAfterKill(callers);
       });
   },
@@ -105,111 +110,82 @@ export async function run(bench: Bench): Promise<void> {
       throw new Error(`there is no part "${name}"; there are: ${Object.keys(parts).join(", ")}`);
   const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
   if (!Number.isInteger(rounds) || rounds < 1) throw new Error("--rounds must be a whole number above 0");
-  const waits = { all: 0, inVain: 0 };
-  const run: Run = {
-    bench,
+  await using run = new Run(bench, {
     // npm runs its scripts in the repository's root, and names the user's folder in INIT_CWD.
     against:
       values.against === undefined ? undefined : build(resolve(process.env.INIT_CWD ?? "", values.against)),
     ours: build(root),
     rounds,
-    turnMs: values.quick ? 100 : 400,
-    async settle() {
-      waits.all++;
-      if (!(await untilQuiet(values.quick ? 100 : 1_500))) waits.inVain++;
-    },
-  };
+    isQuick: values.quick === true,
+  });
   bench.note(
     "ours: embedded, with a secret. client: the same program in clients. The ratio compares ours with the best peer.",
   );
-  for (const name of names) await parts[name]!(run);
-  bench.note(`The machine was still busy before ${waits.inVain} of ${waits.all} measurements.`);
-}
-
-function deployments({ ours, against }: Run, kind: Kind): Omit<Starters, "peers"> {
-  return {
-    ours: () => Deployment.start(ours, kind, "embedded"),
-    others: {
-      client: () => Deployment.start(ours, kind, "client"),
-      ...(against && { against: () => Deployment.start(against, kind, "embedded") }),
-    },
-  };
-}
-
-function bullMqs({ bench }: Run, kind: "job" | "object" | "workflow"): Starters["peers"] {
-  return {
-    "BullMQ, synced": () => bullMq(bench, "always", kind),
-    "BullMQ, default": () => bullMq(bench, "default", kind),
-  };
-}
-
-/** A follower forwards each write to the leader, so the callers are at each node in turn. */
-async function rateOf(system: System, callers: number, turnMs: number): Promise<number> {
-  let sum = 0;
-  for (const node of ids.keys()) sum += await system.rate(node, callers, turnMs);
-  return sum / ids.length;
-}
-
-/** Reports one row for each number of callers. */
-async function compareRates(
-  run: Run,
-  name: string,
-  counts: readonly number[],
-  starters: Starters,
-): Promise<void> {
-  const { bench, rounds, turnMs } = run;
-  await using stack = new AsyncDisposableStack();
-  const start = async (starter: Starter): Promise<System | undefined> => {
-    const system = stack.use(await starter());
-    // Code is slow until it is compiled, and a lone caller takes other paths than many.
-    if (system) await rateOf(system, 64, 1.5 * turnMs);
-    if (system && counts.includes(1)) await rateOf(system, 1, turnMs / 2);
-    return system;
-  };
-  const startAll = async (all: Starters["peers"]): Promise<[string, System | undefined][]> => {
-    const systems: [string, System | undefined][] = [];
-    for (const [name, starter] of Object.entries(all)) systems.push([name, await start(starter)]);
-    return systems;
-  };
-  const ours = await start(starters.ours);
-  if (ours === undefined) return;
-  const [others, peers] = [await startAll(starters.others), await startAll(starters.peers)];
-  for (const callers of counts) {
-    const measure =
-      (system: System): Contender =>
-      () =>
-        run.settle().then(() => rateOf(system, callers, turnMs));
-    const measureAll = (systems: typeof peers) =>
-      Object.fromEntries(systems.map(([name, system]) => [name, system && measure(system)]));
-    await bench.compare({
-      case: `${name}, ${callers} ${callers === 1 ? "caller" : "callers"}`,
-      unit: "calls/s",
-      better: "higher",
-      rounds,
-      ours: measure(ours),
-      others: measureAll(others),
-      peers: measureAll(peers),
-    });
+  for (const name of names) {
+    const began = performance.now();
+    await run.attempt(name, () => parts[name]!(run));
+    bench.note(`The part ${name} took ${Math.round((performance.now() - began) / 1_000)} s.`);
   }
+}
+
+function coterie(run: Run, name: string, checkout: Checkout, setup: Setup, size: 1 | 3, kind: Kind): Entrant {
+  return {
+    name,
+    role: size === 1 ? "one node" : "three nodes",
+    start: () => run.coterie(checkout, setup, size, kind),
+  };
+}
+
+function threeNodes(run: Run, kind: Kind): Entrant[] {
+  const both = (checkout: Checkout | undefined, embedded: string, client: string): Entrant[] =>
+    checkout
+      ? [
+          coterie(run, embedded, checkout, "embedded", 3, kind),
+          coterie(run, client, checkout, "client", 3, kind),
+        ]
+      : [];
+  return [...both(run.ours, "ours", "client"), ...both(run.against, "against", "against, client")];
+}
+
+function oneNode(run: Run, kind: Kind): Entrant[] {
+  return [
+    coterie(run, "ours", run.ours, "embedded", 1, kind),
+    coterie(run, "client", run.ours, "client", 1, kind),
+  ];
+}
+
+function etcdPeer({ bench }: Run, kind: "put" | "lock"): Entrant {
+  return { name: "etcd", role: "peer", start: () => etcd(bench, kind) };
+}
+
+function bullMqs({ bench }: Run, kind: "job" | "object" | "workflow"): Entrant[] {
+  return [
+    { name: "BullMQ, synced", role: "peer", start: () => bullMq(bench, "always", kind) },
+    { name: "BullMQ, default", role: "peer", start: () => bullMq(bench, "default", kind) },
+  ];
 }
 
 async function compareTimes(
   run: Run,
   name: string,
   timeMs: (checkout: Checkout) => Promise<number>,
+  rounds: number = run.rounds,
 ): Promise<void> {
-  const { bench, rounds, ours, against } = run;
+  const { bench, ours, against } = run;
+  await run.stopUnused();
   const measure =
     (checkout: Checkout): Contender =>
     () =>
-      run.settle().then(() => timeMs(checkout));
-  await bench.compare({
-    case: name,
-    unit: "ms",
-    better: "lower",
-    rounds,
-    ours: measure(ours),
-    others: against ? { against: measure(against) } : {},
-    peers: {},
+      run.settle(1_500).then(() => timeMs(checkout));
+  await run.attempt(name, async () => {
+    await bench.compare({
+      case: name,
+      unit: "ms",
+      better: "lower",
+      rounds,
+      ours: measure(ours),
+      others: against ? { against: measure(against) } : {},
+      peers: {},
+    });
   });
 }

@@ -1,3 +1,5 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
 /** The result of a load generator. */
 export interface Figures {
   readonly perSecond: number;
@@ -46,11 +48,53 @@ export async function rate(
   durationMs: number,
   call: () => Promise<unknown>,
 ): Promise<number> {
+  const { calls, tookMs } = await turn({ callers: clients, durationMs }, call);
+  return (calls * 1_000) / tookMs;
+}
+
+/** Either callers that each make one call after another (a closed loop), or calls at a fixed rate (an open loop). */
+export type Load = ({ readonly callers: number } | { readonly perSecond: number }) & {
+  readonly durationMs: number;
+};
+
+export interface Turn {
+  readonly calls: number;
+  /** Until the last call has ended. */
+  readonly tookMs: number;
+  /** Only an open loop has latencies. */
+  readonly latenciesMs: readonly number[];
+}
+
+/** Makes the calls of a load, and waits for all of them. */
+export async function turn(load: Load, call: () => Promise<unknown>): Promise<Turn> {
+  if ("perSecond" in load) return openLoop(load.perSecond, load.durationMs, call);
   const began = performance.now();
-  let done = 0;
-  const client = async (): Promise<void> => {
-    for (; performance.now() - began < durationMs; done++) await call();
+  let calls = 0;
+  const caller = async (): Promise<void> => {
+    for (; performance.now() - began < load.durationMs; calls++) await call();
   };
-  await Promise.all(Array.from({ length: clients }, client));
-  return (done * 1_000) / (performance.now() - began);
+  await Promise.all(Array.from({ length: load.callers }, caller));
+  return { calls, tookMs: performance.now() - began, latenciesMs: [] };
+}
+
+/** A latency counts from the time at which the call was due. So a stall delays every call that it holds up, and omits none. */
+export async function openLoop(
+  perSecond: number,
+  durationMs: number,
+  call: () => Promise<unknown>,
+  clock: { now(): number; sleep(ms: number): Promise<unknown> } = { now: () => performance.now(), sleep },
+): Promise<Turn> {
+  const began = clock.now();
+  const calls = Math.ceil((perSecond * durationMs) / 1_000);
+  const pending: Promise<number>[] = [];
+  for (let i = 0; i < calls; i++) {
+    const due = began + (i * 1_000) / perSecond;
+    while (clock.now() < due) await clock.sleep(1);
+    const latency = call().then(() => clock.now() - due);
+    // A failure is thrown below.
+    latency.catch(() => {});
+    pending.push(latency);
+  }
+  const latenciesMs = await Promise.all(pending);
+  return { calls, tookMs: clock.now() - began, latenciesMs };
 }

@@ -2,13 +2,14 @@ import { equal } from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
-  BareGroup,
   type Bench,
   EtcdGroup,
   etcdVersion,
-  rate,
+  type Load,
   startBullMq,
   startPgBoss,
+  type Turn,
+  turn,
 } from "@coterie/bench";
 import type { Checkout } from "./checkout.ts";
 import { newSecret, Processes } from "./processes.ts";
@@ -16,19 +17,22 @@ import { puts, type Work } from "./puts.ts";
 
 /** A running system that does one kind of work. */
 export interface System extends AsyncDisposable {
-  /** Calls per second, with all callers at the node 0, 1 or 2. A system with one server ignores the node. */
-  rate(node: number, callers: number, durationMs: number): Promise<number>;
+  /** The processes of its servers, callers and workers. */
+  readonly pids: readonly number[];
+  /** Makes all calls at the node 0, 1 or 2. A system with one server ignores the node. */
+  turn(node: number, load: Load): Promise<Turn>;
 }
 
 /** A system that this process calls. */
-function calledHere(servers: AsyncDisposable, workAt: (node: number) => Work): System {
+function calledHere(servers: Omit<System, "turn">, workAt: (node: number) => Work): System {
   const works = [0, 1, 2].map(workAt);
   return {
-    async rate(node, callers, durationMs) {
+    pids: [process.pid, ...servers.pids],
+    async turn(node, load) {
       const work = works[node]!;
-      const perSecond = await rate(callers, durationMs, work.call);
+      const made = await turn(load, work.call);
       await work.verify?.();
-      return perSecond;
+      return made;
     },
     [Symbol.asyncDispose]: async () => await servers[Symbol.asyncDispose](),
   };
@@ -91,14 +95,4 @@ export async function bullMq(
 export async function pgBoss(bench: Bench): Promise<System | undefined> {
   const peer = await startPgBoss(bench);
   return peer && calledHere(peer, () => ({ call: peer.job, verify: peer.verify }));
-}
-
-/** Three processes that only send, write, sync and answer. The node 0 is their leader. */
-export async function bare(): Promise<System> {
-  const group = await BareGroup.start();
-  return {
-    rate: async (node, callers, durationMs) =>
-      (await group.load(node === 0 ? "leader" : "follower", callers, durationMs)).perSecond,
-    [Symbol.asyncDispose]: () => group[Symbol.asyncDispose](),
-  };
 }

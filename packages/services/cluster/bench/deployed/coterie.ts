@@ -2,6 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import type { Load, Turn } from "@coterie/bench";
 import { freePorts } from "@coterie/test-support";
 import type { Checkout } from "./checkout.ts";
 import type { Kind, Order } from "./process.ts";
@@ -9,23 +10,38 @@ import { kill, newSecret, Processes, reply } from "./processes.ts";
 
 export const ids: readonly string[] = ["a", "b", "c"];
 
-/** `embedded` and `unencrypted`: the program runs in the nodes. `client`: it runs in three clients, one for each node. */
+/** `embedded` and `unencrypted`: the program runs in the nodes. `client`: it runs in one client for each node. */
 export type Setup = "embedded" | "unencrypted" | "client";
 
-function ask<Answer>(child: ChildProcess, order: Order): Promise<Answer> {
-  child.send(order);
-  return reply(child);
+export async function ask<Answer>(child: ChildProcess, order: Order, timeoutMs?: number): Promise<Answer> {
+  if (!child.connected) throw new Error("a process has exited");
+  // If the process exits meanwhile, `reply` throws.
+  child.send(order, () => {});
+  return reply(child, timeoutMs);
 }
 
-/** Three processes of `openCluster` with its default options, and the processes that call them. */
+/** Starts a node or a client, and waits until it has opened the cluster. */
+export async function startProcess(
+  processes: Processes,
+  checkout: Checkout,
+  variables: NodeJS.ProcessEnv,
+  timeoutMs?: number,
+): Promise<ChildProcess> {
+  const child = processes.start(new URL("./process.ts", import.meta.url), [checkout.cluster], variables);
+  await reply(child, timeoutMs);
+  return child;
+}
+
+/** Processes of `openCluster` with its default options, and the processes that call them. */
 export class Deployment implements AsyncDisposable {
   readonly #processes = new Processes();
+  #nodes: readonly ChildProcess[] = [];
   #callers: readonly ChildProcess[] = [];
 
-  static async start(checkout: Checkout, kind: Kind, setup: Setup): Promise<Deployment> {
+  static async start(checkout: Checkout, setup: Setup, size: 1 | 3): Promise<Deployment> {
     const deployment = new Deployment();
     try {
-      await deployment.#start(checkout, kind, setup);
+      await deployment.#start(checkout, setup, size);
       return deployment;
     } catch (error) {
       await deployment[Symbol.asyncDispose]();
@@ -33,36 +49,49 @@ export class Deployment implements AsyncDisposable {
     }
   }
 
-  async #start(checkout: Checkout, kind: Kind, setup: Setup): Promise<void> {
-    const start = async (variables: NodeJS.ProcessEnv): Promise<ChildProcess> => {
-      const child = this.#processes.start(
-        new URL("./process.ts", import.meta.url),
-        [checkout.cluster],
-        variables,
-      );
-      await reply(child);
-      return child;
-    };
+  async #start(checkout: Checkout, setup: Setup, size: 1 | 3): Promise<void> {
+    const start = (variables: NodeJS.ProcessEnv): Promise<ChildProcess> =>
+      startProcess(this.#processes, checkout, variables);
     const token = newSecret();
     const more = {
       embedded: {},
       unencrypted: { COTERIE_SECRET: undefined },
       client: { COTERIE_TOKENS: token },
     }[setup];
-    const variables = await this.#processes.variablesOf(ids);
+    const variables = await this.#processes.variablesOf(ids.slice(0, size));
     const nodes = await Promise.all(variables.map((own) => start({ ...own, ...more })));
     const startClient = async (port: number, i: number): Promise<ChildProcess> => {
       await ask(nodes[i]!, { do: "serve clients", port });
       return start({ COTERIE_URL: `http://127.0.0.1:${port}`, COTERIE_TOKEN: token });
     };
-    this.#callers =
-      setup === "client" ? await Promise.all((await freePorts(ids.length)).map(startClient)) : nodes;
+    this.#callers = setup === "client" ? await Promise.all((await freePorts(size)).map(startClient)) : nodes;
+    this.#nodes = nodes;
+  }
+
+  get pids(): number[] {
+    return this.#processes.pids;
+  }
+
+  get isRunning(): boolean {
+    return this.#processes.areRunning;
+  }
+
+  /** Chooses the work of the next turns. */
+  async open(kind: Kind): Promise<void> {
     await Promise.all(this.#callers.map((caller) => ask(caller, { do: "open", kind })));
   }
 
-  /** Calls per second, with all callers at one node. */
-  rate(node: number, callers: number, durationMs: number): Promise<number> {
-    return ask(this.#callers[node]!, { do: "rate", callers, durationMs });
+  /** Writes until the store discards its oldest revisions, as it does from then on. */
+  async fillHistory(): Promise<void> {
+    await this.open("put");
+    for (let turns = 0; !(await ask(this.#nodes[0]!, { do: "is history full" })); turns++) {
+      if (turns === 300) throw new Error("the store's history did not fill up");
+      await this.turn(turns, { callers: 64, durationMs: 400 });
+    }
+  }
+
+  turn(node: number, load: Load): Promise<Turn> {
+    return ask(this.#callers[node % this.#callers.length]!, { do: "turn", load });
   }
 
   /** Kills the store's leader while a follower calls. Resolves with the duration of the longest call. */
@@ -102,6 +131,6 @@ export async function firstWriteMs(checkout: Checkout, nodeIds: readonly string[
   const nodes = (await processes.variablesOf(nodeIds)).map((own) =>
     processes.start(program, [bundle, "serve"], own),
   );
-  const times = await Promise.all(nodes.map(reply<{ readonly servesMs: number }>));
+  const times = await Promise.all(nodes.map((node) => reply<{ readonly servesMs: number }>(node)));
   return Math.max(...times.map(({ servesMs }) => servesMs));
 }

@@ -4,9 +4,10 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 // This process loads built packages, and the benchmarks' tool is not built.
-import { rate } from "@coterie/bench/load";
+import { type Load, type Turn, turn } from "@coterie/bench/load";
 import { serve } from "@coterie/bench/orders";
 import { puts, type Work } from "./puts.ts";
 
@@ -15,8 +16,10 @@ export type Kind = "put" | "job" | "lock" | "object" | "workflow";
 export type Order =
   | { readonly do: "open"; readonly kind: Kind }
   | { readonly do: "serve clients"; readonly port: number }
-  | { readonly do: "leader" }
-  | { readonly do: "rate" | "longest call"; readonly callers: number; readonly durationMs: number };
+  | { readonly do: "leader" | "is history full" | "leave" }
+  | { readonly do: "fill" | "catch up"; readonly keys: number }
+  | { readonly do: "turn"; readonly load: Load }
+  | { readonly do: "longest call"; readonly callers: number; readonly durationMs: number };
 
 /** The packages come from the checkout that is measured. */
 const { resolve } = createRequire(join(process.argv[2]!, "package.json"));
@@ -25,6 +28,24 @@ const { openCluster }: typeof import("@coterie/cluster") = await load("@coterie/
 const cluster = await openCluster({ log() {} });
 const text = "x".repeat(100);
 let calls = 0;
+
+let opened: Awaited<ReturnType<typeof openObjects>> | undefined;
+
+async function openObjects() {
+  const { defineObject }: typeof import("@coterie/objects") = await load("@coterie/objects");
+  const { defineWorkflow, resultOf }: typeof import("@coterie/objects/workflows") = await load(
+    "@coterie/objects/workflows",
+  );
+  const counter = defineObject({ initial: { count: 0 }, methods: { add: (object) => ++object.state.count } });
+  const threeSteps = defineWorkflow({
+    async run(run, input: number) {
+      const first = await run.step("first", () => input + 1);
+      const second = await run.step("second", () => first + 1);
+      return run.step("third", () => second + 1);
+    },
+  });
+  return { objects: await cluster.objects({ counter, threeSteps }), resultOf };
+}
 
 const openers: Readonly<Record<Kind, () => Promise<Work>>> = {
   async put() {
@@ -54,12 +75,8 @@ const openers: Readonly<Record<Kind, () => Promise<Work>>> = {
     };
   },
   async object() {
-    const { defineObject }: typeof import("@coterie/objects") = await load("@coterie/objects");
-    const counter = defineObject({
-      initial: { count: 0 },
-      methods: { add: (object) => ++object.state.count },
-    });
-    const objects = await cluster.objects({ counter });
+    opened ??= await openObjects();
+    const { objects } = opened;
     const counters = Array.from({ length: 333 }, (_, i) => ({
       name: `${process.pid}-${i}`,
       begun: 0,
@@ -77,17 +94,8 @@ const openers: Readonly<Record<Kind, () => Promise<Work>>> = {
     };
   },
   async workflow() {
-    const { defineWorkflow, resultOf }: typeof import("@coterie/objects/workflows") = await load(
-      "@coterie/objects/workflows",
-    );
-    const threeSteps = defineWorkflow({
-      async run(run, input: number) {
-        const first = await run.step("first", () => input + 1);
-        const second = await run.step("second", () => first + 1);
-        return run.step("third", () => second + 1);
-      },
-    });
-    const objects = await cluster.objects({ threeSteps });
+    opened ??= await openObjects();
+    const { objects, resultOf } = opened;
     return {
       async call() {
         const call = calls++;
@@ -101,15 +109,37 @@ const openers: Readonly<Record<Kind, () => Promise<Work>>> = {
 
 let work: Work;
 
-async function measure(callers: number, durationMs: number, call: Work["call"]): Promise<number> {
-  const perSecond = await rate(callers, durationMs, call);
+async function measure(load: Load, call: Work["call"]): Promise<Turn> {
+  const made = await turn(load, call);
   await work.verify?.();
-  return perSecond;
+  return made;
+}
+
+const patient = { timeoutMs: 300_000 };
+/** Keys arrive in no order. */
+const keyOf = (i: number): string => `keys/${(Math.imul(i, 0x9e3779b1) >>> 0).toString(16).padStart(8, "0")}`;
+const valueFor = (i: number): string => `${i}`.padEnd(1_000, "x");
+
+async function fill(keys: number): Promise<null> {
+  const store = await cluster.store();
+  const caller = async (): Promise<void> => {
+    for (let i = calls++; i < keys; i = calls++) await store.put(keyOf(i), valueFor(i), patient);
+  };
+  await Promise.all(Array.from({ length: 256 }, caller));
+  return null;
+}
+
+async function catchUp(keys: number): Promise<null> {
+  const store = await cluster.store(patient);
+  await store.put("started", "yes", patient);
+  while ((cluster.metrics().store_keys ?? 0) <= keys) await sleep(20);
+  for (const i of [0, keys - 1]) equal((await store.get(keyOf(i)))?.value, valueFor(i));
+  return null;
 }
 
 async function longestCall(callers: number, durationMs: number): Promise<number> {
   let longestMs = 0;
-  await measure(callers, durationMs, async () => {
+  await measure({ callers, durationMs }, async () => {
     const began = performance.now();
     await work.call();
     longestMs = Math.max(longestMs, performance.now() - began);
@@ -129,8 +159,16 @@ serve<Order>(async (order) => {
     }
     case "leader":
       return cluster.status().groups.store?.leader ?? null;
-    case "rate":
-      return measure(order.callers, order.durationMs, work.call);
+    case "is history full":
+      return cluster.metrics().store_compacted_revision! > 0;
+    case "fill":
+      return fill(order.keys);
+    case "catch up":
+      return catchUp(order.keys);
+    case "leave":
+      return cluster.leave().then(() => null);
+    case "turn":
+      return measure(order.load, work.call);
     case "longest call":
       return longestCall(order.callers, order.durationMs);
   }

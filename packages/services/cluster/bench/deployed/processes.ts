@@ -14,18 +14,26 @@ export class Processes implements AsyncDisposable {
   readonly folder: string = mkdtempSync(join(tmpdir(), "coterie-deployed-"));
   readonly #all: ChildProcess[] = [];
 
-  /** The variables of the nodes of a new cluster on loopback. */
-  async variablesOf(ids: readonly string[]): Promise<NodeJS.ProcessEnv[]> {
+  /** The variables of the nodes of a new cluster on loopback. The first nodes are its founders. */
+  async variablesOf(ids: readonly string[], founders: number = ids.length): Promise<NodeJS.ProcessEnv[]> {
     const addresses = (await freePorts(ids.length)).map((port) => `tcp://127.0.0.1:${port}`);
     const shared = {
       COTERIE_SECRET: newSecret(),
-      COTERIE_SEEDS: addresses.join(),
-      COTERIE_FOUNDERS: ids.join(),
+      COTERIE_SEEDS: addresses.slice(0, founders).join(),
+      COTERIE_FOUNDERS: ids.slice(0, founders).join(),
     };
     return ids.map((id, i) => ({
       COTERIE_DATA: join(this.folder, id),
       ...(ids.length > 1 && { ...shared, COTERIE_ID: id, COTERIE_LISTEN: addresses[i] }),
     }));
+  }
+
+  get pids(): number[] {
+    return this.#all.map(({ pid }) => pid!);
+  }
+
+  get areRunning(): boolean {
+    return this.#all.every(({ connected }) => connected);
   }
 
   start(program: URL, args: readonly string[], variables: NodeJS.ProcessEnv): ChildProcess {
@@ -54,10 +62,14 @@ export async function kill(child: ChildProcess): Promise<void> {
 }
 
 /** Resolves with the next message of a process. Throws if the process exits or stays silent. */
-export function reply<Answer>(child: ChildProcess): Promise<Answer> {
+export function reply<Answer>(child: ChildProcess, timeoutMs: number = 60_000): Promise<Answer> {
   const { promise, resolve, reject } = Promise.withResolvers<Answer>();
   const exited = (): void => reject(new Error("a process has exited"));
-  const timer = setTimeout(() => reject(new Error("a process did not answer within a minute")), 60_000);
+  const timer = setTimeout(() => {
+    reject(new Error(`a process did not answer within ${timeoutMs} ms`));
+    // Its late answer would pass for the answer to the next order.
+    child.kill("SIGKILL");
+  }, timeoutMs);
   child.once("message", (answer) => resolve(answer as Answer)).once("exit", exited);
   return promise.finally(() => {
     clearTimeout(timer);

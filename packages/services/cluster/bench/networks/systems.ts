@@ -35,7 +35,7 @@ export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack
     }),
   );
   for (const [i, id] of ids.entries()) await proxy.identify(id, children[i]!.pid!);
-  await Promise.all(children.map(reply));
+  await Promise.all(children.map((child) => reply(child)));
   const [a, b] = [callerOf(children[0]!), callerOf(children[1]!)];
   await a("lead", "a");
   return {

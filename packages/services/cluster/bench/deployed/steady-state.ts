@@ -1,0 +1,148 @@
+// Warms systems up, and measures them in interleaved rounds.
+import { isLevel, type Load, median, processorMs, quantile, shuffled, type Turn } from "@coterie/bench";
+import type { System } from "./contenders.ts";
+import type { Run } from "./run.ts";
+
+const warmUpSamplesMax = 25;
+
+export interface Entrant {
+  /** The name of its column. The entrant `ours` is compared with the peers. */
+  readonly name: string;
+  /** The peers appear in the rows of both sizes of the cluster. */
+  readonly role: "three nodes" | "one node" | "peer";
+  /** Resolves with undefined if the system is not installed. */
+  start(): Promise<System | undefined>;
+}
+
+interface Sample {
+  readonly perSecond: number;
+  readonly microsPerCall: number;
+  readonly latenciesMs: readonly number[];
+}
+
+/** A follower forwards each write to the leader, so the callers are at each node in turn. */
+export async function sample(system: System, load: Load, settle?: () => Promise<void>): Promise<Sample> {
+  const before = processorMs(system.pids);
+  const turns: Turn[] = [];
+  for (const node of [0, 1, 2]) turns.push(await system.turn(node, load));
+  // A system also pays for the work that it does after its answers.
+  await settle?.();
+  const total = (name: "calls" | "tookMs"): number => turns.reduce((sum, turn) => sum + turn[name], 0);
+  return {
+    perSecond: (1_000 * total("calls")) / total("tookMs"),
+    microsPerCall: (1_000 * (processorMs(system.pids) - before)) / total("calls"),
+    latenciesMs: turns.flatMap((turn) => turn.latenciesMs),
+  };
+}
+
+const callersText = (callers: number): string => `${callers} ${callers === 1 ? "caller" : "callers"}`;
+
+/** The systems that do one kind of work. A system that fails drops out, and the others continue. */
+class Contest {
+  readonly #run: Run;
+  readonly #title: string;
+  readonly #entrants: readonly Entrant[];
+  readonly #systems: Map<Entrant, System> = new Map();
+
+  constructor(run: Run, title: string, entrants: readonly Entrant[]) {
+    this.#run = run;
+    this.#title = title;
+    this.#entrants = entrants;
+  }
+
+  async start(stack: AsyncDisposableStack): Promise<void> {
+    for (const entrant of this.#entrants)
+      await this.#run.attempt(this.#label(entrant), async () => {
+        const system = stack.use(await entrant.start());
+        if (!system) return;
+        // A lone caller would need minutes to get the code compiled.
+        await sample(system, { callers: 64, durationMs: this.#run.turnMs });
+        this.#systems.set(entrant, system);
+      });
+  }
+
+  async warmUp(callers: number): Promise<void> {
+    const { bench, turnMs, isQuick } = this.#run;
+    const durationMs = turnMs * (callers === 1 ? 0.4 : 0.75);
+    await this.#each(async (system, entrant) => {
+      const began = performance.now();
+      const costs: number[] = [];
+      while (!isLevel(costs) && costs.length < (isQuick ? 1 : warmUpSamplesMax))
+        costs.push((await sample(system, { callers, durationMs })).microsPerCall);
+      const seconds = Math.round((performance.now() - began) / 1_000);
+      const state = `${isLevel(costs) ? "level" : "NOT LEVEL"} after ${seconds} s`;
+      bench.note(
+        `${this.#label(entrant)}, ${callersText(callers)}: ${state} (µs per call: ${costs.map(Math.round).join(" ")})`,
+      );
+    });
+  }
+
+  async measure(callers: number): Promise<void> {
+    const durationMs = this.#run.turnMs;
+    const peaks = await this.#rounds(() => ({ callers, durationMs }));
+    const rates = (entrant: Entrant): number[] => peaks(entrant).map(({ perSecond }) => perSecond);
+    this.#report(callersText(callers), "calls/s", rates);
+    this.#report(callersText(callers), "CPU µs/call", (entrant) =>
+      peaks(entrant).map((one) => one.microsPerCall),
+    );
+    if (callers === 1) return;
+    const paced = await this.#rounds((entrant) => ({ perSecond: median(rates(entrant)) / 2, durationMs }));
+    this.#report("half the peak rate", "p99 ms", (entrant) => {
+      // A median of the rounds would hide a rare stall.
+      const all = paced(entrant).flatMap(({ latenciesMs }) => latenciesMs);
+      return all.length === 0 ? [] : [quantile(all, 0.99)];
+    });
+  }
+
+  async #rounds(loadOf: (entrant: Entrant) => Load): Promise<(entrant: Entrant) => readonly Sample[]> {
+    const samples = new Map(this.#entrants.map((entrant) => [entrant, [] as Sample[]]));
+    await this.#run.settle();
+    for (let round = 0; round < this.#run.rounds; round++)
+      await this.#each(async (system, entrant) => {
+        samples.get(entrant)!.push(await sample(system, loadOf(entrant), () => this.#run.settle()));
+      });
+    return (entrant) => (this.#systems.has(entrant) ? samples.get(entrant)! : []);
+  }
+
+  async #each(act: (system: System, entrant: Entrant) => Promise<void>): Promise<void> {
+    for (const [entrant, system] of shuffled([...this.#systems]))
+      if (!(await this.#run.attempt(this.#label(entrant), () => act(system, entrant))))
+        this.#systems.delete(entrant);
+  }
+
+  #report(load: string, unit: string, figuresOf: (entrant: Entrant) => readonly number[]): void {
+    const columns = (role: Entrant["role"]): Record<string, readonly number[]> =>
+      Object.fromEntries(
+        this.#entrants.filter((one) => one.role === role).map((one) => [one.name, figuresOf(one)]),
+      );
+    const better = unit === "calls/s" ? "higher" : "lower";
+    for (const size of ["three nodes", "one node"] as const) {
+      const { ours, ...others } = columns(size);
+      const name = `${this.#title}, ${size}, ${load}`;
+      if (ours)
+        this.#run.bench.reportRounds({ case: name, unit, better, ours, others, peers: columns("peer") });
+    }
+  }
+
+  #label({ name, role }: Entrant): string {
+    return `${this.#title}, ${role}, ${name}`;
+  }
+}
+
+/** Starts each system once, and reports the rows for each number of callers. */
+export async function compareSteadily(
+  run: Run,
+  title: string,
+  counts: readonly number[],
+  entrants: readonly Entrant[],
+): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const contest = new Contest(run, title, entrants);
+  await contest.start(stack);
+  await run.stopUnused();
+  for (const callers of counts) {
+    // A lone caller takes other paths than many.
+    await contest.warmUp(callers);
+    await contest.measure(callers);
+  }
+}
