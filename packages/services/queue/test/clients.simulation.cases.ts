@@ -347,3 +347,75 @@ test("a client's handler uses the reserve of a full group", async (t) => {
   await ask("a", async (queues) => void queues.existing("q").notify(() => put(queues)));
   t.true(await world.until(() => state.queues.get("next").totals.put === 1, 1_000));
 });
+
+test("puts to several queues share a call, and each keeps its own rights, error and place", async (t) => {
+  const scopes = [{ service: "queues", right: "write", prefix: "my." }];
+  const { world, ask, calls, state } = await open("batch", { scopes });
+  await ask("a", async (queues) => {
+    for (const name of ["my.a", "my.b", "secret"]) await queues.open(name);
+    await queues.open("my.full", { bytesMax: 1_024 });
+  });
+  await world.until(() => state.isVersion10, 10_000);
+  await ask("b", (queues) => queues.open("my.a"));
+  await world.runFor(100);
+  const before = calls("b");
+  const puts = [
+    ["my.a", "goes at once"],
+    ["my.a", "x"],
+    ["secret", "x"],
+    ["my.b", "x", { tags: ["tag"], attemptsMax: 2 }],
+    ["my.full", "x".repeat(2_000)],
+    ["my.missing", "x"],
+    ["my.a", "x", { delayMs: 5 }],
+    ["my.a", "x", { signal: AbortSignal.abort({ code: "aborted" }) }],
+    ["my.a", "x"],
+  ];
+  const outcomes = await ask("b", (queues) =>
+    Promise.all(puts.map(([name, ...put]) => queues.existing(name).put(...put).catch(({ code }) => code))),
+  );
+  t.deepEqual(outcomes, [1, 2, denied, 3, "QUEUE_FULL", "QUEUE_NONE", 4, "aborted", 5]);
+  t.is(calls("b") - before, 4, "the first put, two batches, and the denied put alone");
+  t.is(state.lastId, 5);
+  const purged = await ask("b", async (queues) => {
+    const queue = queues.existing("my.b");
+    return (await Promise.all([queue.put(1), queue.put(2), queue.purge()]))[2];
+  });
+  t.is(purged, 3, "no command overtakes a batch");
+});
+
+for (const id of ["a", "g1"])
+  test(`puts of ${id} wait for room in their order, with and without a batch`, async (t) => {
+    const { world, ask, start, state } = await open("full batch");
+    await ask(id, async (queues) => (await queues.open("q", { bytesMax: 1_024 })).put(0));
+    await world.until(() => state.isVersion10, 10_000);
+    await ask(id, (queues) => queues.existing("q").put(1));
+    start(id, (queues) => {
+      const queue = queues.existing("q");
+      return [queue.put(2), queue.put(3), queue.put(4), queue.putAll([5, 6]), queue.put(7), queue.put(8)];
+    });
+    await world.runFor(500);
+    t.is(state.lastId, 3);
+    const bodies = await ask("b", async (queues) => {
+      const queue = await queues.open("q", { bytesMax: 100_000 });
+      const all = [];
+      while (all.length < 9) all.push((await queue.get()).body);
+      return all;
+    });
+    t.deepEqual(bodies, [0, 1, 2, 3, 4, 5, 6, 7, 8]);
+  });
+
+test("a batch whose answer is lost with its gateway adds each message once", async (t) => {
+  const { world, ask, start, calls, state } = await open("lost batch", { gateways: 3 });
+  await ask("a", (queues) => queues.open("q"));
+  await world.until(() => state.isVersion10, 10_000);
+  await ask("a", (queues) => queues.existing("q").put(1));
+  const [lost, before, numbers] = [world.node("a").link.node, calls("a"), []];
+  start("a", (queues) => [2, 3, 4, 5].map(async (n) => numbers.push(await queues.existing("q").put(n))));
+  t.true(await world.until(() => world.node(lost).queues.machine.state.lastId === 5, 1_000));
+  world.crash(lost);
+  await world.runFor(15_000);
+  t.true(world.node("a").link.metrics().calls_resent_total > 0);
+  t.is(calls("a") - before, 2);
+  t.deepEqual(numbers, [2, 3, 4, 5]);
+  t.like(await ask("b", (queues) => queues.existing("q").counts()), { put: 5 });
+});

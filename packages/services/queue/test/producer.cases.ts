@@ -138,7 +138,7 @@ test("a burst of puts waits for its turn, in order, and the default timeout does
   puts.scene.open("q", { bytesMax: 1e9 });
   const held = [];
   puts.onPropose = () => new Promise((resolve) => held.push(resolve));
-  // Puts with a signal share no command.
+  // Puts with different signals share no command.
   const all = Promise.all(
     Array.from({ length: 7_000 }, (_, i) => puts.put(i, { signal: new AbortController().signal })),
   );
@@ -152,22 +152,29 @@ test("a burst of puts waits for its turn, in order, and the default timeout does
   t.true((await all).every(([id], i) => id === i + 1));
 });
 
-test("concurrent puts share a command, and keep their order, their ids and their own timeouts", async (t) => {
+function batchingPuts() {
   const puts = new Puts();
-  const commands = [];
+  puts.scene.do({ type: "upgrade", version: 10 });
   for (const queue of ["q", "other"]) puts.scene.open(queue, { bytesMax: 1e9 });
+  return puts;
+}
+
+test("concurrent puts share a command, and keep their order, their ids and their own timeouts", async (t) => {
+  const puts = batchingPuts();
+  const commands = [];
+  const { signal } = new AbortController();
   await puts.put("opens the session");
-  puts.onPropose = async ({ timeoutMs }, _, { messages }) => void commands.push([messages.length, timeoutMs]);
+  puts.onPropose = async (wait, _, command) => void commands.push([command.puts?.length, wait.timeoutMs, wait.signal]);
   const numbers = await Promise.all([
     ...["alone", "a", "b"].map((text) => puts.put(text)),
     puts.put("with tags", { tags: ["tag"] }),
     ...["c", "d"].map((text) => puts.put(text)),
     ...["e", "f"].map((text) => puts.producer.put("other", [text], {})),
-    ...["g", "h"].map((text) => puts.put(text)),
-    puts.put("hurried", { timeoutMs: 100 }),
+    ...["g", "h"].map((text) => puts.put(text, { signal })),
+    puts.put("hurried", { timeoutMs: 100, signal }),
   ]);
   t.deepEqual(numbers.flat(), [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
-  t.deepEqual(commands, [...[1, 2, 1, 2, 2, 2].map((count) => [count, 1_000]), [1, 100]]);
+  t.deepEqual(commands, [[undefined, 1_000, undefined], [7, 1_000, undefined], [2, 1_000, signal], [1, 100, signal]]);
   const withIds = await Promise.all(["w", "x", "y", "x"].map((id) => puts.put(id, { id })));
   t.deepEqual(withIds.flat(), [13, 14, 15, 14]);
 });
@@ -179,14 +186,24 @@ test("if a shared command is refused, each put gets its own outcome", async (t) 
     [() => Promise.reject(tooLarge), [1, 2, 3]],
     [() => Promise.reject(Object.assign(new Error("lost"), { code: "UNKNOWN" })), [1, "UNKNOWN", "UNKNOWN"]],
   ]) {
-    const puts = new Puts();
-    puts.scene.open("q", { bytesMax: 1e9 });
-    puts.onPropose = async (_, __, { messages }) => messages.length > 1 && refuse(puts);
+    const puts = batchingPuts();
+    puts.onPropose = async (_, __, { type }) => type === "put-batch" && refuse(puts);
     const all = ["a", "b", "c"].map((text) =>
       puts.put(text, { whenFull: "refuse" }).catch(({ code }) => code),
     );
     t.deepEqual((await Promise.all(all)).flat(), wanted);
   }
+});
+
+test("a batch adds nothing to a queue whose dead letters are full", async (t) => {
+  const puts = batchingPuts();
+  puts.scene.open("q.dead");
+  puts.scene.open("other", { deadLetters: null });
+  puts.scene.machine.state.queues.get("q.dead").bytes = limits.bytesMax / 4;
+  const all = ["other", "other", "q", "other"].map((queue) =>
+    puts.producer.put(queue, ["x"], { whenFull: "refuse" }).catch(({ code }) => code),
+  );
+  t.deepEqual((await Promise.all(all)).flat(), [1, 2, "QUEUE_FULL", 3]);
 });
 
 test("a queue whose dead letters are full takes no messages until they have room", async (t) => {

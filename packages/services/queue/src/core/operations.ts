@@ -8,6 +8,7 @@ import type { Report } from "./history/recorder.ts";
 import { closeSession } from "./leases.ts";
 import type { Message } from "./message.ts";
 import { mayMove, moveMessage } from "./moves.ts";
+import { type PutBatch, putBatch } from "./put-batch.ts";
 import type { Queue } from "./queue.ts";
 import { usesReserve } from "./reserve.ts";
 import type { State } from "./state.ts";
@@ -56,6 +57,7 @@ export type Addition =
   | Version3
   | Report
   | CancelId
+  | PutBatch
   /** After a restore or a recovery: continues the ids beyond `to`, and ends all sessions. Repeating it has no effect. */
   | { readonly type: "jump"; readonly version: 8; readonly to: number }
   /** Deletes a message. A held message stays until its delivery ends, and its consumer is told. */
@@ -82,6 +84,7 @@ export type Addition =
 const additions = new Set<string>([
   "upgrade",
   "put-flows",
+  "put-batch",
   "jump",
   "shorten-delays",
   "set-aside",
@@ -125,6 +128,8 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       state.quota = command.bytesMax;
       if (state.reserveStart !== undefined) placeReserve(state);
       return { values: [] };
+    case "put-batch":
+      return putBatch(state, command);
     case "put-flows":
       return putFlows(state, command.flows, command.at, usesReserve(command));
     case "shorten-delays":

@@ -1,7 +1,7 @@
 import type { Urgency } from "@coterie/state-machine";
 
 const first: ReadonlySet<string> = new Set(["open", "renew", "settle"]);
-const newWork: ReadonlySet<string> = new Set(["put", "publish", "put-flows", "receive"]);
+const newWork: ReadonlySet<string> = new Set(["put", "put-batch", "publish", "put-flows", "receive"]);
 
 /** An overloaded group refuses only new messages. The other commands help to get rid of messages. */
 export function urgencyOf({ type }: { readonly type: string }): Urgency | undefined {

@@ -1,7 +1,7 @@
 import { ifAvailable, isUnavailable } from "@coterie/disk-state/internal";
 import type { Clock, Wait } from "@coterie/host";
 import type { QueuesMachine } from "../core/machine.ts";
-import { bytesMaxOf } from "../core/quota.ts";
+import type { PutBatch } from "../core/put-batch.ts";
 import { usesReserve } from "../core/reserve.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import { rethrowAfter } from "../errors.ts";
@@ -44,11 +44,18 @@ export class LocalView implements ProducerView, InboxView {
     return this.room.lackForDeadLetters(this.queuesOf(command), usesReserve(command));
   }
 
-  hasRoom(name: string, bytes: number): boolean {
-    const { state } = this.#machine;
-    const queue = state.queues.get(name);
-    if (queue === undefined || state.usedBytes + bytes > state.bytesMax) return false;
-    return queue.bytes + bytes <= bytesMaxOf(state, queue);
+  get takesBatches(): boolean {
+    return this.upgradeTo10.isDone;
+  }
+
+  /** A later batch would miss the log's write of this turn. */
+  afterCollecting(flush: () => void): void {
+    void Promise.resolve().then(flush);
+  }
+
+  withoutLacking(batch: PutBatch): PutBatch {
+    const puts = batch.puts.map((put) => (put && this.room.lackForDeadLetters([put.queue], put.usesReserve) ? null : put));
+    return { ...batch, puts };
   }
 
   checkBeforePut(flows: Flows): void {

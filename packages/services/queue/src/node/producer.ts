@@ -1,10 +1,11 @@
-import { type Clock, reserveShare, TimeoutError, type Wait } from "@coterie/host";
+import { type Clock, OptionError, reserveShare, TimeoutError, type Wait } from "@coterie/host";
 import type { ReplicatedLog, Session } from "@coterie/log-engine";
 import { Admission, ChangeWaiter } from "@coterie/service-blocks/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
-import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
+import type { Answer, Command, Put, Query, Refusal, Result } from "../core/commands.ts";
 import { tagBytesOf } from "../core/history/life.ts";
 import { limits } from "../core/limits.ts";
+import type { BatchResult, PutBatch } from "../core/put-batch.ts";
 import { idBytes } from "../core/put-ids.ts";
 import { isTooLarge, QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
@@ -12,8 +13,6 @@ import { batchBytesMax, PutBatcher, type SinglePut } from "./put-batcher.ts";
 import {
   afterWait,
   flowPutsOf,
-  needsVersion7,
-  needsVersion10,
   type PutCommand,
   putsOf,
   upgradeFor,
@@ -54,8 +53,8 @@ export class Producer {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #admission: Admission;
-  readonly #batcher: PutBatcher = new PutBatcher((queue, puts) => void this.#putBatch(queue, puts));
-  /** How many commands have not ended, and how many puts are in batches. */
+  readonly #batcher: PutBatcher = new PutBatcher((puts) => void this.#putBatch(puts), (flush) => this.#view.afterCollecting(flush));
+  /** How many calls have their own command, and how many puts are in batches. */
   #open = 0;
   #batched = 0;
   #session: Session<Command, Result> | undefined;
@@ -93,46 +92,56 @@ export class Producer {
     const messages = putsOf(all, options, this.#trusted(at));
     const bytes = bytesOf(messages);
     const usesReserve = reserveShare() > 0;
-    if (!this.#mayBatch(queue, messages, bytes, options))
+    if (messages.length !== 1 || bytes >= batchBytesMax || !this.#mayBatch)
       return this.#send(putCall(queue, messages, at, usesReserve), options);
     this.#batched++;
-    return this.#batcher.add(queue, messages[0]!, bytes, options, usesReserve);
+    const message = Object.assign(messages[0]!, usesReserve ? { queue, usesReserve } : { queue });
+    return this.#batcher.add(message, bytes, options);
   }
 
-  /**
-   * A lone put goes at once. A batch is added or refused as a whole, so it takes no put that could be the reason for a refusal,
-   * and none while the queue is nearly full.
-   */
-  #mayBatch(queue: string, messages: readonly Put[], bytes: number, { signal }: PutOptions): boolean {
-    if (this.#open === 0 || this.#batched >= batchedMax || messages.length !== 1 || signal !== undefined)
-      return false;
-    return (
-      bytes < batchBytesMax &&
-      !needsVersion7(messages) &&
-      !needsVersion10(messages) &&
-      this.#view.hasRoom?.(queue, running.bytesMax) === true
-    );
+  /** A lone put goes at once. */
+  get #mayBatch(): boolean {
+    return this.#open + this.#batched > 0 && this.#batched < batchedMax && this.#view.takesBatches;
   }
 
-  async #putBatch(queue: string, puts: readonly SinglePut[]): Promise<void> {
+  /** Sends the puts that are being collected, so that the next command does not overtake them. */
+  flush(): void {
+    this.#batcher.flush();
+  }
+
+  /** A put that the batch does not add continues alone: it waits for room, or gets its own error. */
+  async #putBatch(puts: readonly SinglePut[]): Promise<void> {
     const since = this.#clock.now();
-    const at = this.#wall();
     const messages = puts.map(({ message }) => message);
+    const batch: PutBatch = { type: "put-batch", version: 10, puts: messages, at: this.#wall() };
+    const { options: shared } = puts[0]!;
+    const attempt = (deadline: number): Promise<Result> => {
+      const command = afterWait(this.#view.withoutLacking?.(batch) ?? batch, this.#clock.now() - since);
+      return this.#propose(command as unknown as Command, () => this.#left(shared, deadline));
+    };
+    const onError = (error: Error & { readonly mayCommit?: boolean }): BatchResult =>
+      !error?.mayCommit && (error instanceof OptionError || isTooLarge(error))
+        ? { values: [] }
+        : advise(error, shared.timeoutMs ?? this.#timeoutMs);
     try {
-      const { timeoutMs } = puts[0]!.options;
-      const numbers = await this.#send(putCall(queue, messages, at, false), {
-        timeoutMs,
-        whenFull: "refuse",
-      });
-      for (const [i, { resolve }] of puts.entries()) resolve([numbers[i]!]);
+      const result = await this.#admission.run(attempt, bytesOf(messages), shared).catch(onError);
+      const { values, refusals } = result as BatchResult;
+      for (const [i, { message, options, resolve }] of puts.entries()) {
+        if (values[i]) resolve([values[i]]);
+        else {
+          const { queue, usesReserve = false, ...put } = message;
+const call = putCall(queue, [put], batch.at, usesReserve);
+          resolve(this.#whenThereIsRoom(call, this.#after(since, options), since, refusals?.get(i)));
+        }
+      }
     } catch (error) {
-      const mayFitAlone = error instanceof QueueFullError || isTooLarge(error);
-      for (const { message, options, usesReserve, resolve, reject } of puts)
-        if (mayFitAlone)
-          resolve(this.#send(putCall(queue, [message], at, usesReserve), this.#after(since, options), since));
-        else reject(error);
+      for (const { reject } of puts) reject(error);
     }
     this.#batched -= puts.length;
+  }
+
+  #left({ signal }: Wait, deadline: number): LeftWait {
+    return { signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) };
   }
 
   #after(since: number, options: PutOptions): PutOptions {
@@ -186,45 +195,43 @@ export class Producer {
     return Math.round(this.#clock.wall());
   }
 
-  /** The delays of the messages count from `since`. */
-  async #send(
-    call: Call,
-    options: PutOptions,
-    since: number = this.#clock.now(),
-  ): Promise<readonly number[]> {
-    this.#batcher.flush();
-    this.#open++;
-    try {
-      return await this.#whenThereIsRoom(call, options, since);
-    } finally {
-      this.#open--;
-    }
+  #send(call: Call, options: PutOptions): Promise<readonly number[]> {
+    this.flush();
+    return this.#whenThereIsRoom(call, options, this.#clock.now());
   }
 
-  async #whenThereIsRoom(call: Call, options: PutOptions, since: number): Promise<readonly number[]> {
-    const { signal, timeoutMs = this.#timeoutMs, whenFull } = options;
+  /** The delays of the messages count from `since`. `refusal` is the result of a first attempt in a batch. */
+  async #whenThereIsRoom(call: Call, options: PutOptions, since: number, refusal?: Refusal): Promise<readonly number[]> {
+    const { timeoutMs = this.#timeoutMs, whenFull } = options;
     const { name, messages, usesReserve } = call;
     const command = usesReserve ? { ...call.command, usesReserve } : call.command;
     let deadline = this.#clock.now() + timeoutMs;
-    const left = (): LeftWait => ({ signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) });
-    const attempt = async (until: number): Promise<Result | Lack> => {
+    const left = (): LeftWait => this.#left(options, deadline);
+    // An answer takes as many microtasks as that of a batch, so refused puts begin to wait in their order.
+    const attempt = (until: number): Promise<Result | Lack> => {
       deadline = until;
-      return (
-        this.#view.lackFor?.(command) ??
-        this.#propose(this.#commandOf(command, messages, this.#clock.now() - since), left)
-      );
+      const lack = this.#view.lackFor?.(command);
+      if (lack) return Promise.resolve(lack);
+      const current = afterWait(command, this.#clock.now() - since);
+      return this.#propose(versioned(current, messages, this.#view.upgrade.isDone), left);
+    };
+    const onError = (error: Error): Lack => {
+      // The next put may use the room that this one has waited for.
+      this.#view.room.onChange?.();
+      return this.#view.lackIn?.(error) ?? advise(error, timeoutMs);
     };
     this.#prepare(messages);
-    for (let wait: Wait = options; ; wait = left()) {
-      const result = await this.#admission.run(attempt, bytesOf(messages), wait).catch((error) => {
-        // The next put may use the room that this one has waited for.
-        this.#view.room.onChange?.();
-        return this.#view.lackIn?.(error) ?? advise(error, timeoutMs);
-      });
-      const lack = "lacks" in result ? result : lackOf(result, call);
-      if (lack === undefined) return valuesOf(result as Result, name);
-      if (whenFull === "refuse") throw new QueueFullError(lack.queue, lack.lacks, lack.limit);
-      await this.#view.room.wait({ ...lack, usesReserve }, left());
+    this.#open++;
+    try {
+      for (let wait: Wait = options, known = refusal; ; wait = left(), known = undefined) {
+        const result = known ?? (await this.#admission.run(attempt, bytesOf(messages), wait).catch(onError));
+        const lack = "lacks" in result ? result : lackOf(result, call);
+        if (lack === undefined) return valuesOf(result as Result, name);
+        if (whenFull === "refuse") throw new QueueFullError(lack.queue, lack.lacks, lack.limit);
+        await this.#view.room.wait({ ...lack, usesReserve }, left());
+      }
+    } finally {
+      this.#open--;
     }
   }
 
@@ -234,11 +241,6 @@ export class Producer {
     this.#upgrading++;
     this.#admission.pause();
     void attempt.then(() => --this.#upgrading === 0 && this.#admission.resume());
-  }
-
-  #commandOf(original: PutCommand, messages: readonly Put[], waitedMs: number): Command {
-    const command = waitedMs >= 1 ? afterWait(original, Math.floor(waitedMs)) : original;
-    return versioned(command, messages, this.#view.upgrade.isDone);
   }
 
   async #propose(command: Command, left: () => LeftWait): Promise<Result> {

@@ -1,19 +1,12 @@
-import type { Put } from "../core/commands.ts";
+import type { BatchedPut } from "../core/put-batch.ts";
 import type { PutOptions } from "../options.ts";
 
 /** A call that puts one message, and may share its command with other calls. */
 export interface SinglePut {
-  readonly message: Put;
+  readonly message: BatchedPut;
   readonly options: PutOptions;
-  readonly usesReserve: boolean;
   readonly resolve: (numbers: readonly number[] | Promise<readonly number[]>) => void;
   readonly reject: (error: unknown) => void;
-}
-
-interface Batch {
-  readonly queue: string;
-  readonly puts: SinglePut[];
-  bytes: number;
 }
 
 /** The size of a batch, as its messages count towards a queue's limit. */
@@ -21,43 +14,39 @@ export const batchBytesMax = 32_768;
 /** Puts share a command only if their timeouts differ by at most this much. */
 const toleranceMs = 2;
 
-/** Collects the consecutive puts to one queue that are made before the next microtask. One log entry then serves them all. */
+/** Collects consecutive puts. One log entry then serves them all. */
 export class PutBatcher {
-  readonly #send: (queue: string, puts: readonly SinglePut[]) => void;
-  #batch: Batch | undefined;
+  readonly #send: (puts: readonly SinglePut[]) => void;
+  readonly #later: (flush: () => void) => void;
+  #puts: SinglePut[] = [];
+  #bytes = 0;
 
-  /** `send` must not throw. */
-  constructor(send: (queue: string, puts: readonly SinglePut[]) => void) {
+  /** `send` must not throw. `later` decides how long a batch stays open. */
+  constructor(send: (puts: readonly SinglePut[]) => void, later: (flush: () => void) => void) {
     this.#send = send;
+    this.#later = later;
   }
 
-  add(
-    queue: string,
-    message: Put,
-    bytes: number,
-    options: PutOptions,
-    usesReserve: boolean,
-  ): Promise<readonly number[]> {
-    if (this.#batch && !fits(this.#batch, queue, bytes, options)) this.flush();
-    if (this.#batch === undefined) void Promise.resolve().then(() => this.flush());
-    this.#batch ??= { queue, puts: [], bytes: 0 };
-    const batch = this.#batch;
-    batch.bytes += bytes;
-    return new Promise((resolve, reject) =>
-      batch.puts.push({ message, options, usesReserve, resolve, reject }),
-    );
+  add(message: BatchedPut, bytes: number, options: PutOptions): Promise<readonly number[]> {
+    const first = this.#puts[0];
+    if (first === undefined) this.#later(() => this.flush());
+    else if (this.#bytes + bytes > batchBytesMax || !endTogether(first.options, options)) this.flush();
+    this.#bytes += bytes;
+    return new Promise((resolve, reject) => this.#puts.push({ message, options, resolve, reject }));
   }
 
   /** Must be called before any other put is sent, so that puts stay in order. */
   flush(): void {
-    const batch = this.#batch;
-    this.#batch = undefined;
-    if (batch) this.#send(batch.queue, batch.puts);
+    const puts = this.#puts;
+    if (puts.length === 0) return;
+    this.#puts = [];
+    this.#bytes = 0;
+    this.#send(puts);
   }
 }
 
-function fits(batch: Batch, queue: string, bytes: number, { timeoutMs }: PutOptions): boolean {
-  const firstMs = batch.puts[0]!.options.timeoutMs;
-  const hasSameTimeout = timeoutMs === firstMs || Math.abs(timeoutMs! - firstMs!) <= toleranceMs;
-  return batch.queue === queue && batch.bytes + bytes <= batchBytesMax && hasSameTimeout;
+/** A command that is still waiting is withdrawn as a whole, so its callers must give up together. */
+function endTogether(first: PutOptions, { signal, timeoutMs }: PutOptions): boolean {
+  if (signal !== first.signal) return false;
+  return timeoutMs === first.timeoutMs || Math.abs(timeoutMs! - first.timeoutMs!) <= toleranceMs;
 }

@@ -5,6 +5,7 @@ import type { Command, CommandOf, Put } from "../core/commands.ts";
 import type { FlowPut } from "../core/flows.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition } from "../core/operations.ts";
+import type { PutBatch } from "../core/put-batch.ts";
 import { checkName, checkPut, type Flow, type PutOptions } from "../options.ts";
 import type { Upgrades } from "./upgrade.ts";
 
@@ -108,14 +109,14 @@ export function upgradeFor(
 }
 
 /** Whether the messages have options that do not work without version 7. */
-export function needsVersion7(messages: readonly Put[]): boolean {
+function needsVersion7(messages: readonly Put[]): boolean {
   return messages.some(({ replace, attemptsMax, tags }) => replace || attemptsMax || tags);
 }
 
 /** The fields of a put that do not work without version 10. */
 const version10Fields: readonly (keyof Put)[] = ["delayMsMax", "keyPriority"];
 
-export function needsVersion10(messages: readonly Put[]): boolean {
+function needsVersion10(messages: readonly Put[]): boolean {
   return messages.some(
     (put) => put.rememberMs === 0 || version10Fields.some((field) => put[field] !== undefined),
   );
@@ -130,11 +131,14 @@ export function versioned(command: PutCommand, messages: readonly Put[], isUpgra
 }
 
 /** Delays count from the call, so the time for which the call has waited is subtracted. */
-export function afterWait(command: PutCommand, waitedMs: number): PutCommand {
+export function afterWait<Sent extends PutCommand | PutBatch>(command: Sent, ms: number): Sent {
+  if (ms < 1) return command;
+  const waitedMs = Math.floor(ms);
   const shortened = <One extends Put>(put: One): One =>
     put.delayMs ? { ...put, delayMs: Math.max(0, put.delayMs - waitedMs) } : put;
   const at = command.at! + waitedMs;
   if (command.type === "put") return { ...command, at, messages: command.messages.map(shortened) };
+  if (command.type === "put-batch") return { ...command, at, puts: command.puts.map((put) => put && shortened(put)) };
   if (command.type === "publish") return { ...command, at, message: shortened(command.message) };
   return { ...command, at, flows: command.flows.map((flow) => flow.map(shortened)) };
 }

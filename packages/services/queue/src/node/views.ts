@@ -1,6 +1,7 @@
 // What the code that callers use must know about the group. A node looks into its own copy of the state. A client knows only
 // what its gateway has told it, and leaves the other checks to the gateway.
 import type { Cancel, Wait } from "@coterie/host";
+import type { PutBatch } from "../core/put-batch.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { QueueOptions } from "../options.ts";
 import type { PutCommand } from "./put-commands.ts";
@@ -25,8 +26,12 @@ export interface ProducerView extends Upgrades {
   readonly room: Pick<Room, "wait" | "close"> & Partial<Pick<Room, "onChange">>;
   /** The room that is known to be missing before the command is proposed. */
   lackFor?(command: PutCommand): Lack | undefined;
-  /** Whether the queue and the group are known to have room for this many bytes. */
-  hasRoom?(queue: string, bytes: number): boolean;
+  /** Whether the group is known to have the command `put-batch`. */
+  readonly takesBatches: boolean;
+  /** Calls `flush` when a new batch has collected for long enough. */
+  afterCollecting(flush: () => void): void;
+  /** Leaves out the puts for which `lackFor` would report missing room. */
+  withoutLacking?(batch: PutBatch): PutBatch;
   /** The room that was missing, if that is why the log has thrown this error. */
   lackIn?(error: unknown): Lack | undefined;
   /** Throws `FlowConflictError`. */

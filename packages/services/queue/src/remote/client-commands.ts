@@ -3,9 +3,10 @@ import type { Clock } from "@coterie/host";
 import type { Command, CommandOf, Put } from "../core/commands.ts";
 import type { Report } from "../core/history/recorder.ts";
 import type { Addition, Operation } from "../core/operations.ts";
+import type { BatchedPut, PutBatch } from "../core/put-batch.ts";
 import type { Session } from "../core/sessions.ts";
 import type { State } from "../core/state.ts";
-import { QueueFullError } from "../errors.ts";
+import { GroupLimitError, isDenial, QueueFullError } from "../errors.ts";
 import { checkChunks } from "../node/history/reports.ts";
 import { type DatedPut, type PutCommand, upgradeFor, versioned } from "../node/put-commands.ts";
 import type { QueuesNode } from "../node/queues.ts";
@@ -75,6 +76,8 @@ export class ClientCommands {
       case "publish":
       case "put-flows":
         return this.#put(command, caller);
+      case "put-batch":
+        return this.#putBatch(command, caller);
       case "open-queue":
         return this.#openQueue(command, call);
       case "open":
@@ -129,6 +132,40 @@ export class ClientCommands {
     const at = this.#wall;
     const command: PutCommand = sent.type === "put-flows" ? { ...sent, at, version: 3 } : { ...sent, at };
     const messages = messagesOf(command);
+    this.#completePuts(messages, at, caller);
+    // A token that may only add gets a new message instead of the earlier one.
+    for (const [root, child] of command.type === "put-flows" ? command.flows : [])
+      if (root!.owns && child && !this.#permissions.allows(caller, child.queue, "change"))
+        Object.assign(root!, { owns: {} });
+    const complete = (): Command => {
+      this.#demand(command, messages, caller);
+      return versioned(command, messages, view.upgrade.isDone);
+    };
+    if (!view.upgradeTo10.isDone) this.#upgrade(caller, () => upgradeFor(view, messages));
+    return this.#upgrading ? this.#upgrading.then(complete) : complete();
+  }
+
+  /** Leaves out the puts that would fail alone. The client repeats those alone, and so gets their errors. */
+  #putBatch({ type, puts }: PutBatch, caller: Caller): PutBatch | Promise<PutBatch> {
+    const at = this.#wall;
+    const messages = puts as readonly BatchedPut[];
+    this.#permissions.demandAny(caller, "add");
+    this.#completePuts(messages, at, caller);
+    const ifAllowed = (put: BatchedPut): BatchedPut | null => {
+      const single = { type: "put", queue: put.queue, messages: [put], usesReserve: put.usesReserve } as const;
+      try {
+        this.#demand(single, single.messages, caller);
+        return put;
+      } catch (error) {
+        if (isDenial(error) || error instanceof QueueFullError || error instanceof GroupLimitError) return null;
+        throw error;
+      }
+    };
+    const complete = (): PutBatch => ({ type, version: 10, puts: messages.map(ifAllowed), at });
+    return this.#upgrading ? this.#upgrading.then(complete) : complete();
+  }
+
+  #completePuts(messages: readonly Put[], at: number, caller: Caller): void {
     caller.charge(messages.length / messagesPerCall);
     for (const put of messages) {
       this.#rename(put, "queue");
@@ -136,25 +173,20 @@ export class ClientCommands {
       if (put.awaitedBy !== undefined) Object.assign(put, { awaitedBy: caller.id });
       if (put.tags) Object.assign(put, { tags: put.tags.length > 0 ? [...new Set(put.tags)] : undefined });
     }
-    // A token that may only add gets a new message instead of the earlier one.
-    for (const [root, child] of command.type === "put-flows" ? command.flows : [])
-      if (root!.owns && child && !this.#permissions.allows(caller, child.queue, "change"))
-        Object.assign(root!, { owns: {} });
-    const complete = (): Command => {
-      const queues = [...view.queuesOf(command)];
-      if (command.type === "publish")
-        this.#permissions.demandPublish(caller, command.message.subject, queues);
-      else for (const queue of queues) this.#permissions.demand(caller, queue, "put");
-      if (messages.some(({ replace }) => replace))
-        for (const queue of queues) this.#permissions.demand(caller, queue, "change");
-      if (command.type === "put-flows") view.checkBeforePut(command.flows);
-      const lack = view.lackFor(command);
-      if (lack) throw Object.assign(new QueueFullError(lack.queue, lack.lacks, lack.limit), lack);
-      this.#quotas.demandIds(command);
-      return versioned(command, messages, view.upgrade.isDone);
-    };
-    if (!view.upgradeTo10.isDone) this.#upgrade(caller, () => upgradeFor(view, messages));
-    return this.#upgrading ? this.#upgrading.then(complete) : complete();
+  }
+
+  /** Checks the client's rights, and the limits that the state machine does not check. */
+  #demand(command: PutCommand, messages: readonly Put[], caller: Caller): void {
+    const { view } = this.#node;
+    const queues = [...view.queuesOf(command)];
+    if (command.type === "publish") this.#permissions.demandPublish(caller, command.message.subject, queues);
+    else for (const queue of queues) this.#permissions.demand(caller, queue, "put");
+    if (messages.some(({ replace }) => replace))
+      for (const queue of queues) this.#permissions.demand(caller, queue, "change");
+    if (command.type === "put-flows") view.checkBeforePut(command.flows);
+    const lack = view.lackFor(command);
+    if (lack) throw Object.assign(new QueueFullError(lack.queue, lack.lacks, lack.limit), lack);
+    this.#quotas.demandIds(command);
   }
 
   #upgrade(caller: Caller, request: () => Promise<unknown> | undefined): void {

@@ -1,7 +1,8 @@
 import type { Call, Caller } from "@coterie/client-protocol/internal/gateway";
-import type { Command, Result } from "../core/commands.ts";
+import type { Command, Put, Result } from "../core/commands.ts";
 import type { MessageNews } from "../core/history/life.ts";
 import { limits } from "../core/limits.ts";
+import type { PutBatch } from "../core/put-batch.ts";
 import type { NewsListener } from "../node/history/outcomes.ts";
 import type { Watchers } from "../node/history/watchers.ts";
 import type { PutCommand } from "../node/put-commands.ts";
@@ -124,8 +125,14 @@ export class OutcomeFeed implements NewsListener {
 }
 
 /** The ids of the awaited messages that a command has put. The gateway follows them, which saves the client a call. */
-export function awaitedIn(command: Command | PutCommand, result: Result): readonly number[] {
-  if (result.refused !== undefined || (command.type !== "put" && command.type !== "put-flows")) return [];
-  const puts = command.type === "put" ? command.messages : command.flows.flat();
-  return result.values.filter((_, i) => puts[i]?.awaitedBy !== undefined);
+export function awaitedIn(command: Command | PutCommand | PutBatch, result: Result): readonly number[] {
+  if (result.refused !== undefined) return [];
+  const puts = putsIn(command);
+  return result.values.filter((id, i) => id > 0 && puts[i]?.awaitedBy !== undefined);
+}
+
+function putsIn(command: Command | PutCommand | PutBatch): readonly (Put | null)[] {
+  if (command.type === "put") return command.messages;
+  if (command.type === "put-batch") return command.puts;
+  return command.type === "put-flows" ? command.flows.flat() : [];
 }

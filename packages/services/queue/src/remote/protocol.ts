@@ -45,6 +45,8 @@ export interface LookedUp {
   readonly settings: QueueSettings | undefined;
   /** False if the client's token does not allow consuming. */
   readonly mayConsume?: boolean;
+  /** Whether the group has the command `put-batch`. The result of a `put` tells this too, because an upgrade may come later. */
+  readonly takesBatches?: boolean;
 }
 
 /** The result of `outcomes`. */

@@ -92,7 +92,8 @@ export function queuesMethods(
       query: (sent, { caller }) => queries.queryOf(sent, caller),
       result(result, { caller }, sent) {
         for (const id of awaitedIn(sent as Command, result as Result)) feedOf(caller).follow(id);
-        return result;
+        const offersBatches = (sent as Command).type === "put" && node.view.takesBatches;
+        return offersBatches ? { ...(result as Result), takesBatches: true } : result;
       },
       isRenewal: ({ type }) => type === "renew",
     }),
@@ -189,6 +190,7 @@ async function lookUp(
   const current = node.view.settingsOf(queue);
   return {
     isOpen: node.catalog.has(queue, settings),
+    takesBatches: node.view.takesBatches,
     settings: current && sentSettings(current),
     ...(!permissions.allows(caller, queue, "consume") && { mayConsume: false }),
   };

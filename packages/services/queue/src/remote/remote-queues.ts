@@ -3,6 +3,7 @@ import { type Cancel, chooseOptions, type Host, StoppedError, type Wait, Waiting
 import type { ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import type { Addition } from "../core/operations.ts";
+import type { BatchResult } from "../core/put-batch.ts";
 import { urgencyOf } from "../core/urgency.ts";
 import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../errors.ts";
 import { BaseQueues, type Queues } from "../node/base-queues.ts";
@@ -12,6 +13,7 @@ import { Inbox } from "../node/inbox.ts";
 import { Inspector } from "../node/inspector.ts";
 import type { QueueParts } from "../node/named-queue.ts";
 import { Producer } from "../node/producer.ts";
+import type { ProducerView } from "../node/views.ts";
 import { type QueuesLog, type QueuesOptions, queuesTable } from "../options.ts";
 import { commandFor } from "./older-gateways.ts";
 import type { GatewayLog } from "./protocol.ts";
@@ -31,7 +33,7 @@ export function remoteQueues(host: Host, link: Link, options: RemoteQueuesOption
 
 /** The gateway decides which version a command needs. */
 const upgrade = { isDone: true, request: (): undefined => undefined };
-const puts: ReadonlySet<string> = new Set(["put", "publish", "put-flows"]);
+const puts: ReadonlySet<string> = new Set(["put", "put-batch", "publish", "put-flows"]);
 const isRepeatable = ({ type }: Command): boolean => type === "renew" || type === "close";
 
 /** For a gateway of an earlier release. A retry of a run then adds a new job with the same idempotency key. */
@@ -88,7 +90,11 @@ class QueuesClient extends BaseQueues {
     this.#deliveries = new RemoteDeliveries(remote, this.catalog);
     const inbox = new Inbox(host, this.#deliveries, log, chosen);
     this.#deliveries.inbox = inbox;
-    const view = { hasWallClock: false, upgrade, room: new RemoteRoom(remote), lackIn };
+    const { catalog } = this;
+    const view: ProducerView = { hasWallClock: false, upgrade, room: new RemoteRoom(remote), lackIn,
+      get takesBatches() { return catalog.takesBatches && Link.supports(link, "put-batches"); },
+      afterCollecting: (flush) => clock.wake(clock.now(), flush),
+    };
     const producer = new Producer(log, view, clock, timeoutMs);
     producer.onPropose = () => inbox.acks.flush();
     const inspector = new Inspector(log, clock, 0);
@@ -116,18 +122,22 @@ class QueuesClient extends BaseQueues {
 
   async #propose(command: Command, wait: Parameters<GatewayLog["propose"]>[1]): Promise<Result> {
     if (puts.has(command.type)) this.#news.onPut();
+    else if (urgencyOf(command) === "in-order") this.parts.producer.flush();
     if (command.type === "close") this.#deliveries.onClosing(command.session);
     if (command.type === "remove-queue") this.catalog.forget(command.queue);
     const result = await this.#open.propose(
       commandFor(this.#remote.link, command),
       isRepeatable(command) ? { ...wait, isBackground: true } : wait,
     );
-    if (result.refused === "no-queue") this.catalog.forget(result.queue);
+    this.catalog.takesBatches ||= "takesBatches" in result;
+    for (const one of (result as BatchResult).refusals?.values() ?? [result])
+      if (one.refused === "no-queue") this.catalog.forget(one.queue);
     if (command.type === "settle") this.#deliveries.onEnded(command.endings);
     return result;
   }
 
   async #read(query: Query, options: ReadOptions | undefined): Promise<Answer> {
+    this.parts.producer.flush();
     const { answer, logTime, wall } = await this.#open.read(query, options);
     const { inspector, inbox } = this.parts;
     inspector.onChange(logTime);

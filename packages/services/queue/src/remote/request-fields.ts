@@ -146,6 +146,7 @@ export const commandFields: Readonly<Record<string, Fields>> = {
   "open-queue": { queue, settings },
   "remove-queue": { queue },
   put: { queue, messages: listOf(record(put), limits.putMax), usesReserve },
+  "put-batch": { puts: listOf(record({ ...put, queue, usesReserve }), limits.putMax) },
   publish: { message: record({ ...put, subject: checked(checkSubject) }), usesReserve },
   "put-flows": { flows, usesReserve },
   purge: { queue },
