@@ -42,11 +42,14 @@ const tags: ReadonlyMap<unknown, string> = new Map([
 /** The maximum size of a piece. */
 const pieceBytesMax = 262_144;
 const depthMax = 1_000;
+const bufferPrototype: unknown = globalThis.Buffer?.prototype;
 const encoder = new TextEncoder();
+const textScratch = new Uint8Array(16_384);
 /** A float and its bytes. */
 const float = new DataView(new ArrayBuffer(8));
 
-const firstPieceBytes = 8_192;
+/** Large enough for a batch of calls. */
+const firstPieceBytes = 65_536;
 /**
  * Writers reuse their first piece, because allocating it takes longer than encoding a small value. Undefined while a writer has
  * it: a getter of the value may encode another value.
@@ -122,13 +125,19 @@ export class ValueWriter {
     if (prototype === null) return this.#properties(kinds.record, value);
     // Prototypes are not compared, because test runners such as Jest create values in other realms.
     if (Object.getPrototypeOf(prototype) === null) return this.#properties(kinds.object, value);
+    if (prototype === Uint8Array.prototype && ArrayBuffer.isView(value)) return this.#view(kinds.bytes, value);
+    if (prototype === bufferPrototype && ArrayBuffer.isView(value)) return this.#view(kinds.buffer, value);
     // Fake timers replace `Date` with a subclass.
     const name = prototype === Date.prototype ? "Date" : prototype.constructor?.name;
     if (tags.get(name) !== Object.prototype.toString.call(value)) throw this.#refusal(`a ${name || "class"}`);
     if (name === "Map") return this.#map(value as Map<unknown, unknown>);
     if (name === "Set") return this.#set(value as Set<unknown>);
     if (name === "Date") return this.#float(kinds.date, (value as Date).getTime());
-    this.#byte(name === "Buffer" ? kinds.buffer : kinds.bytes);
+    this.#view(name === "Buffer" ? kinds.buffer : kinds.bytes, value);
+  }
+
+  #view(kind: number, value: object): void {
+    this.#byte(kind);
     this.#bytes(value as Uint8Array);
   }
 
@@ -220,7 +229,7 @@ export class ValueWriter {
   }
 
   #text(value: string): void {
-    if (value.length > 127) return this.#bytes(encoder.encode(value));
+    if (value.length > 127) return this.#bytes(utf8Of(value));
     // Short strings are nearly always ASCII. Their length takes one byte.
     this.#room(1 + value.length);
     const start = this.#at;
@@ -229,7 +238,7 @@ export class ValueWriter {
       const unit = value.charCodeAt(i);
       if (unit >= 128) {
         this.#at = start;
-        return this.#bytes(encoder.encode(value));
+        return this.#bytes(utf8Of(value));
       }
       this.#piece[this.#at++] = unit;
     }
@@ -253,6 +262,12 @@ export class ValueWriter {
     if (this.#piece === this.#first) return [copy(this.#first.subarray(0, this.#at))];
     return [...this.#pieces, this.#piece.subarray(0, this.#at)];
   }
+}
+
+/** The result is valid until the next call. A code unit takes at most three bytes. */
+function utf8Of(text: string): Uint8Array {
+  if (3 * text.length > textScratch.length) return encoder.encode(text);
+  return textScratch.subarray(0, encoder.encodeInto(text, textScratch).written);
 }
 
 /** Formats a step as in code. */

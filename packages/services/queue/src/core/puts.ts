@@ -1,9 +1,9 @@
-import { bodyOf } from "./body.ts";
+import { type Body, bodyOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { tagBytesOf } from "./history/life.ts";
 import { limits } from "./limits.ts";
-import { type Message, unrelated } from "./message.ts";
+import { type Message, usual } from "./message.ts";
 import { mayMove, moveMessage } from "./moves.ts";
 import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
@@ -11,7 +11,7 @@ import { bytesMaxOf, replyReserveOf } from "./quota.ts";
 import { addReplacement, supersede } from "./replacements.ts";
 import { fitsOwnReserve, fitsQueueReserve, fitsSharedReserve, usesReserve } from "./reserve.ts";
 import { withoutRepeated } from "./settings.ts";
-import { fresh, type State } from "./state.ts";
+import type { State } from "./state.ts";
 
 /** Puts all messages or none. Returns their numbers. If an id was used before, returns the number of the earlier message. */
 export function put(state: State, queue: Queue, command: CommandOf<"put">): Result {
@@ -81,6 +81,9 @@ function replyBytes({ forReplies }: State): number {
   return sum;
 }
 
+/** Copying an object that has all fields is much faster than adding them. */
+const blank: Message = { id: 0, queue: "", body: "" as Body, ...usual };
+
 /** Adds a message to a queue. Returns its number. */
 export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Partial<Message>): number {
   const { body, priority, key, delayMs, ttlMs, id, subject = "" } = put;
@@ -94,8 +97,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
   if (replaced === undefined) queue.totals.put++;
   const lifeMs = ttlMs ?? queue.settings.ttlMs;
   const message = {
-    ...fresh,
-    ...unrelated,
+    ...blank,
     id: number,
     queue: queue.name,
     body: bodyOf(body),
@@ -109,9 +111,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     // A consumer may still send the ending of an earlier attempt.
     attempt: replaced?.attempt ?? 0,
     attemptsMax: put.attemptsMax ?? 0,
-    death: null,
     subject,
-    onward: null,
     ...state.history.onPut(queue, put, putAt, replaced),
     ...fields,
   };

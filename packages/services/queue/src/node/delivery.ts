@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { type ErrorInfo, StoppedError, type Wait, withoutContext } from "@coterie/host";
 import { values } from "@coterie/state-machine";
-import { bytesOf } from "../core/body.ts";
+import { bytesOf, pooledBytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { customIdOf, type Death, type Message, type Outcome } from "../core/message.ts";
@@ -202,7 +202,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#hasRoom = hasRoom;
     this.#handlers = handlers;
     try {
-      this.body = bodies.decode(bytesOf(message.body)) as Body;
+      this.body = bodies.decode(pooledBytesOf(message.body)) as Body;
     } catch (error) {
       // Throws the error only when the body is read. An error thrown now would stop the log, which is applying a command.
       const get = (): never => {

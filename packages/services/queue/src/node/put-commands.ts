@@ -1,6 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { ownerOption } from "@coterie/service-blocks/internal";
-import { values } from "@coterie/state-machine";
+import { encodePooled } from "@coterie/state-machine";
 import type { Command, CommandOf, Put } from "../core/commands.ts";
 import type { FlowPut } from "../core/flows.ts";
 import { limits } from "../core/limits.ts";
@@ -11,8 +11,6 @@ import type { Upgrades } from "./upgrade.ts";
 
 /** The commands that add messages. */
 export type PutCommand = CommandOf<"put" | "publish"> | Extract<Addition, { readonly type: "put-flows" }>;
-
-const bodies = values<unknown>();
 
 /** The option of a put whose caller waits for the outcome. */
 export const awaited: unique symbol = Symbol("awaited");
@@ -51,7 +49,7 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
     const value = about[name as keyof typeof about];
     if (value !== undefined) given[name] = value;
   }
-  return all.map((body) => ({ ...given, body: bodies.encode(body) }));
+  return all.map((body) => ({ body: encodePooled(body), ...given }));
 }
 
 /** Lists the messages of each flow, each parent before its children. Throws like `putsOf`. */

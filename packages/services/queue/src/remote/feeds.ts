@@ -196,24 +196,9 @@ export function sentSettings({ subjects: _, forwards: __, ...settings }: QueueSe
 function deliveredOf(message: Message): Delivered {
   const { id, queue, body, priority, key, subject, availableAt, attempt, failures, lost, error } = message;
   const { session, consumer, turn, death, parent, children, putAt } = message;
-  const ofMessage = {
-    id,
-    queue,
-    body,
-    priority,
-    key,
-    subject,
-    death,
-    parent,
-    children,
-    failures,
-    lost,
-    error,
-    putAt,
-  };
   const { isCancelled, life, losses } = message;
   return {
-    ...ofMessage,
+    id, queue, body, priority, key, subject, death, parent, children, failures, lost, error, putAt,
     session,
     consumer,
     turn,

@@ -4,6 +4,7 @@ import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import type { MessageNews } from "../core/history/life.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { Delivered } from "../node/delivery.ts";
+import type { DeliveryRow } from "./delivery-rows.ts";
 
 /** The answer to a query, with the gateway's times. */
 export interface TimedAnswer {
@@ -19,12 +20,15 @@ export interface Cursor {
   readonly session: number;
   /** The number of the latest delivery that the client has got. */
   readonly after: number;
+  readonly takesRows?: true;
 }
 
 /** The result of `deliveries`, which is null if the session has ended. */
 export interface News {
   readonly after: number;
   readonly delivered: readonly Delivered[];
+  /** The deliveries, for a client that takes rows. `delivered` is then empty. */
+  readonly rows?: readonly DeliveryRow[];
   /** The settings of the messages' queues, without their subjects. */
   readonly settings: ReadonlyMap<string, QueueSettings>;
   /** The deliveries that the group has ended, because they took too long. */

@@ -20,6 +20,7 @@ import type { Lack } from "../node/room.ts";
 import { chooseQueueOptions, type QueueOptions } from "../options.ts";
 import { ClientCommands } from "./client-commands.ts";
 import { ClientQueries, type ClientQuery } from "./client-queries.ts";
+import { rowOf } from "./delivery-rows.ts";
 import { Feeds, sentSettings } from "./feeds.ts";
 import { awaitedIn, OutcomeFeed } from "./outcome-feed.ts";
 import { mayAddAny, Permissions, type QueuesGuard } from "./permissions.ts";
@@ -102,7 +103,10 @@ export function queuesMethods(
       isPoll: true,
       async run(sent, call) {
         permissions.demandAny(call.caller, "write");
-        return logReply(log, await feeds.poll(fieldsOf<Cursor>("The call", sent, cursorFields), call));
+        const cursor = fieldsOf<Cursor>("The call", sent, cursorFields);
+        const news = await feeds.poll(cursor, call);
+        if (news === null || !cursor.takesRows) return logReply(log, news);
+        return logReply(log, { ...news, delivered: [], rows: news.delivered.map(rowOf) });
       },
     },
     outcomes: {

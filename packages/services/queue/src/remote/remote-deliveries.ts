@@ -1,9 +1,10 @@
-import { keepPolling } from "@coterie/client-protocol/internal";
+import { keepPolling, Link } from "@coterie/client-protocol/internal";
 import type { Cancel } from "@coterie/host";
 import type { Ending } from "../core/commands.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import type { Inbox } from "../node/inbox.ts";
 import type { InboxView } from "../node/views.ts";
+import { fromRow } from "./delivery-rows.ts";
 import type { Cursor, GatewayLog, News } from "./protocol.ts";
 import type { RemoteCatalog } from "./remote-catalog.ts";
 
@@ -70,8 +71,11 @@ export class RemoteDeliveries implements InboxView {
     void keepPolling(this.#log.link, {
       signal: this.#following.signal,
       retryMs,
-      poll: (options) =>
-        this.#log.call<News | null>("deliveries", { session, after } satisfies Cursor, options),
+      poll: (options) => {
+        const takesRows = Link.supports(this.#log.link, "delivery-rows");
+        const cursor: Cursor = { session, after, ...(takesRows && { takesRows }) };
+        return this.#log.call<News | null>("deliveries", cursor, options);
+      },
       take: (news, stop) => {
         if (news === null) {
           stop();
@@ -83,7 +87,7 @@ export class RemoteDeliveries implements InboxView {
     });
   }
 
-  #take({ delivered, settings, overdue, held, cancelled = [], superseded = [] }: News): void {
+  #take({ delivered, rows, settings, overdue, held, cancelled = [], superseded = [] }: News): void {
     for (const [queue, its] of settings) this.#catalog.learn(queue, its);
     if (held) {
       const kept = new Set(held);
@@ -92,7 +96,7 @@ export class RemoteDeliveries implements InboxView {
     }
     this.onEnded(overdue);
     for (const message of overdue) this.inbox.onOverdue(message);
-    for (const message of delivered) {
+    for (const message of rows?.map(fromRow) ?? delivered) {
       this.#held.set(message.id, message.attempt);
       this.inbox.onDelivered(message);
     }

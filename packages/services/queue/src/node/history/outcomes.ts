@@ -1,6 +1,6 @@
 import type { Cancel } from "@coterie/host";
 import { values } from "@coterie/state-machine";
-import { bytesOf } from "../../core/body.ts";
+import { pooledBytesOf } from "../../core/body.ts";
 import type { MessageNews, StoredOutcome } from "../../core/history/life.ts";
 import { shownReason } from "../lost-attempts.ts";
 import { awaited } from "../put-commands.ts";
@@ -75,7 +75,7 @@ function decoded(id: number, queue: string, outcome: StoredOutcome): MessageOutc
     state,
     attempt,
     hasChildren,
-    result: result === "" ? undefined : codec.decode(bytesOf(result)),
+    result: result === "" ? undefined : codec.decode(pooledBytesOf(result)),
     reason: reason ? shownReason(reason) : undefined,
     ...causeOf(error),
   };
