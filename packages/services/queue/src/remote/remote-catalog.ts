@@ -21,6 +21,8 @@ interface Known {
 
 /** The queues that a client has heard of. */
 export class RemoteCatalog implements Catalog {
+  /** Whether a gateway has told that the group has the command `put-batch`. */
+  takesBatches = false;
   readonly #log: GatewayLog;
   readonly #cluster: string | null;
   readonly #timeoutMs: number;
@@ -57,6 +59,7 @@ export class RemoteCatalog implements Catalog {
     log.prepare();
     const asked = settingsFor(log.link, given);
     const found = await log.call<LookedUp>("lookUp", { queue, settings: asked, seen: log.seen }, wait);
+    this.takesBatches ||= found.takesBatches === true;
     // A client knows the features of its gateway only once it is connected.
     const settings = settingsFor(log.link, given);
     // The gateway adds the defaults.
