@@ -66,6 +66,16 @@ export interface TaskContext<Input = unknown> extends Task<Input> {
 
 export type TaskHandler<Input, Output = unknown> = (task: Task<Input>) => Output | Promise<Output>;
 
+const signalSource: unique symbol = Symbol("signal");
+/** All jobs share one getter. V8 would keep a job's own getter, and so the whole job, until a full garbage collection. */
+const signalProperty: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: { readonly [signalSource]: AttemptSignal }): AbortSignal {
+    return this[signalSource].read();
+  },
+};
+
 /** The signal of one attempt. It is created when the handler reads it: only such a handler can stop early. */
 class AttemptSignal {
   readonly #message: Delivery;
@@ -75,6 +85,11 @@ class AttemptSignal {
 
   constructor(message: Delivery) {
     this.#message = message;
+  }
+
+  addTo<Fields extends object>(task: Fields): Fields & Pick<Task, "signal"> {
+    Object.defineProperty(task, signalSource, { value: this });
+    return Object.defineProperty(task, "signal", signalProperty) as Fields & Pick<Task, "signal">;
   }
 
   read(): AbortSignal {
@@ -176,7 +191,7 @@ export class Attempts {
       (stored ??= new AttemptReports(clock, message, this.warn, awaitsProgress(replyTo)));
     const late = (call: string): string =>
       `A handler of ${this.name} has called ${call} after it had ended. Is an await missing?`;
-    const task: TaskContext<Input> = {
+    const task = own.addTo<Omit<TaskContext<Input>, "signal">>({
       input,
       id,
       idempotencyKey: idempotencyKeyOf(message),
@@ -186,9 +201,6 @@ export class Attempts {
       failures: message.failures,
       addedAt: message.putAt,
       children,
-      get signal() {
-        return own.read();
-      },
       progress(latest) {
         if (isOver) return;
         reports?.add(latest);
@@ -204,7 +216,7 @@ export class Attempts {
       },
       ...(message.customId && { customId: message.customId }),
       ...(scheduledAt && { scheduledAt }),
-    };
+    });
     let output: unknown;
     let wasCancelled = false;
     this.#running.add(own);

@@ -100,6 +100,8 @@ export class NewsListeners {
     if (listeners === undefined) return;
     if (news.outcome !== undefined) this.byId.delete(news.id);
     for (const listener of listeners) listener.onNews(news);
+    // The map's former tables would keep the callers in memory until a full garbage collection.
+    if (news.outcome !== undefined) listeners.clear();
   }
 
   fail(error: () => Error, ids: Iterable<number> = this.byId.keys()): void {
