@@ -21,6 +21,8 @@ export const features = {
   "debounce-limit": ["queues.propose/command/*/delayMsMax"],
   "key-priority": ["queues.propose/command/*/keyPriority"],
   outcomes: ["queues.outcomes", "queues.follow", "queues.propose/command/*/awaitedBy"],
+  "put-batches": ["queues.propose/command/type=put-batch"],
+  "delivery-rows": ["queues.deliveries/takesRows"],
   "owned-jobs": ["queues.propose/command/flows/owns"],
   "store-batches": [
     "store.batchCounts",

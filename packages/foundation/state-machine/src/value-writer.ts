@@ -125,7 +125,8 @@ export class ValueWriter {
     if (prototype === null) return this.#properties(kinds.record, value);
     // Prototypes are not compared, because test runners such as Jest create values in other realms.
     if (Object.getPrototypeOf(prototype) === null) return this.#properties(kinds.object, value);
-    if (prototype === Uint8Array.prototype && ArrayBuffer.isView(value)) return this.#view(kinds.bytes, value);
+    if (prototype === Uint8Array.prototype && ArrayBuffer.isView(value))
+      return this.#view(kinds.bytes, value);
     if (prototype === bufferPrototype && ArrayBuffer.isView(value)) return this.#view(kinds.buffer, value);
     // Fake timers replace `Date` with a subclass.
     const name = prototype === Date.prototype ? "Date" : prototype.constructor?.name;

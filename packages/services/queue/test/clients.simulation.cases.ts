@@ -371,7 +371,14 @@ test("puts to several queues share a call, and each keeps its own rights, error 
     ["my.a", "x"],
   ];
   const outcomes = await ask("b", (queues) =>
-    Promise.all(puts.map(([name, ...put]) => queues.existing(name).put(...put).catch(({ code }) => code))),
+    Promise.all(
+      puts.map(([name, ...put]) =>
+        queues
+          .existing(name)
+          .put(...put)
+          .catch(({ code }) => code),
+      ),
+    ),
   );
   t.deepEqual(outcomes, [1, 2, denied, 3, "QUEUE_FULL", "QUEUE_NONE", 4, "aborted", 5]);
   t.is(calls("b") - before, 4, "the first put, two batches, and the denied put alone");

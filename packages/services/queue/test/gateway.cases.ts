@@ -31,7 +31,10 @@ const valid = {
   held: true,
   settings: { attemptsMax: 2, deadLetters: "r", subjects: ["s.#"], holdMsMax: 5, rateMax: 9, ageingMs: 5 },
   messages: [{ body: put.body }, { ...put, id: "i", keep: true, keepMs: 9 }],
-  puts: [{ ...put, queue: "q", usesReserve: true }, { body: put.body, queue: "r", id: "b", replace: true }],
+  puts: [
+    { ...put, queue: "q", usesReserve: true },
+    { body: put.body, queue: "r", id: "b", replace: true },
+  ],
   message: { ...put, subject: "s.t" },
   flows: [[{ ...put, queue: "r", id: "f" }, child, { ...child, parent: 1 }]],
   endings: [ending],
@@ -126,7 +129,12 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     accepted.add(type);
     if (type in queryFields) return void queries.answerOf(request);
     const { version = 0, supports = machine.version, at = clock.wall(), client = caller.id } = request;
-    const versionMax = type === "cancel-id" || type === "put-batch" ? 10 : type === "cancel-message" || type === "report" ? 7 : 3;
+    const versionMax =
+      type === "cancel-id" || type === "put-batch"
+        ? 10
+        : type === "cancel-message" || type === "report"
+          ? 7
+          : 3;
     if (version > versionMax || supports !== machine.version || at !== clock.wall() || client !== caller.id)
       throw new Error(`The gateway has passed on a field of ${type}.`);
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });

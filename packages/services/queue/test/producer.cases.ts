@@ -164,7 +164,8 @@ test("concurrent puts share a command, and keep their order, their ids and their
   const commands = [];
   const { signal } = new AbortController();
   await puts.put("opens the session");
-  puts.onPropose = async (wait, _, command) => void commands.push([command.puts?.length, wait.timeoutMs, wait.signal]);
+  puts.onPropose = async (wait, _, command) =>
+    void commands.push([command.puts?.length, wait.timeoutMs, wait.signal]);
   const numbers = await Promise.all([
     ...["alone", "a", "b"].map((text) => puts.put(text)),
     puts.put("with tags", { tags: ["tag"] }),
@@ -174,7 +175,12 @@ test("concurrent puts share a command, and keep their order, their ids and their
     puts.put("hurried", { timeoutMs: 100, signal }),
   ]);
   t.deepEqual(numbers.flat(), [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
-  t.deepEqual(commands, [[undefined, 1_000, undefined], [7, 1_000, undefined], [2, 1_000, signal], [1, 100, signal]]);
+  t.deepEqual(commands, [
+    [undefined, 1_000, undefined],
+    [7, 1_000, undefined],
+    [2, 1_000, signal],
+    [1, 100, signal],
+  ]);
   const withIds = await Promise.all(["w", "x", "y", "x"].map((id) => puts.put(id, { id })));
   t.deepEqual(withIds.flat(), [13, 14, 15, 14]);
 });

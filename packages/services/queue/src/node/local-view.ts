@@ -54,7 +54,9 @@ export class LocalView implements ProducerView, InboxView {
   }
 
   withoutLacking(batch: PutBatch): PutBatch {
-    const puts = batch.puts.map((put) => (put && this.room.lackForDeadLetters([put.queue], put.usesReserve) ? null : put));
+    const puts = batch.puts.map((put) =>
+      put && this.room.lackForDeadLetters([put.queue], put.usesReserve) ? null : put,
+    );
     return { ...batch, puts };
   }
 

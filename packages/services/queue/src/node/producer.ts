@@ -10,14 +10,7 @@ import { idBytes } from "../core/put-ids.ts";
 import { isTooLarge, QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
 import { batchBytesMax, PutBatcher, type SinglePut } from "./put-batcher.ts";
-import {
-  afterWait,
-  flowPutsOf,
-  type PutCommand,
-  putsOf,
-  upgradeFor,
-  versioned,
-} from "./put-commands.ts";
+import { afterWait, flowPutsOf, type PutCommand, putsOf, upgradeFor, versioned } from "./put-commands.ts";
 import type { Lack } from "./room.ts";
 import type { ProducerView } from "./views.ts";
 
@@ -53,7 +46,10 @@ export class Producer {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #admission: Admission;
-  readonly #batcher: PutBatcher = new PutBatcher((puts) => void this.#putBatch(puts), (flush) => this.#view.afterCollecting(flush));
+  readonly #batcher: PutBatcher = new PutBatcher(
+    (puts) => void this.#putBatch(puts),
+    (flush) => this.#view.afterCollecting(flush),
+  );
   /** How many calls have their own command, and how many puts are in batches. */
   #open = 0;
   #batched = 0;
@@ -130,7 +126,7 @@ export class Producer {
         if (values[i]) resolve([values[i]]);
         else {
           const { queue, usesReserve = false, ...put } = message;
-const call = putCall(queue, [put], batch.at, usesReserve);
+          const call = putCall(queue, [put], batch.at, usesReserve);
           resolve(this.#whenThereIsRoom(call, this.#after(since, options), since, refusals?.get(i)));
         }
       }
@@ -201,7 +197,12 @@ const call = putCall(queue, [put], batch.at, usesReserve);
   }
 
   /** The delays of the messages count from `since`. `refusal` is the result of a first attempt in a batch. */
-  async #whenThereIsRoom(call: Call, options: PutOptions, since: number, refusal?: Refusal): Promise<readonly number[]> {
+  async #whenThereIsRoom(
+    call: Call,
+    options: PutOptions,
+    since: number,
+    refusal?: Refusal,
+  ): Promise<readonly number[]> {
     const { timeoutMs = this.#timeoutMs, whenFull } = options;
     const { name, messages, usesReserve } = call;
     const command = usesReserve ? { ...call.command, usesReserve } : call.command;

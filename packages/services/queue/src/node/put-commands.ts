@@ -136,7 +136,8 @@ export function afterWait<Sent extends PutCommand | PutBatch>(command: Sent, ms:
     put.delayMs ? { ...put, delayMs: Math.max(0, put.delayMs - waitedMs) } : put;
   const at = command.at! + waitedMs;
   if (command.type === "put") return { ...command, at, messages: command.messages.map(shortened) };
-  if (command.type === "put-batch") return { ...command, at, puts: command.puts.map((put) => put && shortened(put)) };
+  if (command.type === "put-batch")
+    return { ...command, at, puts: command.puts.map((put) => put && shortened(put)) };
   if (command.type === "publish") return { ...command, at, message: shortened(command.message) };
   return { ...command, at, flows: command.flows.map((flow) => flow.map(shortened)) };
 }

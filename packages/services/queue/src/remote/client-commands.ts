@@ -152,12 +152,18 @@ export class ClientCommands {
     this.#permissions.demandAny(caller, "add");
     this.#completePuts(messages, at, caller);
     const ifAllowed = (put: BatchedPut): BatchedPut | null => {
-      const single = { type: "put", queue: put.queue, messages: [put], usesReserve: put.usesReserve } as const;
+      const single = {
+        type: "put",
+        queue: put.queue,
+        messages: [put],
+        usesReserve: put.usesReserve,
+      } as const;
       try {
         this.#demand(single, single.messages, caller);
         return put;
       } catch (error) {
-        if (isDenial(error) || error instanceof QueueFullError || error instanceof GroupLimitError) return null;
+        if (isDenial(error) || error instanceof QueueFullError || error instanceof GroupLimitError)
+          return null;
         throw error;
       }
     };

@@ -198,7 +198,19 @@ function deliveredOf(message: Message): Delivered {
   const { session, consumer, turn, death, parent, children, putAt } = message;
   const { isCancelled, life, losses } = message;
   return {
-    id, queue, body, priority, key, subject, death, parent, children, failures, lost, error, putAt,
+    id,
+    queue,
+    body,
+    priority,
+    key,
+    subject,
+    death,
+    parent,
+    children,
+    failures,
+    lost,
+    error,
+    putAt,
     session,
     consumer,
     turn,

@@ -91,8 +91,14 @@ class QueuesClient extends BaseQueues {
     const inbox = new Inbox(host, this.#deliveries, log, chosen);
     this.#deliveries.inbox = inbox;
     const { catalog } = this;
-    const view: ProducerView = { hasWallClock: false, upgrade, room: new RemoteRoom(remote), lackIn,
-      get takesBatches() { return catalog.takesBatches && Link.supports(link, "put-batches"); },
+    const view: ProducerView = {
+      hasWallClock: false,
+      upgrade,
+      room: new RemoteRoom(remote),
+      lackIn,
+      get takesBatches() {
+        return catalog.takesBatches && Link.supports(link, "put-batches");
+      },
       afterCollecting: (flush) => clock.wake(clock.now(), flush),
     };
     const producer = new Producer(log, view, clock, timeoutMs);
