@@ -135,6 +135,16 @@ test("a large revision has no summaries, and a load between two revisions ends t
   await disk.close();
 });
 
+test("the changes of the compacted revision survive a load that replaces them", async (t) => {
+  const disk = await opened(join(await folderFor(t), "state"), stateLimits);
+  disk.apply(change(put("a", "put")), at);
+  const entry = { key: "a", value: "loaded", created: 1, revision: 1, version: 1, lease: 0 };
+  // With this many entries, the replaced rows are deleted at once.
+  disk.apply({ type: "load", revision: 2, entries: new Array(40).fill(entry) }, at);
+  t.like(disk.state.keyspace.atCompacted, [{ value: "put" }]);
+  await disk.close();
+});
+
 test("a file of format 2 continues in place, and then names a format that earlier releases refuse", async (t) => {
   const path = join(await folderFor(t), "state");
   writeFileSync(path, gunzipSync(readFileSync(new URL("stored/9fe687ac.sqlite.gz", import.meta.url))));
