@@ -32,7 +32,8 @@ const wakeEveryMs = 1;
  */
 export class Waiting<Answer> {
   readonly #clock: Clock;
-  readonly #waiters: Map<number, Waiter<Answer>> = new Map();
+  /** The earlier tables of a map keep their values until a full collection. So a box is emptied when its wait ends. */
+  readonly #waiters: Map<number, { waiter: Waiter<Answer> | undefined }> = new Map();
   #bytes = 0;
   #wakeAt = Number.POSITIVE_INFINITY;
   #cancelWake: Cancel = () => {};
@@ -66,7 +67,9 @@ export class Waiting<Answer> {
     this.#wakeBy(deadline);
     return new Promise<Answer>((resolve, reject) => {
       const ignoreSignal = signal && this.#watch(signal, id);
-      this.#waiters.set(id, { resolve, reject, deadline, timeoutMs, bytes, failures, ignoreSignal });
+      this.#waiters.set(id, {
+        waiter: { resolve, reject, deadline, timeoutMs, bytes, failures, ignoreSignal },
+      });
       if (signal?.aborted) this.#abort(id, signal);
     });
   }
@@ -95,15 +98,19 @@ export class Waiting<Answer> {
     const now = this.#clock.now();
     this.#wakeAt = Number.POSITIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
-    for (const [id, { deadline, timeoutMs, failures }] of this.#waiters)
+    for (const [id, { waiter }] of this.#waiters) {
+      const { deadline, timeoutMs, failures } = waiter!;
       if (deadline > now) next = Math.min(next, deadline);
       else this.refuse(id, failures.timedOut(id, timeoutMs));
+    }
     if (next < Number.POSITIVE_INFINITY) this.#wakeBy(Math.max(next, now + wakeEveryMs));
   }
 
   #take(id: number): Waiter<Answer> | undefined {
-    const waiter = this.#waiters.get(id);
-    if (waiter === undefined) return undefined;
+    const box = this.#waiters.get(id);
+    if (box === undefined) return undefined;
+    const waiter = box.waiter!;
+    box.waiter = undefined;
     this.#waiters.delete(id);
     this.#bytes -= waiter.bytes;
     waiter.ignoreSignal?.();

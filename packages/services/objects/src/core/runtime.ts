@@ -62,6 +62,9 @@ export const startWithOptions = "startWithOptions";
 export const awaitsEnd = (method: string, values: readonly string[]): boolean =>
   method === "_summary" && values[2] === "true";
 
+/** Lets a run look at the work that has ended. A repeated call does no harm, so the record keeps no outcome for it. */
+export const resumeMethod = "_resume";
+
 /** The object of a workflow that hands out the slots of its limits. */
 export const limiterName = "\x01limits";
 

@@ -10,6 +10,7 @@ import {
 } from "@coterie/host";
 import { StoreLimitError } from "@coterie/store";
 import { isFullError } from "@coterie/store/face";
+import { accessors } from "../core/accessors.ts";
 import { type Changes, type Commit, sweepMax } from "../core/draft.ts";
 import { encode } from "../core/json.ts";
 import type { ObjectKeys } from "../core/keys.ts";
@@ -17,7 +18,7 @@ import { messageBytesMax, valueBytesMax } from "../core/limits.ts";
 import type { Request, Verdict } from "../core/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../core/outcome.ts";
 import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
-import { awaitsEnd, type Runtime } from "../core/runtime.ts";
+import { awaitsEnd, type Runtime, resumeMethod } from "../core/runtime.ts";
 import { shareOf } from "../core/shares.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
@@ -388,7 +389,8 @@ export class Activation {
           id: name,
         });
       }
-    } else if (changes || request.isRetry) draft.remember(request, outcome, this.#now);
+    } else if ((changes || request.isRetry) && !(this.#type.workflow && request.method === resumeMethod))
+      draft.remember(request, outcome, this.#now);
     if (changes && request?.id !== undefined) stored.rememberId(request.id, outcome, this.#now);
     const isRead = !changes && request?.isRetry === false && !turn.calls;
     this.#finished.push({ job, outcome, isRead, turn: isFailure(outcome) ? undefined : turn });
@@ -449,14 +451,14 @@ export class Activation {
     if (works.length > 0 && this.isOwned) for (const work of works) void this.#works.start(work);
   }
 
+  static readonly #withMoving = accessors<Activation, Pick<Runtime, "moving">>({
+    moving: (activation) => activation.#parts.handover.movingOf(activation),
+  });
+
   #runtime({ afterCommit, keys, trace }: Parameters<TurnParts["runtime"]>[0]): Runtime {
-    const { handover, quarantine, options, counters, warn } = this.#parts;
-    const activation = this;
+    const { quarantine, options, counters, warn } = this.#parts;
     const fields = { objectType: this.keys.type, id: this.keys.name };
-    return {
-      get moving() {
-        return handover.movingOf(activation);
-      },
+    return Activation.#withMoving<Omit<Runtime, "moving">>(this, {
       lostAttemptsMax: options.lostAttemptsMax,
       methodTimeoutMs: options.methodTimeoutMs,
       keys,
@@ -472,7 +474,7 @@ export class Activation {
         this.#joined += this.#waiters?.releaseAll() ?? 0;
       },
       isolate: (suspect) => quarantine.enter(suspect),
-    };
+    });
   }
 
   get #now(): number {

@@ -1,4 +1,4 @@
-import { asRunningWork, BusyError, type Wait } from "@coterie/host";
+import { asRunningWork, BusyError, sleep, type Wait } from "@coterie/host";
 import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-blocks/internal";
 import { withoutResults } from "@coterie/store/internal/without-results";
 import type { Commit } from "../core/draft.ts";
@@ -26,6 +26,7 @@ export class Committer {
   /** Undefined for a store with shards, which would migrate all keys of a shared transaction to one shard. */
   readonly #batcher: Batcher<Waiting> | undefined;
   readonly #admission: Admission;
+  #latest: Promise<void> | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -39,7 +40,7 @@ export class Committer {
     });
     if (parts.isSharded) return;
     const take = (waiting: Waiting[]): Waiting[] => takeFitting(waiting, mergedMax);
-    this.#batcher = new Batcher({ send: (batch) => this.#sendAll(batch), take, batchesMax: 2 });
+    this.#batcher = new Batcher({ send: (batch) => this.#dispatch(batch), take });
   }
 
   /**
@@ -72,6 +73,20 @@ export class Committer {
     const { succeeded, revision } = await (mayRefuse ? write({}) : insist(write));
     if (succeeded && txn.do.length > 0) counters.commits++;
     return succeeded ? revision : undefined;
+  }
+
+  /**
+   * Resolves when the next batch may follow. A lone commit or a full batch lets a second one be in flight. Otherwise the next batch
+   * waits, also for the next steps of these objects, because each batch costs every member a write and a sync.
+   */
+  async #dispatch(batch: readonly Waiting[]): Promise<void> {
+    const earlier = this.#latest;
+    const isFull = this.#batcher!.size > 0;
+    this.#latest = this.#sendAll(batch);
+    await earlier;
+    if (batch.length === 1 || isFull) return;
+    await this.#latest;
+    await sleep(this.#parts.host.clock, 0);
   }
 
   /** If the shared transaction has no effect, each object tries alone, so one object's failure does not affect the others. */

@@ -1,6 +1,7 @@
 import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
 import { type HandlerCall, runHandler } from "@coterie/host/internal";
 import { type Span, validTraceContext } from "@coterie/service-blocks/internal";
+import { accessors } from "../core/accessors.ts";
 import { audienceLine } from "../core/audience.ts";
 import {
   connectMethod,
@@ -36,6 +37,8 @@ export interface TurnParts {
   readonly runtime: (own: Pick<Runtime, "afterCommit" | "keys" | "trace">) => Runtime;
 }
 
+type LiveFields = Pick<MethodContext, "memory" | "state" | "now" | "signal" | "alarm" | "sequence" | "items">;
+
 /** One run of a method or of the alarm's handler. It collects the changes, and leaves the draft as it is. */
 export class Turn {
   readonly works: Work[] = [];
@@ -58,6 +61,7 @@ export class Turn {
   readonly #broadcasts: string[] = [];
   #outer: Map<string, string | null> | undefined;
   #state: { value: unknown } | undefined;
+  #itemsView: Items | undefined;
   #alarm: number | null;
   #isAlarmNew: boolean;
   #firstItem: number;
@@ -264,46 +268,38 @@ export class Turn {
     };
   }
 
+  static readonly #withLiveFields = accessors<Turn, LiveFields>(
+    {
+      memory: (turn) => turn.#own.memory(),
+      state: (turn) => (turn.#state ??= { value: decode(turn.#before.state ?? turn.#type.initial) }).value,
+      now(turn) {
+        // The clock may have jumped back since the alarm was found due. Its handler must not conclude that it runs early.
+        const earliest = (turn.#request ? null : turn.#before.alarm) ?? Number.NEGATIVE_INFINITY;
+        return Math.max(earliest, Math.floor(turn.#parts.host.clock.wall()));
+      },
+      signal: (turn) => (turn.#abandoned ??= new AbortController()).signal,
+      alarm: (turn) => turn.#alarm,
+      sequence: (turn) => turn.sequence,
+      items: (turn) => (turn.#itemsView ??= turn.#itemsOfContext()),
+    },
+    {
+      state(turn, value) {
+        turn.#demandRunning();
+        turn.#state = { value };
+      },
+    },
+  );
+
+  static readonly #withLast = accessors<Turn, Pick<Items, "last">>({ last: (turn) => turn.#lastItem });
+
   #publicContext(caller: unknown): MethodContext {
-    const turn = this;
-    const { host, types } = this.#parts;
+    const { types } = this.#parts;
     const call: ObjectContext["call"] = (...args) => this.#call(...args);
-    // The clock may have jumped back since the alarm was found due. Its handler must not conclude that it runs early.
-    const earliest = (this.#request ? null : this.#before.alarm) ?? Number.NEGATIVE_INFINITY;
-    let items: Items | undefined;
-    return {
+    return Turn.#withLiveFields<Omit<MethodContext, keyof LiveFields>>(this, {
       type: this.#draft.keys.type,
       name: this.#draft.keys.name,
       caller,
       objects: this.#parts.objects,
-      get memory() {
-        return turn.#own.memory();
-      },
-      get state() {
-        turn.#state ??= { value: decode(turn.#before.state ?? turn.#type.initial) };
-        return turn.#state.value;
-      },
-      set state(value) {
-        turn.#demandRunning();
-        turn.#state = { value };
-      },
-      get now() {
-        return Math.max(earliest, Math.floor(host.clock.wall()));
-      },
-      get signal() {
-        turn.#abandoned ??= new AbortController();
-        return turn.#abandoned.signal;
-      },
-      get alarm() {
-        return turn.#alarm;
-      },
-      get sequence() {
-        return turn.sequence;
-      },
-      get items() {
-        items ??= turn.#itemsOfContext();
-        return items;
-      },
       setAlarm: (when) => this.#setAlarm(this.#timeOf(when)),
       clearAlarm: () => this.#setAlarm(null),
       broadcast: (message) => this.#add(this.#broadcasts, message, "A broadcast"),
@@ -326,7 +322,7 @@ export class Turn {
           throw new ObjectOptionError("background takes a function: (signal, objects) => ….");
         this.works.push(work);
       },
-    };
+    });
   }
 
   #timeOf(when: { readonly afterMs?: number; readonly at?: number }): number {
@@ -368,11 +364,7 @@ export class Turn {
   }
 
   #itemsOfContext(): Items {
-    const turn = this;
-    return {
-      get last() {
-        return turn.#lastItem;
-      },
+    return Turn.#withLast<Omit<Items, "last">>(this, {
       add: (value) => {
         this.#add(this.#items, value, "An item");
         return this.#lastItem;
@@ -387,7 +379,7 @@ export class Turn {
           Math.min(whole("before", range?.before), this.#lastItem + 1),
         );
       },
-    };
+    });
   }
 
   /** Items have consecutive numbers, so a page is a range of numbers. Its end may not be stored yet. */

@@ -1,5 +1,5 @@
 import type { NoFaults, Storable } from "@coterie/host";
-import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
+import { hooksKey, resumeMethod, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, park } from "./advance.ts";
 import { backOff } from "./attempts.ts";
@@ -94,7 +94,7 @@ export function defineWorkflow<
 /** The methods that runs and tasks call. */
 function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
   return {
-    _resume: async (object) => void (object.state.run && (await advance(object, workflow))),
+    [resumeMethod]: async (object) => void (object.state.run && (await advance(object, workflow))),
     _startChild: async (object, parent: Address, given: Start) =>
       void (await start(object, driver, given, parent)),
     async _cancelChild(object, parent?: Address) {

@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, chooseOptions, OptionError } from "@coterie/host";
+import { accessors } from "../core/accessors.ts";
 import { copy } from "../core/json.ts";
 import { EventTimeoutError, StepFailedError, WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import {
@@ -189,16 +190,14 @@ export class Execution {
     }
   }
 
+  static readonly #withLiveFields = accessors<Execution, Pick<WorkflowRun, "now" | "isCancelled">>({
+    now: (execution) => execution.#now,
+    isCancelled: (execution) => execution.#isCancelled,
+  });
+
   #createRun(): WorkflowRun<never> {
-    const execution = this;
-    return {
+    return Execution.#withLiveFields<Omit<WorkflowRun<never>, "now" | "isCancelled">>(this, {
       id: this.#options.id,
-      get now() {
-        return execution.#now;
-      },
-      get isCancelled() {
-        return execution.#isCancelled;
-      },
       step: (name, work, options = {}) => {
         if (typeof work !== "function")
           throw new OptionError('step takes a name and a function: step("charge", () => charge(order)).');
@@ -242,7 +241,7 @@ export class Execution {
         this.ending ??= { value: undefined };
         return new Promise(() => {});
       },
-    };
+    });
   }
 
   #typeOf(name: string, workflow: WorkflowLike): string {

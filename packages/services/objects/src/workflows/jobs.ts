@@ -1,5 +1,5 @@
 import { withoutContext } from "@coterie/host";
-import { InterruptedError, runtimeOf } from "../core/runtime.ts";
+import { InterruptedError, resumeMethod, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import type { Ending, RunObject } from "./state.ts";
 
@@ -147,7 +147,7 @@ export function jobsOf({ memory }: RunObject): Jobs {
 
 /** Resolves with whether the call has succeeded. Otherwise the run's alarm does the same later. */
 export function resume(objects: Objects, type: string, name: string, signal: AbortSignal): Promise<boolean> {
-  return objects.call(type, name, "_resume", [], { signal }).then(
+  return objects.call(type, name, resumeMethod, [], { signal }).then(
     () => true,
     () => false,
   );

@@ -1,5 +1,5 @@
 // What a run stores. The state has only what is still open; each ended step is an item, which is written once.
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { drawKey, type TraceContext } from "@coterie/service-blocks/internal";
 import type { ObjectContext } from "../definition.ts";
 import type { EndedStep, ErrorInfo, RunStatus, StartOptions, StepKind } from "./types.ts";
@@ -270,5 +270,5 @@ export function addressOf({ type, name: id, state }: RunObject, step: number): A
 }
 
 export function keyOf(...parts: readonly (string | number)[]): string {
-  return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 32);
+  return hash("sha256", JSON.stringify(parts), "hex").slice(0, 32);
 }
