@@ -282,3 +282,18 @@ test.serial("an alarm that a full store refuses does not count as lost", async (
   await objects.advance(0);
   t.deepEqual([objects.warnings, objects.store.metrics().store_bytes! > 100_000], [[], true]);
 });
+
+test.serial("a method may copy, extend and wrap its context", async (t) => {
+  const counter = defineObject({
+    initial: 1,
+    methods: {
+      add(object) {
+        Object.create(object).state++;
+        new Proxy(object, {}).state++;
+        return [{ ...object }.state, { ...object.items }.last];
+      },
+    },
+  });
+  await using objects = await testObjects({ counter });
+  t.deepEqual(await objects.get("counter", "a").add(), [3, 0]);
+});
