@@ -1,4 +1,4 @@
-import type { StateDisk, StateReader } from "@coterie/host";
+import type { StateDisk, StateReader, StateWriter } from "@coterie/host";
 import { SqliteFile } from "./sqlite-file.ts";
 
 const chunkBytes = 262_144;
@@ -26,7 +26,7 @@ export class FileCopies {
    * Commits the open transaction, and returns the bytes of the file as of now. Returns undefined if a reader holds back the
    * checkpoint, or if most of the file is unused.
    */
-  begin(): AsyncIterable<Uint8Array> | undefined {
+  begin(): { readonly chunks: AsyncIterable<Uint8Array>; readonly bytes: number } | undefined {
     const file = this.#file;
     const pragma = (name: string): number => Number(file.get(`PRAGMA ${name}`)![name]);
     const pages = pragma("page_count");
@@ -40,7 +40,7 @@ export class FileCopies {
     this.#descriptor ??= SqliteFile.diskOf(file).openReader(file.path);
     const reader = file.reader();
     this.#readers = [...this.#readers.filter(({ isOpen }) => isOpen), reader];
-    return this.#read(this.#descriptor, reader, bytes);
+    return { chunks: this.#read(this.#descriptor, reader, bytes), bytes };
   }
 
   async *#read(descriptor: StateReader, reader: SqliteFile, bytes: number): AsyncIterable<Uint8Array> {
@@ -69,22 +69,36 @@ export class FileCopies {
   }
 }
 
+/** Opens a file that syncs itself in parts. The caller syncs the last part. */
+export async function openCopy(disk: StateDisk, path: string): Promise<StateWriter> {
+  const file = await disk.openWriter(path);
+  let unsynced = 0;
+  // One part is synced while the next part is written. The next sync or `close` reports a failure.
+  let syncing = Promise.resolve();
+  return {
+    async write(chunk) {
+      await file.write(chunk);
+      unsynced += chunk.length;
+      if (unsynced < unsyncedBytesMax) return;
+      unsynced = 0;
+      await syncing;
+      syncing = file.sync();
+      syncing.catch(() => {});
+    },
+    sync: () => syncing.then(() => file.sync()),
+    close: () => syncing.finally(() => file.close()),
+  };
+}
+
 /** Writes a copy to a file. The caller syncs the file. */
 export async function writeCopy(
   disk: StateDisk,
   path: string,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const file = await disk.openWriter(path);
+  const file = await openCopy(disk, path);
   try {
-    let unsynced = 0;
-    for await (const chunk of chunks) {
-      await file.write(chunk);
-      unsynced += chunk.length;
-      if (unsynced < unsyncedBytesMax) continue;
-      await file.sync();
-      unsynced = 0;
-    }
+    for await (const chunk of chunks) await file.write(chunk);
   } finally {
     await file.close();
   }

@@ -1,10 +1,18 @@
 import { dirname } from "node:path";
 import type { StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
-import type { FileTransfer, FullDiskSteps, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import {
+  type FileTransfer,
+  type FullDiskSteps,
+  type ReplicaChanges,
+  type ReplicaRecords,
+  withHead,
+} from "@coterie/state-machine";
+import { isDamage } from "@coterie/storage";
 import { syncedCheckpoints } from "./checkpoint-thread.ts";
 import { FileCopies, rewrite, writeCopy } from "./file-copies.ts";
 import { shrinkable, unjournaled } from "./file-rebuild.ts";
+import { Inbox } from "./inbox.ts";
 import { LazyCommits, type OpenState } from "./lazy-commits.ts";
 import { realStateDisk } from "./real-state-disk.ts";
 import { Shrinker, type ShrinkerHost } from "./shrinker.ts";
@@ -63,6 +71,7 @@ export class StateFiles<Opened extends OpenState> {
   /** How often a rebuilt file has replaced the file. */
   #rebuilds = 0;
   readonly #spools: Spools;
+  readonly #inbox: Inbox;
 
   /** With `host`, the file gives its unused space back in the background. That requires `applying` and `store`. */
   constructor(
@@ -73,6 +82,7 @@ export class StateFiles<Opened extends OpenState> {
   ) {
     this.#host = host;
     this.#spools = new Spools(disk, path);
+    this.#inbox = new Inbox(disk, path);
     this.disk = disk;
     this.path = path;
     this.#format = format;
@@ -199,10 +209,10 @@ export class StateFiles<Opened extends OpenState> {
     await this.disk.syncFile(this.#newPath);
   }
 
-  async #useNew(): Promise<Opened> {
+  async #useNew(path: string = this.#newPath): Promise<Opened> {
     this.#opened?.file.close();
     this.#copies?.release();
-    await this.disk.rename(this.#newPath, this.#readyPath);
+    await this.disk.rename(path, this.#readyPath);
     await this.#useReady();
     return this.#openFile().then((opened) => {
       this.#startShrinker();
@@ -279,24 +289,56 @@ export class StateFiles<Opened extends OpenState> {
       copy: () => {
         this.commit();
         steps.flush?.(this.#opened!);
-        const chunks = this.#copies!.begin();
-        if (chunks) this.#commits?.checkpointed();
-        return chunks && this.#spools.add(this.#opened!.file, chunks);
+        const copy = this.#copies!.begin();
+        if (!copy) return undefined;
+        this.#commits?.checkpointed();
+        return Object.assign(this.#spools.add(this.#opened!.file, copy.chunks), { bytes: copy.bytes });
       },
+      inbox: this.#inbox,
       install: async (chunks, signal) => {
-        await this.#shrinker?.stop();
-        await this.#removeFiles(this.#newPath);
-        try {
-          await writeCopy(this.disk, this.#newPath, chunks);
-          await this.#verifyNew(steps, signal);
-        } catch (error) {
-          await this.#removeFiles(this.#newPath);
-          throw error;
-        }
-        await this.disk.syncFile(this.#newPath);
-        return steps.installed(await this.#useNew());
+        const rest = (async function* () {
+          yield* chunks;
+        })();
+        const first = (await rest.next()).value ?? new Uint8Array();
+        const path = this.#inbox.pathOf(first);
+        const verify = (file: string): Promise<void> => this.#verify(file, steps, signal);
+        const installing = path
+          ? this.#inbox.hold(path, () => this.#installReceived(path, verify))
+          : this.#installBytes(withHead(first, rest), verify);
+        return steps.installed(await installing.finally(() => rest.return()));
       },
     };
+  }
+
+  async #installReceived(path: string, verify: (path: string) => Promise<void>): Promise<Opened> {
+    await this.#shrinker?.stop();
+    if (!this.disk.stat(path)) throw new this.#format.errors.Corrupt(path, "it is missing");
+    try {
+      await verify(path);
+    } catch (error) {
+      // After a full disk or a restart, the log installs the same file again.
+      if (isDamage(error)) await this.#removeFiles(path);
+      throw error;
+    }
+    return this.#useNew(path);
+  }
+
+  /** Earlier releases have stored a received file within a snapshot. */
+  async #installBytes(
+    chunks: AsyncIterable<Uint8Array>,
+    verify: (path: string) => Promise<void>,
+  ): Promise<Opened> {
+    await this.#shrinker?.stop();
+    await this.#removeFiles(this.#newPath);
+    try {
+      await writeCopy(this.disk, this.#newPath, chunks);
+      await verify(this.#newPath);
+    } catch (error) {
+      await this.#removeFiles(this.#newPath);
+      throw error;
+    }
+    await this.disk.syncFile(this.#newPath);
+    return this.#useNew();
   }
 
   /** The value for `OnDiskStateMachine.fullDisk`. `reopened` returns the file's records. */
@@ -318,8 +360,8 @@ export class StateFiles<Opened extends OpenState> {
     };
   }
 
-  async #verifyNew(steps: TransferSteps<Opened>, signal: AbortSignal | undefined): Promise<void> {
-    const file = await SqliteFile.open(this.#newPath, this.#format.errors, this.disk);
+  async #verify(path: string, steps: TransferSteps<Opened>, signal: AbortSignal | undefined): Promise<void> {
+    const file = await SqliteFile.open(path, this.#format.errors, this.disk);
     try {
       for (const _ of steps.verify(this.#begin(file, false))) {
         await this.disk.pause();
@@ -370,6 +412,7 @@ export class StateFiles<Opened extends OpenState> {
     await (await this.disk.openWriter(this.#leavingPath)).close();
     await this.#syncFolder();
     await destroyLog();
+    await this.#inbox.keepOnly(undefined);
     await this.#remove();
     await this.#removeMarker();
   }

@@ -4,8 +4,8 @@ export const planted = [
     name: "unsynced-copy-part",
     what: "does not sync a large copy of a state in parts",
     file: "src/file-copies.ts",
-    find: "file.sync()",
-    replace: "Promise.resolve()",
+    find: "syncing = file.sync()",
+    replace: "syncing = Promise.resolve()",
     test: "test/syncs.cases.ts",
   },
   {

@@ -24,14 +24,34 @@ export interface FileTransfer {
   readonly format: string;
   /**
    * Like `snapshot`, but returns the bytes of the files, including the records. Returns undefined if that is not possible now. The
-   * log then tries again a few times, before it calls `snapshot`.
+   * log then tries again a few times, before it calls `snapshot`. If `bytes` gives the exact length, the log may send the chunks
+   * while it reads them, at the receiver's pace. A chunk must then not change after it was returned.
    */
-  copy(): AsyncIterable<Uint8Array> | undefined;
+  copy(): (AsyncIterable<Uint8Array> & { readonly bytes?: number }) | undefined;
   /**
    * Like `restore`, but takes the bytes of `copy`, and resolves with the records that they contain. Must verify the files before
    * they replace the state, because the sender's files may be damaged. The signal aborts when the member closes.
    */
   install(chunks: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<ReplicaRecords>;
+  /** Without this, the log stores the arriving bytes as a snapshot, and `install` writes them a second time. */
+  readonly inbox?: FileInbox;
+}
+
+/**
+ * Stores the bytes of a `copy` as they arrive, and leaves the state unchanged. `install` then gets a short receipt instead of the
+ * bytes, in one chunk, and perhaps after a restart. The log calls these methods at any time, even before `open`.
+ */
+interface FileInbox {
+  /** Only one copy arrives at a time. */
+  begin(): Promise<{
+    write(chunk: Uint8Array): Promise<void>;
+    /** Makes the copy durable, and resolves with its receipt. */
+    finish(): Promise<Uint8Array>;
+    /** Deletes the copy, also after `finish` or a failure. */
+    abort(): Promise<void>;
+  }>;
+  /** Deletes all other copies, except one that is arriving or being installed. */
+  keepOnly(receipt: Uint8Array | undefined): Promise<void>;
 }
 
 /**

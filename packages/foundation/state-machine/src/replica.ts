@@ -273,9 +273,10 @@ export class Replica<Command, Result, Query, Answer> {
   }
 
   /** Like `snapshot`, but returns a length of 0, which no session table has, and then the files. Undefined if that is not possible now. */
-  copyFiles(): AsyncIterable<Uint8Array> | undefined {
+  copyFiles(): ReturnType<FileTransfer["copy"]> {
     const chunks = this.#files?.copy();
-    return chunks && withHead(new Uint8Array(4), chunks);
+    const length = chunks?.bytes === undefined ? {} : { bytes: 4 + chunks.bytes };
+    return chunks && Object.assign(withHead(new Uint8Array(4), chunks), length);
   }
 
   /** Replaces the state with a snapshot or a copy of files taken at `at`. Throws `SnapshotFormatError` and errors of the state machine. */

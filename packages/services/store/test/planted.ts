@@ -124,8 +124,8 @@ export const planted = [
     name: "unsynced-received-state",
     what: "does not sync a received state file",
     file: "../../foundation/disk-state/src/state-files.ts",
-    find: "this.disk.syncFile(this.#newPath);\n        return",
-    replace: "Promise.resolve();\n        return",
+    find: "this.disk.syncFile(this.#newPath);\n    return",
+    replace: "Promise.resolve();\n    return",
     test: "test/power.cases.ts",
   },
   {

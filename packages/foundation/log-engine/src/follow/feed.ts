@@ -136,6 +136,7 @@ export class Feed<Command, Result, Query, Answer> {
         fileTransfer: {
           format: files.format,
           copy: () => files.copy(),
+          ...(files.inbox && { inbox: files.inbox }),
           install: (chunks, signal) => this.#replace(() => files.install(chunks, signal)),
         },
       }),

@@ -8,6 +8,7 @@ import { inPieces, inTurns } from "../node/pauses.ts";
 import type { Limits } from "../options.ts";
 import type { LogErrors, Protocol } from "../protocol.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
+import type { FileInbox } from "../snapshots/receipts.ts";
 import { epochBefore, removeEpoch } from "./destroyed.ts";
 import { GroupJournal } from "./group-journal.ts";
 import { refuseOtherProtocols } from "./other-protocols.ts";
@@ -33,6 +34,7 @@ export async function openDurable<Command, Result, Query, Answer>(
   { journalSegmentBytes: segmentBytes, journalWritesMax: writesMax, commandBytesMax }: Limits,
   replica: Replica<Command, Result, Query, Answer>,
   open?: typeof openJournal,
+  inbox?: FileInbox,
 ): Promise<Durable> {
   if (open === undefined) {
     await refuseOtherProtocols(
@@ -61,6 +63,7 @@ export async function openDurable<Command, Result, Query, Answer>(
     const recovered = recovery.finish(meta ?? logStart, members, meta?.configurationIndex ?? 0);
     const warning = otherVoters(bootstrap, configuration, recovered);
     if (warning !== undefined) host.warn?.(warning);
+    if (inbox) await GroupSnapshots.useInbox(snapshots, inbox);
     const { applied, unusable } = replica.isOnDisk
       ? await openOnDisk(host, protocol, bootstrap.group, replica, { journal, snapshots, recovered })
       : { applied: await restoreInMemory(host, replica, recovered, snapshots, protocol.errors) };

@@ -9,6 +9,7 @@ import { Configuration } from "../gen/log.ts";
 import { inPieces, inTurns } from "../node/pauses.ts";
 import type { Protocol } from "../protocol.ts";
 import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
+import { isInstallable } from "../snapshots/receipts.ts";
 import type { GroupJournal } from "./group-journal.ts";
 
 type DiskReplica = Pick<
@@ -74,7 +75,7 @@ export async function openOnDisk(
   // A state that the log does not lead to may be the only copy of lost entries. So only other members' data may replace it.
   const isForeign = !damage && found.index >= log.base.index;
   const { latest } = snapshots;
-  const isReadable = latest !== null && [undefined, replica.fileFormat].includes(latest.meta.fileFormat);
+  const isReadable = latest !== null && isInstallable(latest.meta, replica.fileFormat);
   if (!isForeign && isReadable && latest.meta.index >= log.base.index)
     try {
       await replica.restore(inTurns(host.clock, inPieces(latest.read(0))), latest.meta);

@@ -201,6 +201,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       failed: (error) => this.fail(error),
     });
     if (durable.unusable) this.#feed.beginRepair(durable.unusable);
+    // The last process has ended before it could delete its copy.
+    else if (durable.snapshots.latest?.meta.fileFormat !== undefined) this.#policy.release();
     host.failed.addEventListener("abort", this.#stop, { once: true });
     if (host.failed.aborted) this.#stop();
   }

@@ -74,7 +74,8 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
       ),
   );
   try {
-    const durable = await openDurable(host, protocol, bootstrap, limits, replica, parts.openJournal);
+    const inbox = machine.isOnDisk ? machine.fileTransfer?.inbox : undefined;
+    const durable = await openDurable(host, protocol, bootstrap, limits, replica, parts.openJournal, inbox);
     try {
       const { epoch } = durable.journal;
       return make({ host, epoch, protocol, options, limits, replica, durable, channel, isWitness });

@@ -120,15 +120,18 @@ export class Repair {
    * Deletes the state if a snapshot would then fit, and resolves with whether it did. `begin` must begin a repair. A quorum has
    * committed the snapshot's last entry without this member, so that quorum has all data that is deleted here.
    */
-  async makeRoomFor({ index, bytes, writtenBytes }: Overflow, begin: () => void): Promise<boolean> {
+  async makeRoomFor(
+    { index, bytes, writtenBytes, isInPlace }: Overflow,
+    begin: () => void,
+  ): Promise<boolean> {
     const { fullDisk, core, applier } = this.#parts;
     const { durable, protocol, host, options } = this.#opened;
     const { snapshots, journal } = durable;
     if (!fullDisk || !protocol.trustsMembers || index <= core.inspection.log.lastIndex) return false;
     const { latest } = snapshots;
     const ownBytes = fullDisk.bytes() + ((await latest?.sum().catch(() => undefined))?.bytes ?? 0);
-    // The disk must hold the snapshot and the state that is made from it.
-    if (ownBytes === 0 || ownBytes + writtenBytes < 2 * bytes) return false;
+    // The disk must hold the snapshot and the state that is made from it, unless they are the same file.
+    if (ownBytes === 0 || ownBytes + writtenBytes < (isInPlace ? 1 : 2) * bytes) return false;
     begin();
     const fault = this.#fault;
     if (!fault || this.#isStopped) return false;

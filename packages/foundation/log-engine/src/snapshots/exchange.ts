@@ -9,8 +9,9 @@ import type { OpenedLog } from "../node/open.ts";
 import { inTurns } from "../node/pauses.ts";
 import type { Repair } from "../node/repair.ts";
 import { ofMembers } from "../outsiders.ts";
-import { FileFormats } from "./file-formats.ts";
-import type { GroupSnapshots } from "./group-snapshots.ts";
+import { FileFormats, type Report } from "./file-formats.ts";
+import { GroupSnapshots } from "./group-snapshots.ts";
+import { LiveCopy } from "./live-copy.ts";
 import { type ReceiverParts, SnapshotReceiver } from "./receiver.ts";
 import { RateLimit, type ReadableSnapshot, SnapshotSender } from "./sender.ts";
 import { withoutState } from "./witness.ts";
@@ -18,7 +19,7 @@ import { withoutState } from "./witness.ts";
 /** The state of a state machine as of one entry. */
 export interface CapturedState {
   readonly meta: SnapshotMeta;
-  readonly chunks: AsyncIterable<Uint8Array>;
+  readonly chunks: AsyncIterable<Uint8Array> & { readonly bytes?: number };
 }
 
 export interface SnapshotsParts {
@@ -75,6 +76,9 @@ export class Snapshots {
   readonly #rateLimit: RateLimit;
   readonly #formats: FileFormats;
   #fileAttempts = 0;
+  #liveCopies = 0;
+  /** The members whose live copy has not arrived. Their next copy is stored, so that its transfer can be continued. */
+  readonly #triedLive: Set<NodeId> = new Set();
   #nextTransfer: number;
   #taking: Promise<void> = Promise.resolve();
   /** Set while a copy of a state machine on disk is made for the followers in the queue. */
@@ -126,7 +130,7 @@ export class Snapshots {
         const { leader, commitIndex } = core.inspection;
         // A leader's log must not be replaced. The sender tries again, and by then the entries are committed or the leader has changed.
         const isEarly = parts.repair.isActive && leader === host.id && meta.index > commitIndex;
-        return store.isWriting || isEarly ? null : store.begin(meta);
+        return store.isWriting || isEarly ? null : GroupSnapshots.receive(store, meta);
       },
       install: (from, meta) => {
         const { leader, commitIndex } = core.inspection;
@@ -136,9 +140,10 @@ export class Snapshots {
         if (store.latest) parts.repair.received(store.latest);
       },
     });
-    this.#channel.receive((from, { body, requested, fileFormat, fileChunk }) => {
+    this.#channel.receive((from, { body, requested, fileFormat, takesLiveCopy, fileChunk }) => {
       const chunk = body?.$case === "chunk" ? body.value : fileChunk;
-      if (body?.$case === "machine" || requested !== undefined) this.#formats.reported(from, fileFormat);
+      if (body?.$case === "machine" || requested !== undefined)
+        this.#formats.reported(from, { fileFormat, takesLiveCopy });
       if (body?.$case === "ack") this.#senders.get(from)?.receive(body.value);
       else if (body?.$case === "machine") parts.reported(from, body.value);
       else if (requested !== undefined) parts.requested(from, requested);
@@ -153,17 +158,28 @@ export class Snapshots {
     return protocol.trustsMembers ? replica.fileFormat : undefined;
   }
 
+  get #ownFormat(): Report {
+    const fileFormat = this.#fileFormat;
+    return { fileFormat, ...(fileFormat !== undefined && { takesLiveCopy: true }) };
+  }
+
   /** Sends a report about this member's state machine. A command may be waiting for it. */
   report(to: NodeId, value: MachineWord): void {
-    const fileFormat = this.#fileFormat;
-    this.#channel.send(to, { term: this.#term(), body: { $case: "machine", value }, fileFormat }, urgent);
+    this.#channel.send(
+      to,
+      { term: this.#term(), body: { $case: "machine", value }, ...this.#ownFormat },
+      urgent,
+    );
   }
 
   /** Asks a member for a snapshot that includes `index`. */
   request(from: NodeId, index: number): void {
     this.#asked.add(from);
-    const fileFormat = this.#fileFormat;
-    this.#channel.send(from, { term: this.#term(), body: undefined, requested: index, fileFormat }, urgent);
+    this.#channel.send(
+      from,
+      { term: this.#term(), body: undefined, requested: index, ...this.#ownFormat },
+      urgent,
+    );
   }
 
   /** Sends a snapshot that includes `index` to a member that has asked for it. */
@@ -250,13 +266,7 @@ export class Snapshots {
       if (this.#fileFormat !== undefined) await this.#formats.learn(() => this.#unserved());
       isServed = this.#unserved().length === 0 || (await this.#writeCopy());
     } catch (error) {
-      if (isDiskFull(error)) {
-        // Otherwise one follower would stop each leader in turn.
-        pauseMs = pauseMsMax;
-        this.#host.warn?.(
-          `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again in a minute. ${errorText(error)}`,
-        );
-      } else if (!this.#closed && !(error instanceof BusyError)) this.#parts.failed(error as Error);
+      pauseMs = this.#notCopied(error);
     }
     this.#copying = null;
     if (this.#unusable && this.#unusable !== this.#store.latest) {
@@ -271,11 +281,25 @@ export class Snapshots {
     for (const to of waiting) this.#failIn(to, pauseMs);
   }
 
+  /** Reports why the state could not be read or stored, and returns the pause before the next attempt. */
+  #notCopied(error: unknown): number {
+    if (!isDiskFull(error)) {
+      if (!this.#closed && !(error instanceof BusyError)) this.#parts.failed(error as Error);
+      return soonMs;
+    }
+    // If this error stopped the node, one follower would stop each leader in turn.
+    this.#host.warn?.(
+      `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again in a minute. ${errorText(error)}`,
+    );
+    return pauseMsMax;
+  }
+
   /** Copies the files if all waiting members can install them. Resolves with false if no copy is possible now. */
   async #writeCopy(): Promise<boolean> {
     const fileFormat = this.#fileFormat;
+    // A live copy may prevent a second one, but to wait for its end is faster than a snapshot.
     const mayBeFiles =
-      this.#fileAttempts++ < fileAttemptsMax &&
+      (this.#liveCopies > 0 || this.#fileAttempts++ < fileAttemptsMax) &&
       this.#unserved().every((to) => this.#formats.accepts(to, { fileFormat }));
     const state = await this.#parts.capture(mayBeFiles ? fileFormat : undefined);
     if (state === null) return false;
@@ -285,7 +309,24 @@ export class Snapshots {
       for await (const _ of state.chunks) break;
       return false;
     }
-    await this.take(state.meta, state.chunks);
+    if (!this.#sendLive(state)) await this.take(state.meta, state.chunks);
+    return true;
+  }
+
+  /** Sends files to the first waiting member without storing them. Returns false if a member needs a stored copy. */
+  #sendLive({ meta, chunks }: CapturedState): boolean {
+    const waiting = this.#unserved();
+    const [to] = waiting;
+    const takesIt = (member: NodeId): boolean =>
+      this.#formats.takesLiveCopy(member) &&
+      this.#formats.accepts(member, meta) &&
+      !this.#triedLive.has(member);
+    if (chunks.bytes === undefined || to === undefined || !waiting.every(takesIt)) return false;
+    if (this.#senders.size >= this.#opened.limits.snapshotTransfersMax) return false;
+    this.#queue.delete(to);
+    this.#triedLive.add(to);
+    GroupSnapshots.measured(this.#store, chunks.bytes);
+    this.#begin(to, new LiveCopy(this.#host.clock, meta, chunks, chunks.bytes, this.#nextTransfer));
     return true;
   }
 
@@ -301,7 +342,19 @@ export class Snapshots {
     // A member that repairs its state has the later entries in its own log.
     const isOutdated = (): boolean =>
       !this.#floors.has(to) && snapshot.meta.index < this.#parts.core.inspection.log.base.index;
-    const options = { windowBytes, retryMs, retriesMax, rateLimit: this.#rateLimit, links, isOutdated };
+    const isLive = snapshot instanceof LiveCopy;
+    const isTooSlow = (bytes: number): boolean => isLive && snapshot.isTooSlow(bytes);
+    let pauseMs: number | undefined;
+    if (isLive) this.#liveCopies++;
+    const options = {
+      windowBytes,
+      retryMs,
+      retriesMax,
+      rateLimit: this.#rateLimit,
+      links,
+      isOutdated,
+      isTooSlow,
+    };
     const sender = new SnapshotSender(
       this.#host.clock,
       this.#transferChannel,
@@ -316,12 +369,16 @@ export class Snapshots {
         // A snapshot that has been replaced may already be deleted, and the next attempt sends the new snapshot. Otherwise the
         // disk has failed.
         if (this.#store.latest === snapshot) this.#unreadable(snapshot, error);
+        else if (isLive) pauseMs = this.#notCopied(error);
         return false;
       })
       .then((installed) => {
         const isLatest = this.#senders.get(to) === sender;
         if (isLatest) this.#senders.delete(to);
+        if (isLive) this.#liveCopies--;
+        if (installed) this.#triedLive.delete(to);
         this.#sendNext();
+        if (isLatest && pauseMs !== undefined) return this.#failIn(to, pauseMs);
         if (isLatest && !installed && sender.refusal !== null) return this.#pause(to, sender.refusal);
         this.#refused.delete(to);
         this.#transferred(to, installed ? snapshot.meta.index : null);

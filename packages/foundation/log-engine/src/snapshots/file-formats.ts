@@ -1,5 +1,7 @@
 import { type Clock, type NodeId, sleep } from "@coterie/host";
-import type { SnapshotMeta } from "../gen/log.ts";
+import type { SnapshotMessage, SnapshotMeta } from "../gen/log.ts";
+
+export type Report = Pick<SnapshotMessage, "fileFormat" | "takesLiveCopy">;
 
 const askEveryMs = 50;
 const asksMax = 40;
@@ -8,15 +10,19 @@ const asksMax = 40;
 export class FileFormats {
   readonly #clock: Clock;
   readonly #ask: (member: NodeId) => void;
-  readonly #formats: Map<NodeId, string | undefined> = new Map();
+  readonly #formats: Map<NodeId, Report> = new Map();
 
   constructor(clock: Clock, ask: (member: NodeId) => void) {
     this.#clock = clock;
     this.#ask = ask;
   }
 
-  reported(member: NodeId, format: string | undefined): void {
-    this.#formats.set(member, format);
+  reported(member: NodeId, report: Report): void {
+    this.#formats.set(member, report);
+  }
+
+  takesLiveCopy(member: NodeId): boolean {
+    return this.#formats.get(member)?.takesLiveCopy === true;
   }
 
   forget(member: NodeId): void {
@@ -25,7 +31,7 @@ export class FileFormats {
 
   /** Whether a member is known to be able to install a snapshot. Every member can install one that has no files. */
   accepts(member: NodeId, { fileFormat }: Pick<SnapshotMeta, "fileFormat">): boolean {
-    return fileFormat === undefined || this.#formats.get(member) === fileFormat;
+    return fileFormat === undefined || this.#formats.get(member)?.fileFormat === fileFormat;
   }
 
   /** Asks the members for their formats, and resolves once all have answered, or after two seconds. */

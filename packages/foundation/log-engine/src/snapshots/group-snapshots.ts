@@ -1,7 +1,9 @@
 import type { Host } from "@coterie/host";
-import { openSnapshots, type Snapshot, type SnapshotStore } from "@coterie/storage";
+import { isDamage, openSnapshots, type Snapshot, type SnapshotStore } from "@coterie/storage";
+import { isDiskFull } from "@coterie/storage/errors";
 import { SnapshotMeta, type SnapshotSum } from "../gen/log.ts";
 import type { Protocol } from "../protocol.ts";
+import { type FileInbox, filesHeadBytes, receiptFormat, receiptIn } from "./receipts.ts";
 import type { SnapshotWriter } from "./receiver.ts";
 import type { ReadableSnapshot } from "./sender.ts";
 import { RunningSum, sumOf } from "./sum.ts";
@@ -19,6 +21,9 @@ export class GroupSnapshots {
   #latest: ReadableSnapshot | null;
   #writing = false;
   #bytes = 0;
+  #inbox: FileInbox | undefined;
+  /** Set if the latest snapshot is a receipt. */
+  #receipt: Uint8Array | undefined;
 
   private constructor(host: Host, name: string, store: SnapshotStore, latest: Snapshot | undefined) {
     this.#host = host;
@@ -37,6 +42,63 @@ export class GroupSnapshots {
     const folder = `${name}/${group}/snapshots`;
     const store = await openSnapshots(host.disk, { folder, keep: isOnDisk ? 1 : 2 });
     return new GroupSnapshots(host, name, store, await store.latest());
+  }
+
+  /** Lets the state machine store the files that arrive, and delete those that an earlier process has left. */
+  static async useInbox(snapshots: GroupSnapshots, inbox: FileInbox): Promise<void> {
+    snapshots.#inbox = inbox;
+    snapshots.#receipt = await receiptIn(snapshots.#latest).catch((error: unknown) => {
+      // The member reports the damage if it needs this snapshot.
+      if (isDamage(error)) return undefined;
+      throw error;
+    });
+    await inbox.keepOnly(snapshots.#receipt);
+  }
+
+  /** Notes the size of a copy that is sent without being stored. */
+  static measured(snapshots: GroupSnapshots, bytes: number): void {
+    snapshots.#bytes = bytes;
+  }
+
+  /** Like `begin`, for another member's snapshot. */
+  static receive(snapshots: GroupSnapshots, meta: SnapshotMeta): Promise<SnapshotWriter> {
+    if (meta.fileFormat === undefined || !snapshots.#inbox) return snapshots.begin(meta);
+    return snapshots.#receiveFiles({ ...meta, fileFormat: receiptFormat(meta.fileFormat) }, snapshots.#inbox);
+  }
+
+  async #receiveFiles(meta: SnapshotMeta, inbox: FileInbox): Promise<SnapshotWriter> {
+    const writer = await this.begin(meta);
+    const files = await inbox.begin().catch(async (error: unknown) => {
+      await writer.abort();
+      throw error;
+    });
+    const abort = (): Promise<void> => files.abort().finally(() => writer.abort());
+    let bytes = 0;
+    return {
+      isInPlace: true,
+      write: (chunk) => {
+        this.#host.reach(`${this.#name}:before-snapshot-write`);
+        const head = Math.max(0, filesHeadBytes - bytes);
+        bytes += chunk.length;
+        return files.write(chunk.subarray(head));
+      },
+      commit: async () => {
+        try {
+          await writer.write(new Uint8Array(filesHeadBytes));
+          await writer.write(await files.finish());
+        } catch (error) {
+          await abort().catch(() => {});
+          throw error;
+        }
+        await writer.commit().catch(async (error: unknown) => {
+          // Any other error stops the node. The receipt may be durable then, so the next start decides.
+          if (isDiskFull(error)) await files.abort();
+          throw error;
+        });
+        this.#bytes = bytes;
+      },
+      abort,
+    };
   }
 
   get latest(): ReadableSnapshot | null {
@@ -59,9 +121,11 @@ export class GroupSnapshots {
   }
 
   /** Removes all snapshots. Called when the state is durable elsewhere. */
-  clear(): Promise<void> {
+  async clear(): Promise<void> {
     this.#latest = null;
-    return this.#store.clear();
+    this.#receipt = undefined;
+    await this.#store.clear();
+    await this.#inbox?.keepOnly(this.#receipt);
   }
 
   /** Crash points, after the protocol's name: `:before-snapshot-write`, `:before-snapshot-commit`, `:after-snapshot-commit`. */
@@ -88,7 +152,12 @@ export class GroupSnapshots {
           });
           this.#host.reach(`${this.#name}:after-snapshot-commit`);
           const snapshot = await this.#store.latest();
-          this.#latest = snapshot ? this.#readable(snapshot, sum) : null;
+          const latest = snapshot ? this.#readable(snapshot, sum) : null;
+          if (this.#inbox) {
+            this.#receipt = await receiptIn(latest);
+            await this.#inbox.keepOnly(this.#receipt);
+          }
+          this.#latest = latest;
           this.#bytes = sum.bytes;
           done();
         },

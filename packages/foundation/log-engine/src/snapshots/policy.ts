@@ -108,7 +108,10 @@ export class SnapshotPolicy {
     const { replica, durable } = this.#opened;
     const { applier, snapshots } = this.#parts;
     durable.snapshots.needed?.onApplied();
-    if (this.#closed || applier.isRestoring || !this.#logIsLong(applier.position.index)) return;
+    if (this.#closed || applier.isRestoring) return;
+    // A new leader may have sent entries instead of the rest of a copy.
+    if (replica.isOnDisk && durable.snapshots.isWriting) snapshots.abandonStale();
+    if (!this.#logIsLong(applier.position.index)) return;
     if (replica.isOnDisk) return this.#beginMark();
     if (durable.snapshots.isWriting) return snapshots.abandonStale();
     if (this.#noRoom && this.#opened.host.clock.now() < this.#noRoom.retryAt) return;

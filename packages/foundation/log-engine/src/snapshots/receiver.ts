@@ -6,6 +6,8 @@ import { isSameSum, RunningSum } from "./sum.ts";
 
 /** Writes one snapshot to the snapshot store. */
 export interface SnapshotWriter {
+  /** Whether the written bytes become the state without another copy. */
+  readonly isInPlace?: boolean;
   write(chunk: Uint8Array): Promise<void>;
   /** Makes the snapshot durable, and makes it the latest snapshot. */
   commit(): Promise<void>;
@@ -35,6 +37,8 @@ export interface Overflow {
   readonly bytes: number;
   /** How many of its bytes did fit. */
   readonly writtenBytes: number;
+  /** As in its writer. */
+  readonly isInPlace?: boolean;
 }
 
 interface Incoming {
@@ -92,10 +96,11 @@ export class SnapshotReceiver {
   async #overflowed(from: NodeId, chunk: SnapshotChunk, error: Error): Promise<void> {
     const { noRoom } = this.#parts;
     if (!noRoom || !isDiskFull(error)) throw error;
-    // After a failed write, the writer has already discarded the snapshot.
+    const isInPlace = this.#incoming?.writer.isInPlace;
+    // After a failed write, the writer may already have discarded the snapshot.
     await this.#dropIncoming(from, chunk.transfer).catch(() => {});
     const overflow = { error, index: chunk.meta!.index, bytes: chunk.sum!.bytes, writtenBytes: chunk.offset };
-    const refused = !(await noRoom(overflow));
+    const refused = !(await noRoom({ ...overflow, ...(isInPlace && { isInPlace }) }));
     if (refused) this.#refused = { from, transfer: chunk.transfer };
     this.#ack(from, chunk, { offset: 0, refused });
   }
@@ -152,7 +157,7 @@ export class SnapshotReceiver {
 
   async #finish({ from, writer, written, meta, sum, judge }: Incoming, chunk: SnapshotChunk): Promise<void> {
     this.#incoming = null;
-    if (!isSameSum(sum, written) || (await judge?.holds()) === false) {
+    if (!isSameSum(chunk.finalSum ?? sum, written) || (await judge?.holds()) === false) {
       await writer.abort();
       return this.#ack(from, chunk, { offset: 0, refused: true });
     }

@@ -13,6 +13,8 @@ export interface ReadableSnapshot {
   sum(): Promise<SnapshotSum>;
   /** Returns the chunks from byte `offset` on. */
   read(offset: number): AsyncIterable<Uint8Array>;
+  /** Set if the checksum is known only after the last chunk was read. */
+  readonly finalSum?: SnapshotSum;
 }
 
 export interface SenderOptions {
@@ -28,6 +30,8 @@ export interface SenderOptions {
   readonly links?: Links;
   /** Whether the snapshot has become useless while the follower did not respond. Asked before the first data is sent. */
   readonly isOutdated?: () => boolean;
+  /** Whether to give up, when the follower has this many bytes. */
+  readonly isTooSlow?: (bytes: number) => boolean;
 }
 
 /** Limits the rate at which bytes are sent. */
@@ -102,6 +106,7 @@ export class SnapshotSender {
         last,
         sum,
         pass: this.#pass,
+        ...(last && snapshot.finalSum && { finalSum: snapshot.finalSum }),
       };
       if (snapshot.meta.fileFormat === undefined)
         this.#channel.send(this.#to, { term: term(), body: { $case: "chunk", value } });
@@ -204,7 +209,8 @@ export class SnapshotSender {
       this.#refusal =
         "the data was changed on the way, or no quorum has vouched for it, or the disk there is full";
       this.#ended = false;
-    } else this.#onProgress(ack);
+    } else if (this.#options.isTooSlow?.(Math.max(ack.offset, this.#acknowledged))) this.#ended = false;
+    else this.#onProgress(ack);
     this.#wake();
   }
 
