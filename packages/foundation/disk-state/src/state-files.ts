@@ -21,6 +21,8 @@ import { type FileErrors, SqliteFile } from "./sqlite-file.ts";
 
 /** The endings of the files that belong to one database. */
 const fileEndings = ["", "-wal", "-shm"] as const;
+/** The check of a received file lets the event loop run this often. */
+const turnMs = 2;
 /** 16 MiB. The pages of a transaction fit into this cache, so that SQLite writes each of them once. */
 const cacheSize = "PRAGMA cache_size = -16384";
 const setup = `PRAGMA journal_mode = WAL; ${syncedCheckpoints}; ${cacheSize}; PRAGMA temp_store = MEMORY; BEGIN`;
@@ -363,9 +365,12 @@ export class StateFiles<Opened extends OpenState> {
   async #verify(path: string, steps: TransferSteps<Opened>, signal: AbortSignal | undefined): Promise<void> {
     const file = await SqliteFile.open(path, this.#format.errors, this.disk);
     try {
+      let turnEnd = Number.NEGATIVE_INFINITY;
       for (const _ of steps.verify(this.#begin(file, false))) {
+        if (this.disk.workTime() < turnEnd) continue;
         await this.disk.pause();
         signal?.throwIfAborted();
+        turnEnd = this.disk.workTime() + turnMs;
       }
     } finally {
       file.close();

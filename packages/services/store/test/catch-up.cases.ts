@@ -21,7 +21,7 @@ function tap({ id, transport }, change) {
 }
 
 /** The others have compacted the entries that n3 lacks. `steps` lists what the disks do from then on. */
-async function behind({ keys = 20, network = {} } = {}) {
+async function behind({ keys = 20, network } = {}) {
   const scene = { steps: [], chunks: [] };
   const world = new World({
     ...{ seed: 1, nodes: 3, network },
@@ -44,6 +44,8 @@ async function behind({ keys = 20, network = {} } = {}) {
   world.crash("n3");
   await world.runFor(3_000);
   await scene.write(keys);
+  // A thin link is still busy with the entries.
+  if (network) await world.runFor(70_000);
   world.onStep(({ node, text }) => {
     scene.steps.push(`${node} ${text}`);
     return scene.onStep?.(scene.steps.at(-1)) ?? 0;

@@ -4,6 +4,7 @@ import "./batches.cases.ts";
 import "./blocks.cases.ts";
 import "./bounds.cases.ts";
 import "./calls.cases.ts";
+import "./catch-up.cases.ts";
 import "./commits.cases.ts";
 import "./space.cases.ts";
 import "./damage.cases.ts";

@@ -5,12 +5,16 @@ export type Report = Pick<SnapshotMessage, "fileFormat" | "takesLiveCopy">;
 
 const askEveryMs = 50;
 const asksMax = 40;
+/** A silent member is assumed to keep its format for this long. It may also run the first release, which never answers. */
+const assumedMs = 600_000;
 
 /** Knows which format of files each member can install. A member may restart with another release, so a report serves one transfer. */
 export class FileFormats {
   readonly #clock: Clock;
   readonly #ask: (member: NodeId) => void;
   readonly #formats: Map<NodeId, Report> = new Map();
+  /** The formats of the last transfers. With them, a transfer continues after an outage of the link. */
+  readonly #earlier: Map<NodeId, Report & { readonly until: number }> = new Map();
 
   constructor(clock: Clock, ask: (member: NodeId) => void) {
     this.#clock = clock;
@@ -19,6 +23,7 @@ export class FileFormats {
 
   reported(member: NodeId, report: Report): void {
     this.#formats.set(member, report);
+    this.#earlier.delete(member);
   }
 
   takesLiveCopy(member: NodeId): boolean {
@@ -26,6 +31,9 @@ export class FileFormats {
   }
 
   forget(member: NodeId): void {
+    const fileFormat = this.#formats.get(member)?.fileFormat;
+    if (fileFormat !== undefined && !this.#earlier.has(member))
+      this.#earlier.set(member, { fileFormat, until: this.#clock.now() + assumedMs });
     this.#formats.delete(member);
   }
 
@@ -41,6 +49,11 @@ export class FileFormats {
       if (unknown.length === 0) return;
       for (const member of unknown) this.#ask(member);
       await sleep(this.#clock, askEveryMs);
+    }
+    for (const [member, report] of this.#earlier) {
+      if (this.#formats.has(member)) continue;
+      if (report.until < this.#clock.now()) this.#earlier.delete(member);
+      else if (members().includes(member)) this.#formats.set(member, report);
     }
   }
 }

@@ -58,7 +58,7 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
     });
     this.fileTransfer = this.#files.transfer({
       format: `store ${format}`,
-      verify: (opened) => opened.verify(),
+      verify: (opened) => opened.verify(true),
       installed: (opened) => {
         this.#show(opened.state);
         return opened.takeRecords();

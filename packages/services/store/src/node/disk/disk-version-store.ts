@@ -19,6 +19,7 @@ import { type ChangeSummary, type StoredRevision, summaryBytes } from "./block-c
 import { readVersions } from "./disk-snapshot.ts";
 import { firstAfter, RevisionBlocks } from "./revision-blocks.ts";
 import { hashOf } from "./row-checksums.ts";
+import { inRowOrder } from "./row-order.ts";
 import { type VersionRow, VersionRows, type VersionsRoot } from "./version-rows.ts";
 
 const cachedBytesMax = 8 * 2 ** 20;
@@ -354,9 +355,9 @@ export class DiskVersionStore implements VersionStore {
     };
   }
 
-  /** Reads the index, the latest versions and the history from the file. Commands may be applied between two steps. */
-  *verify(): Iterable<number> {
-    yield* this.#verifyKeys();
+  /** Reads the index, the latest versions and the history from the file. Commands may be applied between two steps, unless `isIdle` is set. */
+  *verify(isIdle: boolean = false): Iterable<number> {
+    yield* isIdle ? this.#verifyKeysInRowOrder() : this.#verifyKeys();
     yield* this.#verifyHistory();
   }
 
@@ -372,6 +373,28 @@ export class DiskVersionStore implements VersionStore {
       bytes = 0;
     }
     yield bytes;
+  }
+
+  /** Makes the same checks as `#verifyKeys`, which reads a random page of the file for each key. */
+  *#verifyKeysInRowOrder(): Iterable<number> {
+    for (const numbers of inRowOrder(this.#indexedNumbers(), this.#next)) {
+      let bytes = 0;
+      for (const number of numbers) {
+        bytes += this.#rows.check(number);
+        if (bytes < stepBytes) continue;
+        yield bytes;
+        bytes = 0;
+      }
+      yield bytes;
+    }
+  }
+
+  *#indexedNumbers(): Iterable<readonly number[]> {
+    for (let from: Bytes | null = ""; from !== null; ) {
+      const { numbers, next } = this.#index.page(from, true);
+      yield numbers;
+      from = next;
+    }
   }
 
   /** Each version that is not the latest one of its key is the previous version of a change in the history. */

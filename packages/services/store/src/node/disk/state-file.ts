@@ -172,13 +172,13 @@ export class StateFile implements OpenState {
   }
 
   /** Reads the whole state from the disk, in steps. Yields the number of bytes of each step. */
-  *verify(): Iterable<number> {
+  *verify(isIdle: boolean = false): Iterable<number> {
     this.file.demandInPlace();
     // Empties SQLite's cache, which would hide damage on the disk.
     this.file.exec("PRAGMA shrink_memory");
     for (const parts of this.#parts.scan())
       yield parts.reduce((bytes, { name, value }) => bytes + name.length + value.length, 0);
-    yield* this.versions.verify();
+    yield* this.versions.verify(isIdle);
   }
 }
 
