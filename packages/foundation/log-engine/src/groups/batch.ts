@@ -94,6 +94,6 @@ function counter(value: { toString(): string }): number {
 }
 
 /** The approximate payload size of a snapshot message. */
-export function weighSnapshot({ body }: SnapshotMessage): number {
-  return body?.$case === "chunk" ? body.value.data.length : 0;
+export function weighSnapshot({ body, fileChunk }: SnapshotMessage): number {
+  return (body?.$case === "chunk" ? body.value : fileChunk)?.data.length ?? 0;
 }
