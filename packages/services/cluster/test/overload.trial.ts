@@ -132,8 +132,10 @@ const all = (length, act) => Promise.all(Array.from({ length }, (_, i) => act(i)
 
 test.serial("50,000 puts at once are not refused if they can end in time", async (t) => {
   const { world, service: store } = await narrowed("a", 5, (cluster) => cluster.store());
+  // A new store first gets the version for batches.
+  await world.runFor(1_000);
   const since = world.now;
-  await world.call("a", () => all(50_000, (i) => store.put(`${i}`, "x")));
+  await world.call("a", () => all(50_000, (i) => store.put(`${i}`, "x".repeat(85))));
   t.true(world.now - since > 7_000, "the puts have needed most of their time");
 });
 

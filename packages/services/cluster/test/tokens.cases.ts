@@ -1,9 +1,10 @@
 import { carrierPair, Link } from "@coterie/client-protocol/internal";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { checkBackup } from "../src/index.ts";
-import { provenVersion } from "../src/node/latest-version.ts";
+import { provenVersion, raiseVersion } from "../src/node/latest-version.ts";
 import { nodeServices, versionOfService } from "../src/services/list.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
@@ -227,6 +228,23 @@ test("a service that is first used while a node is down gets its latest version"
   });
   const duringUpgrade = { status: () => ({ requiredVersion: 2 }) };
   t.is(provenVersion(duringUpgrade as never, nodeServices.get("queues")), 0);
+});
+
+test("a leader raises the version after its last follower is upgraded, without an election", async (t) => {
+  const clock = new ManualClock();
+  const raised = Promise.withResolvers();
+  let attempts = 0;
+  const leader = {
+    status: () => ({ role: "leader" }),
+    on: () => () => {},
+    barrier: async () => {},
+    async propose(command) {
+      if (++attempts < 3) throw new Error("A member is behind.");
+      raised.resolve(command);
+    },
+  };
+  t.teardown(raiseVersion(clock, leader, { version: 6, command: "tick" }));
+  t.is(await clock.until(raised.promise), "tick");
 });
 
 test("a founder that fails before the first election does not hold back the latest versions", async (t) => {

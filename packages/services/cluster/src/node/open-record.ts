@@ -30,10 +30,8 @@ export async function openRecord(parts: RecordParts, onChange: () => void): Prom
     damagedLogs.discard(raft, recordGroup, error, undefined, { signal }).then(open),
   );
   stack.defer(hastenFirstElection(host, record));
-  raiseVersion(record, {
-    version: recordVersion,
-    command: { type: "jumped", group: "", version: recordVersion },
-  });
+  const command = { type: "jumped", group: "", version: recordVersion };
+  stack.defer(raiseVersion(host.clock, record, { version: recordVersion, command }));
   await noteRestore(parts, record);
   return record;
 }

@@ -154,9 +154,13 @@ export class OpenServices implements AsyncDisposable {
       // A node opens shards that it does not hold. The `ShardKeeper` adds the others to `groups`.
       addGroup(isShard ? new Map() : groups, group, member);
       this.#stops.get(group)?.();
-      this.#stops.set(group, hastenFirstElection(host, member));
+      const stopHastening = hastenFirstElection(host, member);
       const upgrade = description.replication?.upgrade?.(rest.stateMachine.version ?? 0, isShard);
-      if (upgrade) raiseVersion(member, upgrade);
+      const stopRaising = upgrade && raiseVersion(host.clock, member, upgrade);
+      this.#stops.set(group, () => {
+        stopHastening();
+        stopRaising?.();
+      });
       return member;
     };
     try {
