@@ -19,6 +19,7 @@ test("copies: definitions, errors and functions of another copy work", async (t)
     },
     alias: {
       "@coterie/host": "@coterie/node-kit",
+      "@coterie/host/internal": import.meta.resolve("@coterie/host/internal"),
       "@coterie/service-blocks/internal": import.meta.resolve("@coterie/service-blocks/internal"),
     },
     external: ["file:*"],

@@ -29,3 +29,4 @@ import "./stored.cases.ts";
 import "./templates.cases.ts";
 import "./version-2.cases.ts";
 import "./owner-repair.cases.ts";
+import "./packed.cases.ts";
