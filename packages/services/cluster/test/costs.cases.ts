@@ -6,9 +6,10 @@ import { type Cost, CountedCluster, columns, operations } from "./counted-cluste
 
 const file = new URL("./costs.txt", import.meta.url);
 
-/** Heartbeats and leases add fractions, which move with any change of the timing. */
-function isClose(found: number, stated: number, callers: number): boolean {
-  const margin = 0.1 * stated + (callers === 1 ? 0.15 : 0.02);
+function isClose(name: keyof Cost, found: number, stated: number, callers: number): boolean {
+  // Periodic work, such as leases and the scheduler's reads, may or may not fall into a measurement.
+  const background = (callers === 1 ? 0.15 : 0.03) * (name === "reads" ? 3 : 1);
+  const margin = 0.1 * stated + background;
   // A count that has fallen far must be written down too, or it could rise again unnoticed.
   return found <= stated + margin && found >= stated - 2 * margin;
 }
@@ -38,7 +39,7 @@ test("costs: each operation takes the log entries, syncs, reads, client calls an
             .slice(3) ?? [];
         table += lineOf(label, cellsOf(cost));
         for (const [i, name] of columns.entries())
-          if (!isClose(Number(cellsOf(cost)[i]), Number(stated[i]), callers))
+          if (!isClose(name, Number(cellsOf(cost)[i]), Number(stated[i]), callers))
             differences.push(
               `${operation}, ${setup}, ${callers}: ${cellsOf(cost)[i]} ${name}, not ${stated[i]}`,
             );

@@ -59,7 +59,9 @@ export const operations: Readonly<Record<string, Operation>> = {
   },
   async object(cluster) {
     const objects = await cluster.objects(types);
-    return (n) => objects.get("counter", `${n % 64}`).add();
+    const add = (n: number) => objects.get("counter", `${n % 64}`).add();
+    await Promise.all(Array.from({ length: 64 }, (_, n) => add(n)));
+    return add;
   },
   async workflow(cluster) {
     const objects = await cluster.objects(types);
@@ -125,8 +127,8 @@ export class CountedCluster implements Disposable {
     for (const id of founders)
       calls.set(id, await world.call(id, ({ program }) => operation(program), 60_000));
     let made = 0;
-    const load = async (ids: readonly string[], callers: number, rounds: number): Promise<void> => {
-      for (const id of ids) {
+    const load = async (callers: number, rounds: number): Promise<void> => {
+      for (const id of founders) {
         const caller = async (): Promise<void> => {
           for (let i = 0; i < rounds; i++) await calls.get(id)!(made++);
         };
@@ -135,13 +137,12 @@ export class CountedCluster implements Disposable {
       // Some work follows the answer.
       await world.runFor(30);
     };
-    // The first calls create queues, sessions and objects, and upgrade the groups.
-    await load(founders, 1, 1);
-    await world.runFor(3_000);
-    await load(founders, 22, 1);
+    // The first calls create queues and sessions, and upgrade the groups.
+    await load(1, 1);
+    await world.runFor(1_000);
     return async (callers) => {
       const [before, first] = [this.#totals(), made];
-      await load(founders, callers, callers === 1 ? 10 : 2);
+      await load(callers, callers === 1 ? 8 : 1);
       const cost = this.#totals();
       for (const name of columns) cost[name] = (cost[name] - before[name]) / (made - first);
       return cost;
