@@ -29,7 +29,11 @@ async function member({ leader = "a", repair, holds, disk = memoryDisk() } = {})
   const core = {
     inspection: { term: 1, leader, commitIndex: 5, log: { base: { index: 0 } } },
     judge:
-      holds && (() => ({ add: (bytes) => judged.push(bytes), holds: async () => holds(judged.join("")) })),
+      holds &&
+      (() => ({
+        add: (bytes) => judged.push(Buffer.from(bytes)),
+        holds: async () => holds(judged.join("")),
+      })),
     install: () => done.push("installed"),
     transferred: (_to, index) => done.push(`sent ${index}`),
   };

@@ -25,7 +25,7 @@ export interface FileTransfer {
   /**
    * Like `snapshot`, but returns the bytes of the files, including the records. Returns undefined if that is not possible now. The
    * log then tries again a few times, before it calls `snapshot`. If `bytes` gives the exact length, the log may send the chunks
-   * while it reads them, at the receiver's pace. A chunk must then not change after it was returned.
+   * while it reads them, at the receiver's pace. The log then owns each chunk, and releases its memory.
    */
   copy(): (AsyncIterable<Uint8Array> & { readonly bytes?: number }) | undefined;
   /**
@@ -44,6 +44,7 @@ export interface FileTransfer {
 interface FileInbox {
   /** Only one copy arrives at a time. */
   begin(): Promise<{
+    /** The log releases the chunk's memory once this has resolved. */
     write(chunk: Uint8Array): Promise<void>;
     /** Makes the copy durable, and resolves with its receipt. */
     finish(): Promise<Uint8Array>;

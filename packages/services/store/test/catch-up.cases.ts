@@ -28,7 +28,8 @@ async function behind({ keys = 20, network } = {}) {
     machines: { health: true, stateFiles: { commitBytes: 100_000, checkpointBytes: 100_000 } },
     start(host, voters) {
       tap(host, (message, from) => {
-        if (message.fileChunk?.data.length > 0) scene.chunks.push(message.fileChunk);
+        const bytes = message.fileChunk?.data.length;
+        if (bytes > 0) scene.chunks.push({ ...message.fileChunk, bytes });
         return scene.change?.(message, from) ?? message;
       });
       const log = (_, options) => createRaft(host, { ...options, ...limits, journalSegmentBytes: 262_144 });
@@ -75,7 +76,7 @@ test.serial("a file is sent once and written once, with no room for a second cop
   t.false(scene.did(storesCopy));
   t.false(scene.did(/write .*\.new/));
   t.is(
-    scene.chunks.reduce((sum, { data }) => sum + data.length, 0),
+    scene.chunks.reduce((sum, { bytes }) => sum + bytes, 0),
     scene.chunks[0].sum.bytes,
   );
 });

@@ -1,6 +1,22 @@
 // Bugs that the tests must find, each by changing one place: `npm run simulate -- store --planted`.
 export const planted = [
   {
+    name: "unsynced-inbox-file",
+    what: "gives a receipt for a file that is not synced",
+    file: "../../foundation/disk-state/src/inbox.ts",
+    find: "file.sync()",
+    replace: "Promise.resolve()",
+    test: "test/catch-up.cases.ts",
+  },
+  {
+    name: "unsynced-inbox-name",
+    what: "gives a receipt for a file whose name is not durable",
+    file: "../../foundation/disk-state/src/inbox.ts",
+    find: "this.#disk.syncFolder(folder)",
+    replace: "Promise.resolve()",
+    test: "test/catch-up.cases.ts",
+  },
+  {
     name: "snapshot-moves-on",
     what: "omits keys from a snapshot that change while it is written",
     file: "src/core/version-store.ts",

@@ -72,7 +72,10 @@ export async function openGroups<Message, Options, Member extends GroupMember>(
   const folder = groupsFolder(parts.protocol);
   // Open the channel first, because this fails if the host has already opened its groups.
   const control = host.transport.open(`${folder}/control`, batchesOf(parts.messages));
-  const bulk = host.transport.open(`${folder}/bulk`, batchesOf(SnapshotMessage), { lane: "bulk" });
+  const bulk = host.transport.open(`${folder}/bulk`, batchesOf(SnapshotMessage), {
+    lane: "bulk",
+    borrow: true,
+  });
   try {
     const { commandBytesMax, journalSegmentBytes, protocol } = parts;
     const journal = await SharedJournal.open(host, {

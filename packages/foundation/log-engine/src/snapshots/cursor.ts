@@ -4,13 +4,15 @@
  */
 export class SnapshotCursor {
   readonly #open: (offset: number) => AsyncIterable<Uint8Array>;
+  readonly #onFreed: ((piece: Uint8Array) => void) | undefined;
   #file: AsyncIterator<Uint8Array> | undefined;
   /** The bytes from `#start` up to `#end`, where the file continues. */
   #pieces: Uint8Array[] = [];
   #start = 0;
   #end = 0;
 
-  constructor(open: (offset: number) => AsyncIterable<Uint8Array>) {
+  constructor(open: (offset: number) => AsyncIterable<Uint8Array>, onFreed?: (piece: Uint8Array) => void) {
+    this.#onFreed = onFreed;
     this.#open = open;
   }
 
@@ -52,8 +54,11 @@ export class SnapshotCursor {
 
   /** Frees the bytes before `offset`. */
   release(offset: number): void {
-    while (this.#pieces.length > 0 && this.#start + this.#pieces[0]!.length <= offset)
-      this.#start += this.#pieces.shift()!.length;
+    while (this.#pieces.length > 0 && this.#start + this.#pieces[0]!.length <= offset) {
+      const piece = this.#pieces.shift()!;
+      this.#start += piece.length;
+      this.#onFreed?.(piece);
+    }
   }
 
   async close(): Promise<void> {

@@ -114,7 +114,10 @@ export class Snapshots {
     // Transfer numbers must differ from the numbers that earlier processes used.
     this.#nextTransfer = epoch * 2 ** 32 + 1;
     const name = `${protocol.name}/${options.group}/snapshots`;
-    this.#channel = ofMembers(host.transport.open(name, SnapshotMessage, { lane: "bulk" }), options.isMember);
+    this.#channel = ofMembers(
+      host.transport.open(name, SnapshotMessage, { lane: "bulk", borrow: true }),
+      options.isMember,
+    );
     this.#receiver = new SnapshotReceiver({
       channel: this.#transferChannel,
       term: this.#term,

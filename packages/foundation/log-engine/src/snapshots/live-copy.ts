@@ -1,4 +1,5 @@
 import { BusyError, type Clock } from "@coterie/host";
+import { release } from "@coterie/host/internal";
 import type { SnapshotMeta, SnapshotSum } from "../gen/log.ts";
 import type { ReadableSnapshot } from "./sender.ts";
 import { RunningSum } from "./sum.ts";
@@ -13,6 +14,7 @@ const slow = { ms: 3_000, bytes: 8 * 2 ** 20, share: 0.1 } as const;
 export class LiveCopy implements ReadableSnapshot {
   readonly meta: SnapshotMeta;
   readonly finalSum: RunningSum = new RunningSum();
+  readonly release: (chunk: Uint8Array) => void = release;
   readonly #clock: Clock;
   readonly #beganAt: number;
   readonly #announced: SnapshotSum;

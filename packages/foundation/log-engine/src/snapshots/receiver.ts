@@ -1,4 +1,5 @@
 import type { Channel, NodeId } from "@coterie/host";
+import { release } from "@coterie/host/internal";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { SnapshotJudge } from "../core/ordering-core.ts";
 import type { SnapshotAck, SnapshotChunk, SnapshotMessage, SnapshotMeta, SnapshotSum } from "../gen/log.ts";
@@ -6,7 +7,7 @@ import { isSameSum, RunningSum } from "./sum.ts";
 
 /** Writes one snapshot to the snapshot store. */
 export interface SnapshotWriter {
-  /** Whether the written bytes become the state without another copy. */
+  /** Whether the written bytes become the state without another copy. Such a writer keeps no chunk in memory. */
   readonly isInPlace?: boolean;
   write(chunk: Uint8Array): Promise<void>;
   /** Makes the snapshot durable, and makes it the latest snapshot. */
@@ -75,9 +76,10 @@ export class SnapshotReceiver {
     this.#parts = parts;
   }
 
-  /** Receives a chunk. Rejects with the disk's errors. */
+  /** Receives a chunk, and copies its data. Rejects with the disk's errors. */
   receive(from: NodeId, chunk: SnapshotChunk): Promise<void> {
-    if (this.#queue.length < chunksHeldMax) this.#queue.push({ from, chunk });
+    if (this.#queue.length < chunksHeldMax)
+      this.#queue.push({ from, chunk: { ...chunk, data: new Uint8Array(chunk.data) } });
     this.#working ??= this.#work().finally(() => {
       this.#working = null;
     });
@@ -124,6 +126,7 @@ export class SnapshotReceiver {
       if (chunk.data.length > 0) await writer.write(chunk.data);
       written.add(chunk.data);
       incoming.judge?.add(chunk.data);
+      if (writer.isInPlace) release(chunk.data);
       if (chunk.last) return this.#finish(incoming, chunk);
     }
     this.#ack(from, chunk, { offset: written.bytes });

@@ -15,6 +15,8 @@ export interface ReadableSnapshot {
   read(offset: number): AsyncIterable<Uint8Array>;
   /** Set if the checksum is known only after the last chunk was read. */
   readonly finalSum?: SnapshotSum;
+  /** Called with a chunk of `read` that the follower has received. */
+  readonly release?: (chunk: Uint8Array) => void;
 }
 
 export interface SenderOptions {
@@ -112,7 +114,7 @@ export class SnapshotSender {
         this.#channel.send(this.#to, { term: term(), body: { $case: "chunk", value } });
       else this.#channel.send(this.#to, { term: term(), body: undefined, fileChunk: value });
     };
-    const cursor = new SnapshotCursor((offset) => snapshot.read(offset));
+    const cursor = new SnapshotCursor((offset) => snapshot.read(offset), snapshot.release);
     try {
       // Opens the file, which may be deleted before the follower responds.
       await cursor.read(0, 0);
