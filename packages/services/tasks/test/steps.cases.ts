@@ -142,7 +142,9 @@ test("cancel and retry tell the truth if another call comes first, and leave oth
     await pause(100);
     const [lost, tried] = [await queues.existing("lost").peek(), await queues.existing("tried").poll()];
     await tried.reject({ retryAfterMs: 60_000 });
-    once(/"put".*replies/, () => Promise.reject(Object.assign(new Error("failed"), { mayCommit: false })));
+    once(/"put(-batch)?".*replies/, () =>
+      Promise.reject(Object.assign(new Error("failed"), { mayCommit: false })),
+    );
     t.deepEqual([await tasks.cancel(lost[0].id), await tasks.cancel(tried.id)], [true, true]);
     t.deepEqual(await Promise.all(calls), ["TaskFailedError true", "TaskCancelledError true"]);
   }));
@@ -399,7 +401,7 @@ testOnNodes("closing gives up an output that cannot be sent after five seconds",
   run(async ({ tasks, once, pause, host, queues }) => {
     expectReplies({ queues });
     let isBusy = true;
-    const refuse = () => once(/"put".*replies/, (real) => (isBusy ? refuse() && busy() : real()));
+    const refuse = () => once(/"put(-batch)?".*replies/, (real) => (isBusy ? refuse() && busy() : real()));
     refuse();
     await tasks.work("job", () => 1);
     const call = nameOf(tasks.run("job", 1, { onProgress() {} }));

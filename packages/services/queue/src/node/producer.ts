@@ -193,6 +193,8 @@ export class Producer {
 
   #send(call: Call, options: PutOptions): Promise<readonly number[]> {
     this.flush();
+    // Before the log plans its write or the link its frame, so that the puts that follow this one are part of it.
+    if (this.#view.takesBatches) this.#batcher.planFlush();
     return this.#whenThereIsRoom(call, options, this.#clock.now());
   }
 

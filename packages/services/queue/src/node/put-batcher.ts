@@ -10,7 +10,7 @@ export interface SinglePut {
 }
 
 /** The size of a batch, as its messages count towards a queue's limit. */
-export const batchBytesMax = 32_768;
+export const batchBytesMax = 65_536;
 /** Puts share a command only if their timeouts differ by at most this much. */
 const toleranceMs = 2;
 
@@ -20,6 +20,7 @@ export class PutBatcher {
   readonly #later: (flush: () => void) => void;
   #puts: SinglePut[] = [];
   #bytes = 0;
+  #isPlanned = false;
 
   /** `send` must not throw. `later` decides how long a batch stays open. */
   constructor(send: (puts: readonly SinglePut[]) => void, later: (flush: () => void) => void) {
@@ -29,10 +30,19 @@ export class PutBatcher {
 
   add(message: BatchedPut, bytes: number, options: PutOptions): Promise<readonly number[]> {
     const first = this.#puts[0];
-    if (first === undefined) this.#later(() => this.flush());
-    else if (this.#bytes + bytes > batchBytesMax || !endTogether(first.options, options)) this.flush();
+    this.planFlush();
+    if (first && (this.#bytes + bytes > batchBytesMax || !endTogether(first.options, options))) this.flush();
     this.#bytes += bytes;
     return new Promise((resolve, reject) => this.#puts.push({ message, options, resolve, reject }));
+  }
+
+  planFlush(): void {
+    if (this.#isPlanned) return;
+    this.#isPlanned = true;
+    this.#later(() => {
+      this.#isPlanned = false;
+      this.flush();
+    });
   }
 
   /** Must be called before any other put is sent, so that puts stay in order. */
