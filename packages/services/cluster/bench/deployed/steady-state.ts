@@ -99,7 +99,10 @@ class Contest {
     await this.#run.settle();
     for (let round = 0; round < this.#run.rounds; round++)
       await this.#each(async (system, entrant) => {
-        samples.get(entrant)!.push(await sample(system, loadOf(entrant), () => this.#run.settle()));
+        const load = loadOf(entrant);
+        // The system has been idle while the others ran, so its heap may have shrunk and its caches are cold.
+        await sample(system, { ...load, durationMs: load.durationMs / 4 });
+        samples.get(entrant)!.push(await sample(system, load, () => this.#run.settle()));
       });
     return (entrant) => (this.#systems.has(entrant) ? samples.get(entrant)! : []);
   }
