@@ -360,7 +360,7 @@ test("puts to several queues share a call, and each keeps its own rights, error 
   await world.runFor(100);
   const before = calls("b");
   const puts = [
-    ["my.a", "goes at once"],
+    ["my.a", "x"],
     ["my.a", "x"],
     ["secret", "x"],
     ["my.b", "x", { tags: ["tag"], attemptsMax: 2 }],
@@ -381,7 +381,7 @@ test("puts to several queues share a call, and each keeps its own rights, error 
     ),
   );
   t.deepEqual(outcomes, [1, 2, denied, 3, "QUEUE_FULL", "QUEUE_NONE", 4, "aborted", 5]);
-  t.is(calls("b") - before, 4, "the first put, two batches, and the denied put alone");
+  t.is(calls("b") - before, 3, "the batch, the last put, and the denied put alone");
   t.is(state.lastId, 5);
   const purged = await ask("b", async (queues) => {
     const queue = queues.existing("my.b");
@@ -422,7 +422,7 @@ test("a batch whose answer is lost with its gateway adds each message once", asy
   world.crash(lost);
   await world.runFor(15_000);
   t.true(world.node("a").link.metrics().calls_resent_total > 0);
-  t.is(calls("a") - before, 2);
+  t.is(calls("a") - before, 1);
   t.deepEqual(numbers, [2, 3, 4, 5]);
   t.like(await ask("b", (queues) => queues.existing("q").counts()), { put: 5 });
 });

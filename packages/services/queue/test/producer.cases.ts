@@ -179,7 +179,7 @@ test("concurrent puts share a command, and keep their order, their ids and their
     [undefined, 1_000, undefined],
     [7, 1_000, undefined],
     [2, 1_000, signal],
-    [1, 100, signal],
+    [undefined, 100, signal],
   ]);
   const withIds = await Promise.all(["w", "x", "y", "x"].map((id) => puts.put(id, { id })));
   t.deepEqual(withIds.flat(), [13, 14, 15, 14]);

@@ -291,7 +291,7 @@ test("each way to add a task passes on its options, and a delayed task holds bac
 test("a worker that starts while the tasks close takes nothing, and closing does not wait long for a schedule", (t) =>
   run(async ({ tasks, once, pause, host }) => {
     tasks.every("tick", "* * * * * *", null);
-    once(/"put".*"tick"/, never);
+    once(/"put(-batch)?".*"tick"/, never);
     await pause(1_500);
     const starting = nameOf(tasks.work("job", () => t.fail()));
     const began = host.clock.now();
@@ -380,7 +380,7 @@ test("a balancer tells whether a call has begun, and keeps its worker busy until
 
 for (const catchUp of ["none", "all"])
   test(`with catchUp "${catchUp}", a clock that is wrong for three seconds from any step of a run adds and loses no run`, async (t) => {
-    for (const step of [/"put".*"job"/, ...(catchUp === "all" ? [/"list-messages"/] : [])])
+    for (const step of [/"put(-batch)?".*"job"/, ...(catchUp === "all" ? [/"list-messages"/] : [])])
       await run(async ({ host, tasks, once, pause, warnings }) => {
         const wall = host.clock.wall.bind(host.clock);
         let until = 0;

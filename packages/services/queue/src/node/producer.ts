@@ -20,6 +20,7 @@ const running = { countMax: 2_048, bytesMax: 8_388_608 };
 const waitingMax = 500_000;
 /** A batch counts as one waiting put, so the puts in batches have a limit of their own. */
 const batchedMax = 50_000;
+const noneAdded: BatchResult = { values: [] };
 
 /** The remaining time of a put. */
 type LeftWait = Wait & { readonly timeoutMs: number };
@@ -95,9 +96,10 @@ export class Producer {
     return this.#batcher.add(message, bytes, options);
   }
 
-  /** A lone put goes at once. */
+  /** On a node, a lone put goes at once. */
   get #mayBatch(): boolean {
-    return this.#open + this.#batched > 0 && this.#batched < batchedMax && this.#view.takesBatches;
+    const collects = this.#view.collectsFirst === true || this.#open + this.#batched > 0;
+    return collects && this.#batched < batchedMax && this.#view.takesBatches;
   }
 
   /** Sends the puts that are being collected, so that the next command does not overtake them. */
@@ -117,10 +119,13 @@ export class Producer {
     };
     const onError = (error: Error & { readonly mayCommit?: boolean }): BatchResult =>
       !error?.mayCommit && (error instanceof OptionError || isTooLarge(error))
-        ? { values: [] }
+        ? noneAdded
         : advise(error, shared.timeoutMs ?? this.#timeoutMs);
     try {
-      const result = await this.#admission.run(attempt, bytesOf(messages), shared).catch(onError);
+      const isAlone = puts.length === 1;
+      const result = isAlone
+        ? noneAdded
+        : await this.#admission.run(attempt, bytesOf(messages), shared).catch(onError);
       const { values, refusals } = result as BatchResult;
       for (const [i, { message, options, resolve }] of puts.entries()) {
         if (values[i]) resolve([values[i]]);

@@ -28,6 +28,8 @@ export interface ProducerView extends Upgrades {
   lackFor?(command: PutCommand): Lack | undefined;
   /** Whether the group is known to have the command `put-batch`. */
   readonly takesBatches: boolean;
+  /** Whether the first put of a turn joins the batch too. A client's frame leaves only at the end of the turn anyway. */
+  readonly collectsFirst?: boolean;
   /** Calls `flush` when a new batch has collected for long enough. */
   afterCollecting(flush: () => void): void;
   /** Leaves out the puts for which `lackFor` would report missing room. */

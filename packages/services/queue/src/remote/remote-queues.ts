@@ -99,6 +99,7 @@ class QueuesClient extends BaseQueues {
       get takesBatches() {
         return catalog.takesBatches && Link.supports(link, "put-batches");
       },
+      collectsFirst: true,
       afterCollecting: (flush) => clock.wake(clock.now(), flush),
     };
     const producer = new Producer(log, view, clock, timeoutMs);
