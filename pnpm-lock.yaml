@@ -1304,7 +1304,7 @@ importers:
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../host
       '@coterie/state-machine':
         specifier: workspace:^

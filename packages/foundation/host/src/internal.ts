@@ -1,6 +1,5 @@
 // For Coterie's own packages. Any release may change these exports.
 
 export * from "@coterie/node-kit/internal";
-export { release } from "@coterie/node-kit/wire";
 export { PartStack } from "./part-stack.ts";
 export { shareClass } from "./share-class.ts";
