@@ -12,10 +12,11 @@ import { projectFolders, root } from "../launch/projects.mjs";
 
 const needed = ["core", "node", "options.ts", "errors.ts", "index.ts"];
 const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+node\/)/;
-/** These files import only an error class, or the cryptography of Node.js. */
+/** These files import only an error class, or the cryptography or compression of Node.js, which only compute. */
 const excused = [
   "log-engine/src/core/recovery.ts",
   "broker/src/core/hash-ring.ts",
+  "store/src/core/packed-transaction.ts",
   "ledger/src/core/hashes.ts",
   "ledger/src/core/keys.ts",
 ];
