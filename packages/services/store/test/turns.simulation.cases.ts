@@ -103,7 +103,7 @@ for (const [who, open] of [
     await world.runFor(5_000);
     const controller = new AbortController();
     const waits = [{}, { timeoutMs: 100 }, {}, { signal: controller.signal }, {}];
-    let outcomes;
+    let outcomes = null;
     world.on("n1", (store) => {
       outcomes = outcomesOf(waits.flatMap((wait) => times(2, () => store.put("a", "", wait))));
     });
@@ -195,7 +195,7 @@ test("turns: a client's first writes share a call", async (t) => {
 test("turns: a batch applies once although connections are cut and the leader fails", async (t) => {
   const world = await upgraded(clients(7, 1, { isCut: true }));
   const revisions = [];
-  let writing;
+  let writing = null;
   world.on("n1", (store) => {
     writing = (async () => {
       for (let i = 0; i < 100; i++)

@@ -1,4 +1,4 @@
-import { Deadline, type Clock, type Wait } from "@coterie/host";
+import { type Clock, Deadline, type Wait } from "@coterie/host";
 import {
   type Batch,
   type BatchResult,

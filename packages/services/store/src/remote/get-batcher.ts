@@ -48,17 +48,19 @@ export class GetBatcher {
         calls.map(({ key }) => key),
         options,
       ).catch(unlessUnsupported);
-      calls.forEach(({ key, resolve }, i) => {
+      for (const [i, { key, resolve }] of calls.entries()) {
         const found = all[i];
-        if (found === undefined) return resolve(readOne(key, { ...options, ...deadline.rest() }));
-        if (found === null) return resolve(undefined);
-        const [value, created, revision, version, lease] = found;
-        resolve({ key, value, created, revision, version, lease });
-      });
+        if (found === undefined) resolve(readOne(key, { ...options, ...deadline.rest() }));
+        else resolve(found === null ? undefined : entryOf(key, found));
+      }
     } catch (error) {
       for (const { reject } of calls) reject(error);
     }
   }
+}
+
+function entryOf(key: Bytes, [value, created, revision, version, lease]: NonNullable<Found>): KeyValue {
+  return { key, value, created, revision, version, lease };
 }
 
 /** The client may have moved to a node of an earlier release. */
