@@ -271,13 +271,19 @@ export class Turn {
   static readonly #withLiveFields = accessors<Turn, LiveFields>(
     {
       memory: (turn) => turn.#own.memory(),
-      state: (turn) => (turn.#state ??= { value: decode(turn.#before.state ?? turn.#type.initial) }).value,
+      state(turn) {
+        turn.#state ??= { value: decode(turn.#before.state ?? turn.#type.initial) };
+        return turn.#state.value;
+      },
       now(turn) {
         // The clock may have jumped back since the alarm was found due. Its handler must not conclude that it runs early.
         const earliest = (turn.#request ? null : turn.#before.alarm) ?? Number.NEGATIVE_INFINITY;
         return Math.max(earliest, Math.floor(turn.#parts.host.clock.wall()));
       },
-      signal: (turn) => (turn.#abandoned ??= new AbortController()).signal,
+      signal(turn) {
+        turn.#abandoned ??= new AbortController();
+        return turn.#abandoned.signal;
+      },
       alarm: (turn) => turn.#alarm,
       sequence: (turn) => turn.sequence,
       items: (turn) => (turn.#itemsView ??= turn.#itemsOfContext()),

@@ -16,7 +16,7 @@ import {
   starts,
 } from "./methods.ts";
 import { repairMethods } from "./repair.ts";
-import { asRunMethods, asRunMethod } from "./run-index.ts";
+import { asRunMethod, asRunMethods } from "./run-index.ts";
 import {
   type Address,
   addToStream,

@@ -76,7 +76,10 @@ export function decodePacked(bytes: Uint8Array): Command | undefined {
     form === forms.plain ? rest : inflateRawSync(rest, { dictionary, maxOutputLength: deflatedBytesMax });
   let at = 0;
   // A slice of one long text would keep all of it in memory.
-  const next = (length: number): Bytes => body.toString("latin1", at, (at += length));
+  const next = (length: number): Bytes => {
+    at += length;
+    return body.toString("latin1", at - length, at);
+  };
   const [fields, numbers] = JSON.parse(next(body.indexOf("\n") + 1)) as [object, number[]];
   const conditions: Comparison[] = [];
   const steps: Step[] = [];
