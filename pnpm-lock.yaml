@@ -1306,6 +1306,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine

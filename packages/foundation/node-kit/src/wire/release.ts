@@ -7,6 +7,6 @@
  */
 export function release(bytes: Uint8Array): void {
   const { buffer, byteLength } = bytes;
-  const whole = buffer instanceof ArrayBuffer && !buffer.detached && byteLength === buffer.byteLength;
+  const whole = buffer instanceof ArrayBuffer && byteLength > 0 && byteLength === buffer.byteLength;
   if (whole) buffer.transfer(0);
 }
