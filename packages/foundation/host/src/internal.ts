@@ -2,4 +2,3 @@
 
 export * from "@coterie/node-kit/internal";
 export { PartStack } from "./part-stack.ts";
-export { shareClass } from "./share-class.ts";

@@ -1,6 +1,6 @@
 import { BusyError, type Clock } from "@coterie/host";
-import type { SnapshotMeta, SnapshotSum } from "../gen/log.ts";
 import { release } from "@coterie/node-kit/wire";
+import type { SnapshotMeta, SnapshotSum } from "../gen/log.ts";
 import type { ReadableSnapshot } from "./sender.ts";
 import { RunningSum } from "./sum.ts";
 

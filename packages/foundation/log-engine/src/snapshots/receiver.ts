@@ -1,8 +1,8 @@
 import type { Channel, NodeId } from "@coterie/host";
+import { release } from "@coterie/node-kit/wire";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { SnapshotJudge } from "../core/ordering-core.ts";
 import type { SnapshotAck, SnapshotChunk, SnapshotMessage, SnapshotMeta, SnapshotSum } from "../gen/log.ts";
-import { release } from "@coterie/node-kit/wire";
 import { isSameSum, RunningSum } from "./sum.ts";
 
 /** Writes one snapshot to the snapshot store. */
