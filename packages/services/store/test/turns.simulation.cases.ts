@@ -41,8 +41,8 @@ async function counted(world, calls) {
 }
 
 for (const [who, open] of [
-  ["a node", () => members(1, 3)],
-  ["a client", () => clients(1)],
+  ["a node", (options) => members(1, 3, options)],
+  ["a client", (options) => clients(1, 1, { options })],
 ]) {
   test(`turns: the writes of ${who} have the same outcomes with and without batches`, async (t) => {
     const play = async (world) => {
@@ -94,6 +94,12 @@ for (const [who, open] of [
     t.is(await entriesOf(257, (store) => store.put("a", "")), 3);
     t.is(await entriesOf(7, (store) => store.put("a", "x".repeat(10_000))), 3);
     t.is(await entriesOf(33, (store) => store.txn({ do: [{ put: "a", value: "" }] })), 3);
+  });
+
+  test(`turns: the writes of ${who} succeed if only their sum exceeds commandBytesMax`, async (t) => {
+    const world = await upgraded(open({ commandBytesMax: 16_384 }));
+    const outcomes = await turn(world, (store) => times(3, () => store.put("a", "x".repeat(10_000))));
+    t.deepEqual(outcomes, [2, 3, 4]);
   });
 
   test(`turns: each write of ${who} keeps its timeout and its signal`, async (t) => {

@@ -64,6 +64,10 @@ export function batchOf(writes: Batch["writes"], reserveShare?: number): Batch {
 export const takesBatches = ({ requiredVersion = 0 }: { readonly requiredVersion?: number }): boolean =>
   requiredVersion >= batchVersion;
 
+/** Whether a log with this limit accepts the largest batch. The factor leaves room for the command's own fields. */
+export const fitsBatches = (commandBytesMax: number = Number.POSITIVE_INFINITY): boolean =>
+  commandBytesMax >= 2 * batchLimits.bytes;
+
 /** Whether a transaction only compares and changes a few single keys. Its work then does not depend on the state. */
 export function hasFewKeys(transaction: Transaction): boolean {
   const steps = [...transaction.do, ...transaction.else];

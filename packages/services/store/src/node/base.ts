@@ -25,6 +25,8 @@ export interface Base extends AsyncDisposable {
   get?(key: Bytes, options: ReadOptions): Promise<KeyValue | undefined>;
   /** Takes the place of `propose` for a batch whose writes may end at different times. */
   proposeEach?(batch: Batch, wait: Wait): Promise<WriteResult>[];
+  /** The option of the log, if it was set. */
+  readonly commandBytesMax?: number | undefined;
   /** Without an offer, the version in `status` says whether the base takes batches. */
   readonly offer?: BatchOffer;
   /** Called for each new lease, if its commands need more than `propose`. */

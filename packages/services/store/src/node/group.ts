@@ -21,6 +21,8 @@ const upgradeEveryMs = 10_000;
 export interface GroupParts {
   readonly machine: StoreMachine;
   readonly log: StoreLog;
+  /** The option of the log, if it was set. */
+  readonly commandBytesMax?: number | undefined;
   /** Serves nodes without a vote. */
   readonly followers?: FollowedMember<unknown>["followers"];
 }
@@ -29,6 +31,7 @@ export interface GroupParts {
 export class Group implements Base {
   readonly #machine: StoreMachine;
   readonly log: StoreLog;
+  readonly commandBytesMax?: number | undefined;
   readonly #followers: GroupParts["followers"];
   #isDraining = false;
   #upgradeAt = 0;
@@ -36,9 +39,14 @@ export class Group implements Base {
   readonly sleeping: SleepingWatches = new SleepingWatches(() => this.state.keyspace);
   readonly recent: RecentRevisions;
 
-  constructor(host: Host, { machine, log, followers }: GroupParts, onChange: (at?: LogPosition) => void) {
+  constructor(
+    host: Host,
+    { machine, log, followers, commandBytesMax }: GroupParts,
+    onChange: (at?: LogPosition) => void,
+  ) {
     this.#machine = machine;
     this.log = log;
+    this.commandBytesMax = commandBytesMax;
     this.#followers = followers;
     this.#logClock = new LogClock<Command>(host, log, { type: "tick" }, () => {
       const { leases, time } = this.state;

@@ -159,7 +159,10 @@ export async function openStore(
     const parts = await (folder
       ? openFollowedOnDisk(host, openLog, options, diskMachine(host, folder, options.group, limits))
       : openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine));
-    return new StoreNode(host, new Group(host, parts, () => feed.onChange()), feed);
+    const base = new Group(host, { ...parts, commandBytesMax: options.commandBytesMax }, () =>
+      feed.onChange(),
+    );
+    return new StoreNode(host, base, feed);
   }
   const { group, voters, timeoutMs = 10_000, commandBytesMax = 2 ** 20 } = options;
   const names = shardNames(group, groups);

@@ -51,6 +51,7 @@ const lookAgainMs = 20;
  * node's state. If this state is outdated, the shard refuses the request, and the node looks up the owner again.
  */
 export class Shards implements Base {
+  readonly commandBytesMax?: number;
   readonly #host: Host;
   readonly #timeoutMs: number;
   /** The maximum size of the migrating keys in one command. */
@@ -69,6 +70,7 @@ export class Shards implements Base {
   constructor(host: Host, shards: readonly OpenedShard[], feed: ChangeFeed, options: ShardsOptions) {
     this.#host = host;
     this.#timeoutMs = options.timeoutMs;
+    this.commandBytesMax = options.commandBytesMax;
     this.#pieceBytes = Math.floor(options.commandBytesMax / 2);
     this.all = shards.map(
       ({ replica, opened }, i) => new ShardReplica(replica, opened, () => this.#onChange(i)),

@@ -4,6 +4,7 @@ import {
   type BatchResult,
   batchLimits,
   batchOf,
+  fitsBatches,
   isFailure,
   isShortPut,
   type ShortPut,
@@ -40,7 +41,7 @@ export class Writer {
   /** How many writes may share a command; 0 until all members know `batchVersion`. */
   get #countMax(): number {
     if (this.#base.offer) return this.#base.offer.writesMax;
-    this.#takesBatches ||= takesBatches(this.#base.status());
+    this.#takesBatches ||= fitsBatches(this.#base.commandBytesMax) && takesBatches(this.#base.status());
     return this.#takesBatches ? batchLimits.count : 0;
   }
 

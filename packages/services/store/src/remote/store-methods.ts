@@ -9,7 +9,7 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import type { Clock } from "@coterie/host";
-import { type BatchResult, batchLimits, takesBatches } from "../core/batch.ts";
+import { type BatchResult, batchLimits, fitsBatches, takesBatches } from "../core/batch.ts";
 import { batchVersion, type Command, type Done } from "../core/commands.ts";
 import { allKeys, oneKey } from "../core/key-range.ts";
 import { onlyGroupOf } from "../node/only-group.ts";
@@ -109,7 +109,9 @@ export function storeMethods(
         // A client pays for a batch afterwards. At a low rate, a large one would stop it for long.
         const count = Math.min(batchLimits.count, Math.ceil(gateway.limits.callsPerSecond / 100));
         const getsMax = backend.getMany ? count : 0;
-        return logReply<BatchCounts>(log, { getsMax, writesMax: takesBatches(log.status()) ? getsMax : 0 });
+        const takesWrites =
+          fitsBatches((store as StoreNode).base.commandBytesMax) && takesBatches(log.status());
+        return logReply<BatchCounts>(log, { getsMax, writesMax: takesWrites ? getsMax : 0 });
       },
     },
     recent: {

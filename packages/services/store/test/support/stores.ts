@@ -8,11 +8,11 @@ import { remoteStore, storeMethods } from "../../src/remote.ts";
 import { run } from "./run.ts";
 
 /** The members n1, n2, ... of a store, in virtual time. */
-export async function members(seed, nodes = 1) {
+export async function members(seed, nodes = 1, options = {}) {
   const world = new World({
     seed,
     nodes,
-    start: (host, voters) => createStore(host, { log: createRaft, voters }),
+    start: (host, voters) => createStore(host, { log: createRaft, voters, ...options }),
   });
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
   return world;
@@ -21,7 +21,7 @@ export async function members(seed, nodes = 1) {
 export const gateways = ["g1", "g2", "g3"];
 
 /** The clients n1, n2, ... of a store whose members are g1, g2 and g3. `world.links` has their links. */
-export async function clients(seed, count = 1, { accessOf, methods, isCut = false } = {}) {
+export async function clients(seed, count = 1, { accessOf, methods, isCut = false, options } = {}) {
   const names = Array.from({ length: count }, (_, i) => `n${i + 1}`);
   const links = {};
   const world = new World({
@@ -39,7 +39,7 @@ export async function clients(seed, count = 1, { accessOf, methods, isCut = fals
         if (isCut) cutLater();
         return remoteStore(host, link);
       }
-      const own = await createStore(host, { log: createRaft, voters: gateways });
+      const own = await createStore(host, { log: createRaft, voters: gateways, ...options });
       const services = { store: async (gateway) => storeMethods(gateway, own, methods) };
       serveSimulated(new Gateway(host, { services }), accessOf);
       return own;
