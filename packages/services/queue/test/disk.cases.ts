@@ -1,7 +1,7 @@
 // The queues with their state in a file.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createHost } from "@coterie/host";
+import { createHost, seededRandom } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { temporaryFolder } from "@coterie/test-support";
@@ -12,7 +12,8 @@ import { createQueues } from "../src/index.ts";
 import { cacheSizes } from "../src/node/disk/disk-collections.ts";
 import { sortKeyOf, textAt } from "../src/node/disk/sort-keys.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
-import { checkDisk, chunksOf, snapshotOf } from "./disk-model.ts";
+import { checkDisk, chunksOf, play, snapshotOf } from "./disk-model.ts";
+import { drawJobSteps } from "./job-draws.ts";
 import { Scene } from "./scene.ts";
 
 /** A scene on disk, whose `restart` commits and opens the file again. */
@@ -57,6 +58,16 @@ test.serial(
     t.true(Object.values(counts).every((count) => count > 0));
   },
 );
+
+test.serial("drawn commands: members also agree on batches, owners, replacements and pools", async (t) => {
+  const folder = temporaryFolder(t);
+  const counts = { requests: 0, lostCommands: 0, restores: 0, copies: 0, pauses: 0 };
+  for (let seed = 4; seed < 8; seed++) {
+    const random = seededRandom(seed);
+    await play(join(folder, `${seed}.sqlite`), await drawJobSteps(random, counts), random, false, counts);
+  }
+  t.true(counts.requests > 0 && counts.lostCommands > 0);
+});
 
 test("keys on disk sort like numbers and texts in memory", (t) => {
   const numbers = [-Infinity, -1e300, -2, -0.5, 0, 1e-9, 1, 1.5, 256, 2 ** 53, Infinity];

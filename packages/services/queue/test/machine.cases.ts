@@ -347,3 +347,14 @@ test("a queue with messages or consumers cannot become one of another cluster", 
   scene.do({ type: "purge", queue: "q", version: 1 });
   t.deepEqual(forward(), { values: [] });
 });
+
+test("before version 10, a dead-letter queue inherits declared settings, as on members of earlier releases", (t) => {
+  for (const version of [9, 10]) {
+    const scene = new Scene({ attemptsMax: 1, declared: { attemptsMax: 1 } });
+    scene.do({ type: "upgrade", version });
+    scene.consume(scene.session("worker"), 1);
+    scene.put("a");
+    scene.end("a", "refused");
+    t.is("declared" in scene.machine.state.queues.get("q.dead").settings, version === 9);
+  }
+});

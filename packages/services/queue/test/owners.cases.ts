@@ -49,3 +49,16 @@ test("owners: they have no effect before version 10, which can adopt the earlier
   scene.do({ type: "upgrade", version: 10 });
   t.is(add("third", 2), 2);
 });
+
+test("owners: an owner learns that a later put has replaced its adopted job", (t) => {
+  const { scene, add } = failedJob(10);
+  const put = { queue: "q", id: "page", replace: true, delayMs: 50, body: Buffer.from("page") };
+  const replace = () => scene.do({ type: "put-batch", version: 10, at: 1, puts: [put] }).values[0];
+  const id = add("second", replace());
+  t.not(replace(), id);
+  t.like(scene.held[0].children.outcomes, [{ id, reason: "superseded" }]);
+});
+
+test("owners: a move without a version skips a job that its owner has refused", (t) => {
+  t.is(failedJob(10, Uint8Array.of(1)).retry(), 0);
+});

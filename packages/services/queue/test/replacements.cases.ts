@@ -216,3 +216,12 @@ test("a postponed message holds up its key only if a delayed one would", (t) => 
     t.is(line.run(), isAside ? "a" : "");
   }
 });
+
+test("a superseded dead letter also stays if a move has no version, as while a member is down", (t) => {
+  const line = new Line();
+  line.replace("old");
+  line.end(line.take(), "refused", final);
+  line.replace("new");
+  line.do({ type: "move", queue: "q.dead", to: "q" });
+  t.is(line.run(), "new");
+});

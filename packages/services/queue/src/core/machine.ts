@@ -175,6 +175,11 @@ function* perform(state: State, command: Command, index: number): Steps<Result> 
     : yield* performOnQueue(state, command, queue!);
 }
 
+/** A node falls back to version 0 while a member is down. That version does not know the rules of version 10. */
+function stepVersionOf(state: State, { version }: CommandOf<"purge" | "move">): number | undefined {
+  return state.isVersion10 ? 1 : version;
+}
+
 function* performOnQueue(
   state: State,
   command: CommandOf<"put" | "remove-queue" | "purge" | "move" | "forwarded">,
@@ -186,12 +191,14 @@ function* performOnQueue(
     case "remove-queue":
       return removeQueue(state, queue);
     case "purge":
-      return yield* purge(state, queue, command.version);
+      return yield* purge(state, queue, stepVersionOf(state, command));
     case "forwarded":
       return yield* endForwarded(state, queue, command.upTo);
     case "move": {
       const to = state.queues.get(command.to);
-      return to ? yield* move(state, queue, to, command.version) : { refused: "no-queue", queue: command.to };
+      return to
+        ? yield* move(state, queue, to, stepVersionOf(state, command))
+        : { refused: "no-queue", queue: command.to };
     }
   }
 }

@@ -167,11 +167,7 @@ export function* purge(state: State, queue: Queue, version = 0): Steps<Result> {
 export function* move(state: State, queue: Queue, to: Queue, version = 0): Steps<Result> {
   // Version 0 works on records that it has read before, so it must change no parents.
   const moveOne = (message: Message): void =>
-    moveMessage(
-      state,
-      version === 0 && !message.death?.owner ? { ...message, death: null } : message,
-      to.name,
-    );
+    moveMessage(state, version === 0 ? { ...message, death: null } : message, to.name);
   const isWanted = (message: Message): boolean => mayMove(message, to.name);
   return { values: [queue === to ? 0 : yield* forWaiting(state, queue, version, moveOne, isWanted)] };
 }

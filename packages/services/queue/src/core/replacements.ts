@@ -48,7 +48,7 @@ export function supersede(state: ReplacingState, queue: Queue, id: string): Mess
     if (isDeadLetter(message))
       state.change(message, { ...message, death: { ...message.death!, ...supersededDeath } });
     else if (message.session !== 0) supersedeHeld(state, message, id);
-    else if (number === known && message.children === null) return message;
+    else if (number === known && message.children === null && message.parent === 0) return message;
     else state.delete(message, supersededReason);
     state.collections.makeRoom();
   }

@@ -380,7 +380,7 @@ export class State {
       return this.change(message, undefined);
     }
     const queue = settings.deadLetters;
-    const { ttlMs, forwards } = this.queue(queue, forDeadLetters(settings)).settings;
+    const { ttlMs, forwards } = this.queue(queue, forDeadLetters(settings, this.isVersion10)).settings;
     const root =
       forwards === undefined && message.parent !== 0 ? this.messages.get(message.parent) : undefined;
     const expiresAt = this.reserveStart !== undefined && Number.isFinite(ttlMs) ? this.time + ttlMs : 0;
@@ -403,7 +403,7 @@ export class State {
     error: string,
     settings: QueueSettings,
   ): void {
-    const { name, totals } = this.queue(settings.failureQueue!, forDeadLetters(settings));
+    const { name, totals } = this.queue(settings.failureQueue!, forDeadLetters(settings, this.isVersion10));
     const { body, priority, subject, putAt } = message;
     totals.put++;
     const copy = { body, priority, subject, putAt, death: { ...death, id: message.id }, error };
@@ -451,14 +451,10 @@ export const fresh: Pick<
 };
 
 /** The first settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */
-function forDeadLetters(settings: QueueSettings): QueueSettings {
+function forDeadLetters(settings: QueueSettings, isVersion10: boolean): QueueSettings {
+  const own = isVersion10 ? ["ageingSince", "declared", "ownRememberMs"] : ["ageingSince"];
   const inherited = Object.entries(settings).filter(
-    ([name]) =>
-      !(
-        name in unlimited ||
-        name in version7Settings ||
-        ["ageingSince", "declared", "ownRememberMs"].includes(name)
-      ),
+    ([name]) => !(name in unlimited || name in version7Settings || own.includes(name)),
   );
   return {
     ...(Object.fromEntries(inherited) as unknown as QueueSettings),
