@@ -198,3 +198,11 @@ test("onFailure runs although the last attempt and the first call of the hook ki
   t.like(calls[2], { id, input: 7 });
   t.regex(calls[2].error.message, /the attempt was lost/);
 });
+
+test("a client's stored schedule tags its jobs", async (t) => {
+  const { world, ask } = await start({ clients: 1 });
+  const tags = ["nightly"];
+  await ask("n2", ({ tasks }) => tasks.every("report", "* * * * * *", 1, { tags, stored: true }));
+  await world.runFor(3_000);
+  t.like((await ask("n2", ({ tasks }) => tasks.search({ tags }))).tasks[0], { name: "report", tags });
+});

@@ -48,7 +48,7 @@ const declarationFields = {
   pattern: text(1_000),
   input: any,
   localZone: optional(name),
-  ...{ timeZone: any, id: any, overlap: any, catchUp: any, key: any, priority: any, ttlMs: any },
+  ...{ timeZone: any, id: any, overlap: any, catchUp: any, key: any, priority: any, ttlMs: any, tags: any },
 };
 
 const declaration: Check<Declaration> = (what, value) => {
