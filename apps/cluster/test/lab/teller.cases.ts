@@ -39,7 +39,9 @@ for (const fee of [0, 1])
     await using teller = new Teller(() => [url]);
     t.deepEqual([await teller.steps(), opened()], [[], 0], "the bank is not open yet");
     teller.on();
-    while (teller.view.sums === 0) await new Promise((resolve) => setTimeout(resolve, 20));
+    const hasSeen = ({ sums, moved, missingCents }) =>
+      sums > 0 && moved > 0 && (fee === 0 || missingCents !== 0);
+    while (!hasSeen(teller.view)) await new Promise((resolve) => setTimeout(resolve, 20));
     await teller.off();
     const { isOn, moved, missingCents } = teller.view;
     t.deepEqual([isOn, moved > 0, missingCents < 0, opened()], [false, true, fee > 0, 1]);

@@ -54,16 +54,19 @@ export class TaskOutcomes {
     this.#replies.stop(error);
   }
 
+  /** Returns a promise if `run` should wait, because it is not known yet whether the members report outcomes. */
+  prepare(): Promise<unknown> | undefined {
+    return this.#outcomes?.upgrade.request();
+  }
+
   /** False until all members run a release that reports outcomes. */
-  async #areReported(time: Deadline): Promise<boolean> {
-    const attempt = this.#outcomes?.upgrade.request();
-    if (attempt) await awaitQueues(time, attempt);
+  get #areReported(): boolean {
     return this.#outcomes?.upgrade.isDone === true && this.#stopped === undefined;
   }
 
   /** Adds a job, and waits for its output. */
   async run(name: string, add: AddAwaited, onProgress: ProgressListener, time: Deadline): Promise<unknown> {
-    if (!(await this.#areReported(time))) return this.#replies.ask(name, add, onProgress, time);
+    if (!this.#areReported) return this.#replies.ask(name, add, onProgress, time);
     const id = await add(unusedReplyTo(onProgress !== undefined), this.#outcomes!.putOptions);
     const outcome = await this.#wait(name, id, time, { onProgress });
     if (outcome === null) throw new TaskFailedError(name, id, unknownReason, 0, "unknown");
@@ -75,7 +78,9 @@ export class TaskOutcomes {
   /** Waits for a job that any process has added. Resolves with null if its outcome is unknown. */
   async waitFor(name: string, id: number, time: Deadline): Promise<MessageOutcome | null> {
     try {
-      if (await this.#areReported(time)) return await this.#wait(name, id, time);
+      const upgrade = this.prepare();
+      if (upgrade) await awaitQueues(time, upgrade);
+      if (this.#areReported) return await this.#wait(name, id, time);
       return await this.#queues.history!.waitFor(id, time.left);
     } catch (error) {
       throw error instanceof TimeoutError && !time.left.signal?.aborted

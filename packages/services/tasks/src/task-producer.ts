@@ -1,5 +1,5 @@
 import { type Clock, Deadline, type Host, type Random, type Wait } from "@coterie/host";
-import type { Flow, PutOptions, Queue, Queues } from "@coterie/queue";
+import type { Flow, PutOptions, Queues } from "@coterie/queue";
 import {
   activeTracer,
   drawKey,
@@ -9,7 +9,7 @@ import {
 } from "@coterie/service-blocks/internal";
 import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
 import { type AddedTask, addedTasksOf, type Converted, flowsOf } from "./flows.ts";
-import { openQueue } from "./open-queue.ts";
+import { type Adding, JobLine } from "./job-line.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 import type { AddAwaited, ProgressListener, TaskOutcomes } from "./task-outcomes.ts";
 import { endSend, failWith, startSend, withTrace } from "./task-spans.ts";
@@ -26,12 +26,14 @@ export class TaskProducer {
   readonly #random: Random;
   readonly #queues: Queues;
   readonly #outcomes: TaskOutcomes;
+  readonly #line: JobLine;
 
   constructor({ clock, random }: Host, queues: Queues, outcomes: TaskOutcomes) {
     this.#clock = clock;
     this.#random = random;
     this.#queues = queues;
     this.#outcomes = outcomes;
+    this.#line = new JobLine(queues);
   }
 
   add(
@@ -54,7 +56,7 @@ export class TaskProducer {
     options: PutOptions,
   ): Promise<number> {
     const time = new Deadline(this.#clock, options);
-    return put(await this.#open(task, body.input, time), body, withDefaults(task, options), time);
+    return this.#line.send(oneJob(task, body, options), time, ([job]) => this.#put(job!, time));
   }
 
   /** The span ends when the job is stored, so that it is exported even if this process is killed while it waits. */
@@ -66,53 +68,50 @@ export class TaskProducer {
   ): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
     const span = startSend(nameOf(task), undefined);
-    const queue = await failWith(span, () => this.#open(task, input, time));
-    const idempotencyKey = drawKey(this.#random);
-    const send: AddAwaited = (replyTo, awaited) =>
-      endSend(
-        span,
-        put(
-          queue,
-          withTrace({ input, idempotencyKey, replyTo }, span?.context),
-          { ...withDefaults(task, options), ...awaited },
-          time,
-        ),
-      );
-    return failWith(span, () => this.#outcomes.run(nameOf(task), send, onProgress, time));
+    const body = withTrace({ input, idempotencyKey: drawKey(this.#random) }, span?.context);
+    return failWith(span, () =>
+      this.#run(oneJob(task, body, options), onProgress, time, (job) => endSend(span, this.#put(job, time))),
+    );
   }
 
-  /** Checks the input, and opens the job's queue. */
-  #open(task: string | AnyTaskDefinition, input: unknown, time: Deadline): Promise<Queue> {
-    const open = (): Promise<Queue> => openQueue(time, this.#queues, nameOf(task));
-    const check = checkInput(task, input);
-    return check ? awaitSchema(time, check).then(open) : open();
-  }
-
-  async addAll(tasks: readonly NewTask[], options: AddAllOptions, parent: Parent): Promise<AddedTask[]> {
+  async addAll(
+    tasks: readonly NewTask[],
+    { ...options }: AddAllOptions,
+    parent: Parent,
+  ): Promise<AddedTask[]> {
     const time = new Deadline(this.#clock, options);
     const { span, ...converted } = tracedFlowsOf(tasks, parent, this.#random);
-    const flows = await failWith(span, () => this.#prepare(converted, time));
-    const ids = await endSend(span, this.#queues.putFlow(flows, { ...options, ...time.left }));
-    return addedTasksOf(flows, ids.values());
+    const ids = await failWith(span, () =>
+      this.#line.send(converted, time, (flows) =>
+        endSend(span, this.#queues.putFlow(flows, { ...options, ...time.left })),
+      ),
+    );
+    return addedTasksOf(converted.flows, ids.values());
   }
 
   async runFlow(task: NewTask, options: AddAllOptions, onProgress: ProgressListener): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
     const { span, ...converted } = tracedFlowsOf([task], undefined, this.#random);
-    const root = (await failWith(span, () => this.#prepare(converted, time)))[0]!;
-    const putFlow: AddAwaited = async (replyTo, awaited) => {
-      const body = { ...(root.body as TaskMessage<unknown>), replyTo };
-      return (
-        await endSend(span, this.#queues.putFlow({ ...root, ...awaited, body }, { ...options, ...time.left }))
-      )[0]!;
-    };
-    return failWith(span, () => this.#outcomes.run(task.name, putFlow, onProgress, time));
+    const put = async (root: Flow): Promise<number> =>
+      (await endSend(span, this.#queues.putFlow(root, { ...options, ...time.left })))[0]!;
+    return failWith(span, () => this.#run(converted, onProgress, time, put));
   }
 
-  async #prepare({ flows, names, checks }: Converted, time: Deadline): Promise<Flow[]> {
-    if (checks.length > 0) await awaitSchema(time, Promise.all(checks));
-    await Promise.all([...names].map((name) => openQueue(time, this.#queues, name)));
-    return flows;
+  #run(
+    adding: Adding,
+    onProgress: ProgressListener,
+    time: Deadline,
+    put: (root: Flow) => Promise<number>,
+  ): Promise<unknown> {
+    return this.#line.send({ ...adding, upgrade: () => this.#outcomes.prepare() }, time, ([root]) => {
+      const add: AddAwaited = (replyTo, awaited) =>
+        put({ ...root!, ...awaited, body: { ...(root!.body as TaskMessage<unknown>), replyTo } });
+      return this.#outcomes.run(root!.queue, add, onProgress, time);
+    });
+  }
+
+  #put({ queue, body, ...options }: Flow, time: Deadline): Promise<number> {
+    return this.#queues.existing(queue).put(body, Object.assign(options, time.left));
   }
 }
 
@@ -132,18 +131,9 @@ function tracedFlowsOf(
   return { ...converted, span };
 }
 
-function awaitSchema(time: Deadline, check: Promise<unknown>): Promise<unknown> {
-  return time.race(
-    check,
-    `The schema has not checked the input within ${time.timeoutMs} ms. No job was added.`,
-  );
-}
-
-function put(queue: Queue, body: TaskMessage<unknown>, options: PutOptions, time: Deadline): Promise<number> {
-  return queue.put(body, {
-    ...options,
-    keep: options.keep ?? true,
-    keyOrder: options.keyOrder ?? "due",
-    ...time.left,
-  });
+/** Throws `InvalidInputError`. */
+function oneJob(task: string | AnyTaskDefinition, body: TaskMessage<unknown>, own: PutOptions): Adding {
+  const [queue, check, options] = [nameOf(task), checkInput(task, body.input), withDefaults(task, own)];
+  const job = { ...options, keep: options.keep ?? true, keyOrder: options.keyOrder ?? "due", queue, body };
+  return { flows: [job], names: [queue], checks: check ? [check] : [] };
 }

@@ -55,6 +55,29 @@ for (const [who, at] of [
     }
   });
 
+  test(`a ${who}'s jobs keep their order and arguments, in a new queue and in a known one`, async (t) => {
+    const { ask } = await start();
+    const { signal } = new AbortController();
+    await ask(at, async ({ tasks }) => {
+      for (const round of ["new", "known"]) {
+        const [input, options] = [{}, { key: "k" }];
+        const ids = await Promise.all(
+          [{}, { timeoutMs: 9_000 }, {}, { signal }, {}].map((wait, n) => {
+            input.n = n;
+            Object.assign(options, { id: round + n, timeoutMs: undefined, signal: undefined }, wait);
+            return tasks.add("job", input, options);
+          }),
+        );
+        const jobs = await Promise.all(ids.sort((a, b) => a - b).map((id) => tasks.get(id)));
+        t.deepEqual(
+          jobs.map((job) => job.input.n),
+          [0, 1, 2, 3, 4],
+          round,
+        );
+      }
+    });
+  });
+
   test(`with keepMs 0, a ${who} gets large outputs, shares an id, and continues after a timeout`, async (t) => {
     const { world, ask } = await start();
     await ask("n3", ({ tasks }) => tasks.work("job", echo, quiet));

@@ -87,13 +87,18 @@ export abstract class BaseQueues implements Queues {
   /** Called once. */
   protected abstract dispose(): Promise<void>;
 
+  /** Whether a queue can be used without `open`. Throws `OptionError`. */
+  knows(name: string): boolean {
+    checkName(name);
+    return this.catalog.has(this.catalog.nameHere(name), {});
+  }
+
   async open<Body>(given: string, all: QueueOptions & Wait = {}): Promise<Queue<Body>> {
     checkName(given);
     const { signal, timeoutMs, ...options } = all ?? {};
     const wait = { signal, timeoutMs };
     signal?.throwIfAborted();
     const name = this.catalog.nameHere(given);
-    // Tasks open their queue for each call.
     if (Object.keys(options).length === 0 && this.catalog.has(name, options))
       return new NamedQueue<Body>(name, this.parts);
     const { settings } = chooseQueueOptions(name, options);
