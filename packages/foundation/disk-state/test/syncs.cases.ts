@@ -21,6 +21,13 @@ withFolders(
 test.serial("a large copy of a state is synced in parts", async (t) => {
   const root = temporaryFolder(t);
   const copy = () =>
-    writeCopy(realStateDisk, join(root, "copy"), [new Uint8Array(2 ** 24), Uint8Array.of(1)]);
-  t.deepEqual(await realSyncs(root, copy), [`copy: ${2 ** 24} bytes`]);
+    writeCopy(realStateDisk, join(root, "copy"), [
+      new Uint8Array(2 ** 24),
+      new Uint8Array(2 ** 24),
+      Uint8Array.of(1),
+    ]);
+  const sizes = (await realSyncs(root, copy)).map((sync) => Number(/\d+/.exec(sync)));
+  t.is(sizes.length, 2);
+  // The second part is written during the first sync, and the third part waits for it.
+  t.true(sizes[0] >= 2 ** 24 && sizes[0] <= 2 ** 25, String(sizes));
 });
