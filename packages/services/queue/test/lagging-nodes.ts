@@ -21,6 +21,17 @@ function network() {
   });
 }
 
+/** A frame leaves at the end of its turn. As with a real clock, that takes no time, so the test need not advance the clock. */
+function endTurns(clock) {
+  const wake = clock.wake.bind(clock);
+  clock.wake = (at, act) => {
+    const cancel = wake(at, act);
+    const alarm = [...clock.alarms].at(-1);
+    if (at <= clock.time) setImmediate(() => clock.alarms.delete(alarm) && act());
+    return cancel;
+  };
+}
+
 /**
  * Two nodes without a network, on a log that the test controls. Node `a` leads, and `queue` is its queue `q`. Through
  * clients, `a` and `b` are clients of these nodes. `member` is the log of the leader. With `versionMax`, the group refuses
@@ -29,6 +40,7 @@ function network() {
 export async function laggingNodes(queueOptions = {}, { versionMax, ...options } = {}) {
   const [clock, log, warnings] = [new ManualClock(), new LaggingLog(), []];
   clock.wall = () => clock.time + 1e9;
+  if (throughClients.isOn) endTurns(clock);
   const chosen = chooseOptions("test", { log() {}, voters: [], leaseMs: 3_000, ...options }, queuesTable);
   const transportOf = network();
   const hostOf = (id) => {

@@ -1,6 +1,7 @@
 import test from "ava";
 import { leastLoaded } from "../src/index.ts";
 import { start } from "./small-world.ts";
+import { throughClients } from "./through-clients.ts";
 
 test("a task for a date starts then, and holds back no other task with its key", async (t) => {
   const { world, ask } = await start();
@@ -101,7 +102,8 @@ test("a task behind a hung handler is delivered repeatedly, but uses up no attem
     return (await tasks.addAll(["slow", "quick"].map((input) => ({ name: "job", input }))))[0].id;
   });
   await world.runFor(10_000);
-  t.deepEqual(started.map(String), ["slow,1", "slow,2", "quick,3"]);
+  // A client's release is urgent. If it overtakes the end of its consumer, the job is delivered once more.
+  t.regex(started.join(" "), throughClients.isOn ? /^slow,1 slow,2 quick,[345]$/ : /^slow,1 slow,2 quick,3$/);
   t.like(await ask(({ tasks }) => tasks.counts("job")), { waiting: 0, delayed: 0, failed: 1 });
   t.like(await ask(({ tasks }) => tasks.inspect(slow)), { state: "failed", error: "held for too long" });
   t.regex(warnings[0], /exceeded holdMsMax.*Its signal has been aborted/);

@@ -21,6 +21,7 @@ export class PutBatcher {
   #puts: SinglePut[] = [];
   #bytes = 0;
   #isPlanned = false;
+  readonly #onAbort = (): void => this.flush();
 
   /** `send` must not throw. `later` decides how long a batch stays open. */
   constructor(send: (puts: readonly SinglePut[]) => void, later: (flush: () => void) => void) {
@@ -32,6 +33,8 @@ export class PutBatcher {
     const first = this.#puts[0];
     this.planFlush();
     if (first && (this.#bytes + bytes > batchBytesMax || !endTogether(first.options, options))) this.flush();
+    // A caller that gives up gets its error at once.
+    if (this.#puts.length === 0) options.signal?.addEventListener("abort", this.#onAbort);
     this.#bytes += bytes;
     return new Promise((resolve, reject) => this.#puts.push({ message, options, resolve, reject }));
   }
@@ -49,6 +52,7 @@ export class PutBatcher {
   flush(): void {
     const puts = this.#puts;
     if (puts.length === 0) return;
+    puts[0]!.options.signal?.removeEventListener("abort", this.#onAbort);
     this.#puts = [];
     this.#bytes = 0;
     this.#send(puts);
