@@ -181,6 +181,18 @@ test("a debounce is due after delayMsMax, which begins again after each start", 
   t.deepEqual(runs.filter(Boolean), ["5", "10"]);
 });
 
+test("a downtime before a debounce does not shorten its longest wait", (t) => {
+  const line = new Line();
+  const debounce = { delayMs: 500, delayMsMax: 600 };
+  line.replace("old", debounce);
+  line.do({ type: "skip-downtime", version: 5, lostMs: 2_000, at: 1e9 });
+  t.is(line.machine.state.timers.shift.offsetMs, 2_000);
+  line.replace("new", debounce);
+  t.is(line.run(), "");
+  line.pass(500);
+  t.is(line.run(), "new");
+});
+
 test("keyPriority orders a key and its list, and the key keeps its turn", (t) => {
   const line = new Line({ keyConcurrencyMax: 1 });
   for (const text of "xy") line.add(text, { key: "other" });

@@ -80,7 +80,7 @@ export type Turn = Pick<Message, "keyTurn" | "agesFrom">;
 
 /** What a message that was put with `replace` needs until its next attempt ends. `replacements.ts` has the rules. */
 export interface Replacement {
-  /** The shifted time of the first put for which the message stands. */
+  /** The log time of the first put for which the message stands. */
   readonly since: number;
   /** Whether a consumer still holds a message that this one has superseded. */
   readonly isBlocked?: true;

@@ -17,14 +17,12 @@ import {
   type Turn,
 } from "./message.ts";
 import type { Queue } from "./queue.ts";
-import type { Timers } from "./timers.ts";
 
 /** The parts of the state that replacements use. */
 interface ReplacingState extends KeyedState {
   readonly time: number;
   readonly queues: ReadonlyMap<string, Queue>;
   readonly collections: Collections;
-  readonly timers: Timers;
   readonly history: Recorder;
   readonly superseded: Message[];
   after(delayMs: number): Pick<Message, "availableAt" | "shiftedAt" | "dueWall">;
@@ -76,7 +74,8 @@ export function addReplacement(
   replaced: Message | undefined,
   message: Omit<Message, "isBehind">,
 ): void {
-  const now = state.time + state.timers.shift.offsetMs;
+  // Log time leaves out downtime. Shifted time could jump by a downtime that has ended before the first put.
+  const now = state.time;
   const { since = now, mustStart } = replaced?.replacement ?? {};
   const delay = state.after(Math.min(delayMs, since + delayMsMax - now));
   const turn = replaced && turnOf(state, queue, replaced);
