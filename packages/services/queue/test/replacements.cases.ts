@@ -184,6 +184,7 @@ test("a debounce is due after delayMsMax, which begins again after each start", 
 test("a downtime before a debounce does not shorten its longest wait", (t) => {
   const line = new Line();
   const debounce = { delayMs: 500, delayMsMax: 600 };
+  line.do({ type: "put", queue: "q", at: 1, messages: [{ body: Buffer.from("earlier"), delayMs: 1e6 }] });
   line.replace("old", debounce);
   line.do({ type: "skip-downtime", version: 5, lostMs: 2_000, at: 1e9 });
   t.is(line.machine.state.timers.shift.offsetMs, 2_000);
