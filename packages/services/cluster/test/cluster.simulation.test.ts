@@ -8,6 +8,7 @@ import "./described-service.cases.ts";
 import "./shutdown-order.cases.ts";
 import "./cluster-node.cases.ts";
 import "./costs.cases.ts";
+import "./write-order.cases.ts";
 import "./backup-upkeep.cases.ts";
 import "./backup-branches.cases.ts";
 import "./continuous-backup.cases.ts";

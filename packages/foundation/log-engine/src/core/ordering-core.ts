@@ -12,8 +12,11 @@ import type { Log, Position } from "./log.ts";
 export interface OrderingCore<Message, Own extends { readonly type: string } = never>
   extends Core<Message, Written, LogEffect | Own> {
   readonly inspection: LogInspection;
-  /** Proposes a command. The command is pending until an entry with the returned id and this node as its origin is applied. */
-  propose(data: Uint8Array, now: number): number;
+  /**
+   * Proposes a command. The command is pending until an entry with the returned id and this node as its origin is applied.
+   * `isRepeatable`: the command has a session, so the core may append it twice.
+   */
+  propose(data: Uint8Array, now: number, isRepeatable?: boolean): number;
   /** Called when the caller has stopped waiting for a proposal. Returns whether the proposal may still be committed. */
   forgetProposal(id: number): boolean;
   /**
@@ -91,7 +94,13 @@ export type LogEffect =
   /** Replace the state with this durable snapshot before any other entry is applied. Then call `applied` with its index. */
   | { readonly type: "restore"; readonly meta: SnapshotMeta }
   /** This member does not know whether these proposals were committed. `endsLater`: those that the core has not got yet fail too. */
-  | { readonly type: "outcome-unknown"; readonly ids: readonly number[]; readonly endsLater?: boolean };
+  | {
+      readonly type: "outcome-unknown";
+      readonly ids: readonly number[];
+      readonly endsLater?: boolean;
+      /** The core proposes them again under the same ids, so they are still pending. */
+      readonly areRepeated?: boolean;
+    };
 
 /**
  * Everything persisted up to this ticket is durable. Pass this effect back to `stored`. It contains the position of the last

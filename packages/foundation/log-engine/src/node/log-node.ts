@@ -236,6 +236,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       case "restore":
         return this.#feed.restore();
       case "outcome-unknown":
+        if (effect.areRepeated) return this.#proposer.repeated(effect.ids);
         return this.#proposer.unknown(effect.ids, effect.endsLater);
       default:
         return perform(effect as never);

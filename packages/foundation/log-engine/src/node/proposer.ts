@@ -15,6 +15,9 @@ interface Proposal extends BacklogCall {
   readonly number: number;
   readonly data: Uint8Array;
   readonly caller: ProposeOptions["caller"];
+  readonly hasSession: boolean;
+  /** Whether an earlier attempt may have taken effect. */
+  isRepeated: boolean;
   /** The core's id, once the core has the command. */
   id: number | undefined;
   /** Undefined until the command is sent, and if it has passed the window by. */
@@ -92,6 +95,8 @@ export class Proposer<Result> {
       number: this.#total + 1,
       data,
       caller: urgency ? undefined : options.caller,
+      hasSession: command?.kind === "once",
+      isRepeated: false,
       cost,
       since: this.#clock.now(),
       timeoutMs: urgency ? Number.POSITIVE_INFINITY : timeoutMs,
@@ -158,7 +163,7 @@ export class Proposer<Result> {
   }
 
   #propose(proposal: Proposal, now: number): void {
-    proposal.id = this.#core.propose(proposal.data, now);
+    proposal.id = this.#core.propose(proposal.data, now, proposal.hasSession);
     this.#sent.set(proposal.id, proposal);
   }
 
@@ -173,7 +178,7 @@ export class Proposer<Result> {
     else this.#drop(proposal);
     // The next callers may be about to give up too, so their commands do not start now.
     this.#sweepLater(true);
-    return mayCommit;
+    return mayCommit || proposal.isRepeated;
   }
 
   #skip(proposal: Proposal): void {
@@ -214,6 +219,8 @@ export class Proposer<Result> {
   answer(id: number, outcome: Outcome<Result>): void {
     const proposal = this.#sent.get(id);
     if (proposal === undefined) return;
+    // With the session, the log has forgotten whether the earlier attempt took effect.
+    if (proposal.isRepeated && outcome.type === "refused") return this.unknown([id]);
     const now = this.#clock.now();
     this.#sent.delete(id);
     if (proposal.flight) {
@@ -223,6 +230,11 @@ export class Proposer<Result> {
     if (this.#abandoned.size > 0 && this.#abandoned.delete(proposal)) return;
     this.timer.add(now - proposal.since);
     this.#waiting.answer(proposal.number, outcome);
+  }
+
+  /** Called when the core proposes commands again because a snapshot has hidden their outcomes. */
+  repeated(ids: readonly number[]): void {
+    for (const proposal of ids.flatMap((id) => this.#sent.get(id) ?? [])) proposal.isRepeated = true;
   }
 
   /** `endsLater`: the commands that wait behind these must not take effect either. */

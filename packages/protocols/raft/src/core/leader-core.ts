@@ -270,9 +270,9 @@ export abstract class LeaderCore<
     }
   }
 
-  propose(data: Uint8Array, now: number): number {
+  propose(data: Uint8Array, now: number, isRepeatable?: boolean): number {
     this.#wake(now);
-    return this.s.proposals.add(data);
+    return this.s.proposals.add(data, isRepeatable);
   }
 
   forgetProposal(id: number): boolean {

@@ -22,6 +22,8 @@ interface Proposal extends Forwarded {
    * takes effect at most once. `givenUp`: the caller has stopped waiting, and no leader has it.
    */
   boundTerm: number;
+  /** Whether the command takes effect once even if the log has it twice. */
+  readonly isRepeatable: boolean;
 }
 
 const givenUp = -1;
@@ -31,8 +33,8 @@ const givenUpMin = 64;
 const processesMax = 64;
 
 /**
- * This node's commands on their way into the log. While this process runs, every command takes effect at most once, regardless
- * of leadership changes and of lost or repeated messages.
+ * This node's commands on their way into the log. While this process runs, every command takes effect at most once and in
+ * order, regardless of leadership changes and of lost or repeated messages.
  */
 export class Proposals {
   /** Ordered by id. */
@@ -57,8 +59,32 @@ export class Proposals {
     this.#process = firstId;
   }
 
-  add(data: Uint8Array): number {
-    const proposal: Proposal = { id: this.#nextId++, data, request: 0, boundTerm: 0 };
+  /**
+   * Whether a command may have been lost with a leader before `term`. Later commands must wait until that is known, or they
+   * would overtake it.
+   */
+  static awaitsEarlierTerm(proposals: Proposals, term: number): boolean {
+    if (proposals.#released >= term) return false;
+    const [oldest] = proposals.#pending.values();
+    return oldest !== undefined && oldest.boundTerm > 0 && oldest.boundTerm < term;
+  }
+
+  /**
+   * A snapshot of `term` has replaced entries that this node never saw. Sends the repeatable commands that may be among them
+   * again, ahead of all later commands. Returns their ids.
+   */
+  static repeatUnknown(proposals: Proposals, term: number): number[] {
+    // These are copies, because the first attempts may still be forwarded.
+    const repeated = [...proposals.#pending.values()]
+      .filter(({ isRepeatable, boundTerm }) => isRepeatable && boundTerm > 0 && boundTerm <= term)
+      .map((proposal) => ({ ...proposal, boundTerm: 0 }));
+    for (const proposal of repeated) proposals.#pending.set(proposal.id, proposal);
+    proposals.#waiting = [...repeated, ...proposals.#waiting];
+    return repeated.map(({ id }) => id);
+  }
+
+  add(data: Uint8Array, isRepeatable: boolean = false): number {
+    const proposal: Proposal = { id: this.#nextId++, data, request: 0, boundTerm: 0, isRepeatable };
     this.#pending.set(proposal.id, proposal);
     this.#waiting.push(proposal);
     return proposal.id;
