@@ -18,6 +18,7 @@ import "./metrics-history.cases.ts";
 import "./recovery.cases.ts";
 import "./restored-work.cases.ts";
 import "./roles.cases.ts";
+import "./client-turns.cases.ts";
 import "./starting-node.cases.ts";
 import "./upgrade-offers.cases.ts";
 

@@ -133,6 +133,10 @@ export class Link implements Disposable {
       void link.#move.start(({ welcome }) => link.#isSameCluster(welcome));
   }
 
+  static async commandsEnded(link: Link): Promise<void> {
+    if (link.#isConnected) await link.#calls.commandsEnded();
+  }
+
   /** Whether later attempts would be refused too. */
   #isFinal(error: unknown): error is Error {
     if (error instanceof AccessDeniedError) return !(this.#welcome && this.#options.token?.mayChange);

@@ -64,6 +64,7 @@ export class OpenCalls {
   /** The calls that are sent, without the polls. */
   #sent = 0;
   sentBytes = 0;
+  #onDeleted: ((call: OpenCall) => void) | undefined;
 
   /** `refuse` gets the calls that would wait beyond their deadlines, and must delete them. */
   constructor(refuse: QueueOwner<OpenCall>["refuse"]) {
@@ -87,6 +88,17 @@ export class OpenCalls {
 
   all(): OpenCall[] {
     return [...this.#all.values()];
+  }
+
+  /** Resolves once the commands that are open now have ended. Serves one caller at a time. */
+  async commandsEnded(): Promise<void> {
+    const left = new Set(
+      this.all().filter(({ method, options }) => method.endsWith(".propose") && !options.isBackground),
+    );
+    if (left.size === 0) return;
+    await new Promise<void>((resolve) => {
+      this.#onDeleted = (call) => left.delete(call) && left.size === 0 && resolve();
+    });
   }
 
   /** Call `enqueue` next. Throws `BusyError`. */
@@ -165,6 +177,7 @@ export class OpenCalls {
     this.#dequeue(call);
     this.#all.delete(call.number);
     this.#bytes -= call.value.length;
+    this.#onDeleted?.(call);
   }
 
   #mark(call: OpenCall, isSent: boolean): void {

@@ -1,5 +1,7 @@
+import { scheduler } from "node:timers/promises";
 import { Link, type LinkOptions } from "@coterie/client-protocol/internal";
 import {
+  type Clock,
   emitWarning,
   fieldsOfError,
   type Host,
@@ -11,6 +13,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
+import { isFakeTimer } from "../fake-timers.ts";
 import type { LocalNode } from "./node-view.ts";
 
 const urlAdvice =
@@ -26,6 +29,23 @@ export function onlyOnNodes(what: string, local: LocalNode | undefined): Error {
 
 export const warn = (text: string): void => withoutContext(() => emitWarning(text));
 
+/** Calls leave at the end of their turn. That must also come while a test runner has replaced the timers. */
+function clientClock(): Clock {
+  const clock = systemClock({ keepAlive: false });
+  return {
+    ...clock,
+    wake(at, fn) {
+      if (!isFakeTimer(globalThis.setImmediate) || at > clock.now()) return clock.wake(at, fn);
+      let isCancelled = false;
+      // Test runners do not replace this function.
+      void withoutContext(() => scheduler.yield().then(() => isCancelled || fn()));
+      return () => {
+        isCancelled = true;
+      };
+    },
+  };
+}
+
 /** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
 export function createLink(
   dial: LinkOptions["dial"],
@@ -33,7 +53,7 @@ export function createLink(
 ): Link {
   const timer = withoutContext(() => setInterval(() => {}, 2 ** 30).unref());
   const link = new Link({
-    clock: systemClock({ keepAlive: false }),
+    clock: clientClock(),
     random: seededRandom(crypto.randomUUID()),
     dial,
     timeoutCode: "RAFT_TIMEOUT",

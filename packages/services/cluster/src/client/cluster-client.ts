@@ -1,8 +1,8 @@
-import type { Link } from "@coterie/client-protocol/internal";
+import { Link } from "@coterie/client-protocol/internal";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import { type Deadline, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
+import { type Deadline, endsWithin, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import { remoteObjects } from "@coterie/objects/remote";
@@ -267,6 +267,9 @@ export class ClusterClient implements ClusterHandle {
         drain: (wait) => Promise.all(services.map(([{ drain }, service]) => drain?.(service, wait))),
         dispose: () => Promise.all(services.map(([, service]) => service[Symbol.asyncDispose]())),
       });
+      // Writes that the program has not awaited may still wait for room on the connection.
+      const timeoutMs = Math.min(answerMs, deadline.left.timeoutMs ?? 0);
+      await endsWithin(this.host.clock, Link.commandsEnded(this.#link), { timeoutMs });
     } finally {
       release();
       this.#link[Symbol.dispose]();

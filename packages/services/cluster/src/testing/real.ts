@@ -2,6 +2,7 @@
 import * as timers from "node:timers";
 import { runInThisContext } from "node:vm";
 import { ClusterOptionError } from "../errors.ts";
+import { isFakeTimer } from "../fake-timers.ts";
 
 /** Jest runs each test file with its own global object and its own copy of `process`. */
 const outer = runInThisContext("globalThis") as typeof globalThis;
@@ -30,9 +31,7 @@ interface Fake {
 /** Throws `ClusterOptionError` if timers were already replaced when this module was loaded. */
 export function demandRealTimers(call: string): void {
   const { setTimeout, setImmediate, queueMicrotask, nextTick } = real;
-  // The fakes of `node:test` are bound functions.
-  const isFake = (one: Fake & { name: string }): boolean => "clock" in one || one.name.startsWith("bound ");
-  if ([setTimeout, setImmediate, queueMicrotask, nextTick].some(isFake))
+  if ([setTimeout, setImmediate, queueMicrotask, nextTick].some(isFakeTimer))
     throw new ClusterOptionError(
       `${call} needs the real timers, but they were replaced before @coterie/cluster/testing was imported. Import it first, and install fake timers afterwards.`,
     );
