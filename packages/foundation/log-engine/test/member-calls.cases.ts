@@ -29,6 +29,18 @@ test("the protocol gets its own effects and entries, and can give up a proposal"
   await group.close();
 });
 
+test("a command that the protocol has repeated has an unknown outcome if its session has ended", async (t) => {
+  const group = await Group.of("ab");
+  const { node } = group.a;
+  const calls = [1, 2].map((sequence) =>
+    outcomeOf(node.propose("x", { once: { session: 99, sequence, answered: 0 } })),
+  );
+  node.core.extra.push({ type: "outcome-unknown", ids: [2 ** 32 + 2], areRepeated: true });
+  await group.clock.pass(100);
+  t.deepEqual([calls[0].is, calls[1].is], ["SessionExpiredError", "OutcomeUnknownError"]);
+  await group.close();
+});
+
 test("a read waits until its index is applied, and a pause copies the state with its version", async (t) => {
   const group = await Group.of("ab");
   const { node } = group.b;

@@ -44,10 +44,11 @@ const services = {
 
 /** Each fault calls `write` while it lasts. */
 const faults = {
-  async crashes(world, leader, write) {
+  async crashes(world, leader, write, leaderNow) {
     world.crash(leader);
-    await write(4, 0.3);
-    await write(25, 100);
+    await write(2, 0.3);
+    await world.until(() => leaderNow() !== leader, 10_000);
+    await write(8, 1);
   },
   async "is cut off, and then needs a snapshot"(world, leader, write) {
     const mend = world.partition(
@@ -93,7 +94,7 @@ for (const [group, open] of Object.entries(services))
       const leaderNow = () => world.node(running()[0].id).status().groups[group].leader;
       const leader = leaderNow();
       await write(3, 1);
-      await fault(world, leader, write);
+      await fault(world, leader, write, leaderNow);
       for (const { id, results } of running()) {
         const all = await world.call(id, () => Promise.all(results), 60_000);
         // A node's own writes to the store have no session, so a snapshot hides their outcomes.

@@ -241,6 +241,13 @@ test("turns: each shard gets its writes in one entry, and a migration loses none
     { version: 20, value: "18" },
     { version: 20, value: "19" },
   ]);
+  // The middle write is too large for a batch.
+  const mixed = (store) => [0, 0, 40_000, 0, 0].map((length) => store.put("z", "x".repeat(length)));
+  const revisions = await turn(world, mixed, "n2");
+  t.deepEqual(
+    revisions,
+    revisions.toSorted((a, b) => a - b),
+  );
   world.crash("n2");
   await world.runFor(5_000);
   const ends = await turn(world, puts);
