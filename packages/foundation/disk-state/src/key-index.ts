@@ -171,6 +171,9 @@ export class KeyIndex {
     if (this.#dirty.size > dirtyMax) this.flush();
     const path = this.#found?.key === key ? this.#found.path : this.#pathTo(key);
     this.#found = undefined;
+    // The ancestors of a changed leaf are marked already, and a branch has a ceiling only if all its children have one.
+    const leaf = path.at(-1)!.node.id;
+    if (this.#dirty.has(leaf) && !this.#ceilings?.has(leaf)) return path;
     for (const { node } of path) {
       this.#dirty.set(node.id, node);
       this.#ceilings?.delete(node.id);

@@ -1,5 +1,5 @@
 import type { Answer, Answers, Comparison, Operation, Relation, Transaction } from "./commands.ts";
-import type { Bytes, KeyRange } from "./key-range.ts";
+import { type Bytes, isOneKey, type KeyRange } from "./key-range.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Steps, workOf } from "./steps.ts";
@@ -61,11 +61,11 @@ export function* changesMoreThan(
   operations: readonly Operation[],
   limit: number,
 ): Steps<boolean> {
-  let [count, deletes] = [0, 0];
-  for (const { type } of operations)
-    if (type === "put") count++;
-    else if (type === "delete") deletes++;
-  if (count + deletes * keyspace.size <= limit) return false;
+  let [count, deletedMax] = [0, 0];
+  for (const operation of operations)
+    if (operation.type === "put") count++;
+    else if (operation.type === "delete") deletedMax += isOneKey(operation.keys) ? 1 : keyspace.size;
+  if (count + deletedMax <= limit) return false;
   for (const operation of operations)
     for (const _ of operation.type === "delete" ? keyspace.keysIn(operation.keys) : []) {
       if (++count > limit) return true;
@@ -88,7 +88,12 @@ export function* execute(
   for (const step of plan.steps) {
     let work = 1;
     if ("steps" in step) answers.push(yield* execute(keyspace, step, onChange, revision));
-    else if (step.type === "delete")
+    else if (step.type === "delete" && isOneKey(step.keys)) {
+      const before = keyspace.delete(step.keys.from);
+      if (before) onChange(before.key, before, 0);
+      answers.push({ deleted: before ? 1 : 0 });
+      if (before) work += workOf(before);
+    } else if (step.type === "delete")
       answers.push({ deleted: yield* deleteRange(keyspace, step.keys, onChange) });
     else if (step.type === "put") {
       const before = keyspace.put(step.key, step.value, step.lease, step.exactLease);
