@@ -194,8 +194,9 @@ test("runs: a failed commit before or after a step neither repeats the step nor 
     [/_resume/, fails],
   ])
     await withRuns({ flow }, async ({ call, once, onceCalled, result, log, metric }) => {
+      // Only a failed commit leads to this call.
       if (pattern.source === "_resume") onceCalled(pattern, instead);
-      else once("txn", pattern, instead);
+      once("txn", pattern.source === "_resume" ? /completed/ : pattern, instead);
       await call("start");
       t.deepEqual(
         [await result(), log, metric("steps_lost")],
@@ -204,6 +205,23 @@ test("runs: a failed commit before or after a step neither repeats the step nor 
       );
     });
 });
+
+test("runs: steps make no calls, and a run leaves the memory once its caller has the result", (t) =>
+  withRuns(
+    {
+      async flow(run, { pause }) {
+        for (const name of "abc") await run.step(name, () => pause(10));
+        return "done";
+      },
+    },
+    async ({ call, pause, result, metric }) => {
+      await call("start");
+      t.is(await result(), "done");
+      await pause(1);
+      t.deepEqual(["calls", "commits", "awake"].map(metric), [2, 4, 0]);
+      t.deepEqual([await call("start"), await result(), metric("awake")], [false, "done", 1]);
+    },
+  ));
 
 test("runs: a step that ends during the commit of another one is recorded without waiting for the alarm", (t) =>
   withRuns(
@@ -305,7 +323,8 @@ test("runs: a step that has ended is recorded before a cancellation, which the f
         return "done";
       },
     },
-    async ({ call, onceCalled, pause, result, log }) => {
+    async ({ call, once, onceCalled, pause, result, log }) => {
+      once("txn", /completed/, fails);
       onceCalled(/_resume/, (real) => pause(100).then(real));
       await call("start");
       await pause(50);

@@ -36,8 +36,10 @@ export interface Runtime {
   /** Counts and warns once the call is durable. */
   report(counter: keyof Counters, warning?: string): void;
   warn(text: string): void;
-  /** Must be called when the run ends. */
-  onEnd(): void;
+  /** Must be called when the run ends. After a final end, the run cannot be retried. */
+  onEnd(isFinal: boolean): void;
+  /** Continues the run from its background work, with that work's signal. After `false`, the run's alarm does the same later. */
+  resume(signal: AbortSignal): Promise<boolean>;
   /** Waits until the suspect may run. Call the result when the work has ended. */
   isolate(suspect: Suspect): Promise<() => void>;
 }

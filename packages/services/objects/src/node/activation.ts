@@ -11,10 +11,8 @@ import {
 import { StoreLimitError } from "@coterie/store";
 import { isFullError } from "@coterie/store/face";
 import { accessors } from "../core/accessors.ts";
-import { type Changes, type Commit, sweepMax } from "../core/draft.ts";
-import { encode } from "../core/json.ts";
+import { type Commit, sweepMax } from "../core/draft.ts";
 import type { ObjectKeys } from "../core/keys.ts";
-import { messageBytesMax, valueBytesMax } from "../core/limits.ts";
 import type { Request, Verdict } from "../core/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../core/outcome.ts";
 import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
@@ -32,7 +30,9 @@ import type { Parts } from "./parts.ts";
 import type { Quarantine } from "./quarantine.ts";
 import type { Ownership } from "./registry.ts";
 import type { Removals } from "./removals.ts";
+import { resume } from "./resume.ts";
 import type { Room } from "./room.ts";
+import { type Ending, settle } from "./settle.ts";
 import { StoredObject, startsRun } from "./stored-object.ts";
 import { Turn, type TurnParts } from "./turn.ts";
 import { Works } from "./works.ts";
@@ -66,8 +66,6 @@ export interface ActivationParts extends Parts {
   readonly onIdle: (activation: Activation) => void;
 }
 
-export type Ending = { readonly value: unknown } | { readonly outcome: Outcome };
-
 /** A job that has run, and waits for the commit. */
 interface Finished {
   readonly job: Job;
@@ -85,6 +83,8 @@ export class Activation {
   readonly keys: ObjectKeys;
   idleSince = 0;
   isBusy = false;
+  /** Whether a run has completed here, and its waiting callers have the result. Further calls are unlikely. */
+  isDone = false;
   readonly #parts: ActivationParts;
   readonly #type: ObjectType;
   readonly #turnParts: TurnParts;
@@ -147,6 +147,7 @@ export class Activation {
 
   add(job: Job): void {
     const { request } = job;
+    this.isDone = false;
     if (request && !request.isRetry && !this.isIdle && awaitsEnd(request.method, request.values)) {
       this.#waiters ??= new EndWaiters(this.#parts.host.clock, (held) => this.#enqueue(held));
       if (this.#waiters.hold(job)) return;
@@ -470,28 +471,17 @@ export class Activation {
           if (warning !== undefined) warn(`${counter} of ${this.keys.type}`, warning, fields);
         }),
       warn: (text) => afterCommit(() => warn(`runs of ${this.keys.type}`, text, fields)),
-      onEnd: () => {
-        this.#joined += this.#waiters?.releaseAll() ?? 0;
+      onEnd: (isFinal) => {
+        const waiters = this.#waiters?.releaseAll() ?? 0;
+        this.#joined += waiters;
+        if (isFinal && waiters > 0) afterCommit(() => (this.isDone = true));
       },
+      resume: (signal) => resume(this.#parts, this, this.#version, signal),
       isolate: (suspect) => quarantine.enter(suspect),
     });
   }
 
   get #now(): number {
     return Math.floor(this.#parts.host.clock.wall());
-  }
-}
-
-/** Encodes what a method has left behind. A value that cannot be stored fails the call. */
-function settle(turn: Turn, ending: Ending, request: Request | undefined): [Outcome, Changes | undefined] {
-  if ("outcome" in ending) return [ending.outcome, undefined];
-  try {
-    const changes = turn.changes();
-    const result = request
-      ? encode(ending.value, "The result", changes ? valueBytesMax : messageBytesMax)
-      : "";
-    return [returned(turn.sequence, result), changes];
-  } catch (error) {
-    return [threw(error), undefined];
   }
 }

@@ -143,8 +143,8 @@ export class Activations {
   #onIdle(activation: Activation): void {
     if (!activation.isIdle) return;
     this.#parts.handover.release(activation);
-    if (this.#inDoubt.delete(activation) && !(activation.isOwned && activation.isHome))
-      return this.#sleep(activation);
+    const hasMoved = this.#inDoubt.delete(activation) && !(activation.isOwned && activation.isHome);
+    if (hasMoved || activation.isDone) return this.#sleep(activation);
     activation.idleSince = this.#parts.host.clock.now();
     this.#idle.add(activation);
     if (this.#cancelSweep === undefined || this.#awake.size > this.#parts.options.awakeMax) this.#sweep();

@@ -11,7 +11,7 @@ import {
 import { type Command, Execution, labelOf, openStepOf } from "./execution.ts";
 import { continueFailureHook } from "./failure-hook.ts";
 import { executionOf, outcomeAt, turnsOf } from "./history.ts";
-import { jobsOf, resume } from "./jobs.ts";
+import { jobsOf } from "./jobs.ts";
 import { infoOf, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
 import { beginTrace, recordRun, recordWait } from "./run-spans.ts";
@@ -228,9 +228,9 @@ class Advance {
   }
 
   #continueInNextCall(): void {
-    const { type, name } = this.#object;
+    const { resume } = runtimeOf(this.#object);
     this.#hasMore = true;
-    this.#object.background(async (signal, objects) => void (await resume(objects, type, name, signal)));
+    this.#object.background(async (signal) => void (await resume(signal)));
   }
 
   /** Closes the waits whose signal the function has aborted. */
@@ -366,7 +366,7 @@ class Advance {
     tellParent(run, "report");
     this.#object.memory.delete(Execution);
     this.#object.broadcast(run.status);
-    onEnd();
+    onEnd(run.status === "completed");
   }
 
   #setAlarm(hookAt: number | undefined): void {

@@ -198,11 +198,11 @@ export class Execution {
   #createRun(): WorkflowRun<never> {
     return Execution.#withLiveFields<Omit<WorkflowRun<never>, "now" | "isCancelled">>(this, {
       id: this.#options.id,
-      step: (name, work, options = {}) => {
+      step: (name, work, options) => {
         if (typeof work !== "function")
           throw new OptionError('step takes a name and a function: step("charge", () => charge(order)).');
         const chosen = chooseStepOptions(options);
-        const isAssumed = options.cleanup === undefined && this.#isAfterFailure;
+        const isAssumed = options?.cleanup === undefined && this.#isAfterFailure;
         const cleanup = chosen.cleanup ? "marked" : isAssumed ? "assumed" : undefined;
         const runInput = (): unknown => copy(this.#options.input);
         return this.#start({ kind: "step", name, work, runInput, options: chosen, cleanup });

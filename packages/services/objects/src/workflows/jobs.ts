@@ -1,5 +1,5 @@
 import { withoutContext } from "@coterie/host";
-import { InterruptedError, resumeMethod, runtimeOf } from "../core/runtime.ts";
+import { InterruptedError, type Runtime, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import type { Ending, RunObject } from "./state.ts";
 
@@ -93,7 +93,7 @@ export class Jobs {
     { attempt, onOver }: JobOptions = {},
   ): void {
     const job = new Job(object.now, attempt);
-    const { type, name } = object;
+    const { resume } = runtimeOf(object);
     this.#drop(key, this.#jobs.get(key));
     this.#jobs.set(key, job);
     object.background(async (leaving, objects) => {
@@ -106,7 +106,7 @@ export class Jobs {
       if (ending === undefined) left = leaving.reason instanceof InterruptedError ? "interrupted" : undefined;
       else {
         job.ending ??= { ...ending, at: objects.host.clock.wall() };
-        const isResumed = await this.#resume(objects, type, name, leaving);
+        const isResumed = await this.#resume(resume, leaving);
         if (!isResumed && this.#jobs.get(key) === job && !job.signal.aborted) left = ending;
       }
       // The run's alarm makes up for a message that fails.
@@ -114,9 +114,9 @@ export class Jobs {
     });
   }
 
-  #resume(objects: Objects, type: string, name: string, signal: AbortSignal): Promise<boolean> {
+  #resume(resume: Runtime["resume"], signal: AbortSignal): Promise<boolean> {
     if (this.#resuming) return this.#resuming;
-    const resuming = resume(objects, type, name, signal).finally(() => {
+    const resuming = resume(signal).finally(() => {
       if (this.#resuming === resuming) this.#resuming = undefined;
     });
     this.#resuming = resuming;
@@ -143,12 +143,4 @@ export class Jobs {
 export function jobsOf({ memory }: RunObject): Jobs {
   if (!memory.has(Jobs)) memory.set(Jobs, new Jobs());
   return memory.get(Jobs) as Jobs;
-}
-
-/** Resolves with whether the call has succeeded. Otherwise the run's alarm does the same later. */
-export function resume(objects: Objects, type: string, name: string, signal: AbortSignal): Promise<boolean> {
-  return objects.call(type, name, resumeMethod, [], { signal }).then(
-    () => true,
-    () => false,
-  );
 }

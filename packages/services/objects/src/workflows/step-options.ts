@@ -10,8 +10,11 @@ const olderTable: OptionTable<{ retries?: number | undefined; timeoutMs?: number
   timeoutMs: stepTable.holdMsMax,
 };
 
+const defaults: ChosenStep = chooseOptions<Partial<ChosenStep>>("step", {}, stepTable);
+
 /** Translates the older names, and fills in defaults. Throws `OptionError`. */
-export function chooseStepOptions(given: StepOptions): ChosenStep {
+export function chooseStepOptions(given: StepOptions | undefined): ChosenStep {
+  if (given === undefined) return defaults;
   if (given?.retries === undefined && given?.timeoutMs === undefined)
     return chooseOptions<Partial<ChosenStep>>("step", given, stepTable);
   const { retries, timeoutMs, ...others } = given;
