@@ -60,7 +60,6 @@ export class Deployment implements AsyncDisposable {
     }[setup];
     const variables = await this.#processes.variablesOf(ids.slice(0, size));
     const nodes = await Promise.all(variables.map((own) => start({ ...own, ...more })));
-    await Promise.all(nodes.map((node) => ask(node, { do: "stop verifying" })));
     const startClient = async (port: number, i: number): Promise<ChildProcess> => {
       await ask(nodes[i]!, { do: "serve clients", port });
       return start({ COTERIE_URL: `http://127.0.0.1:${port}`, COTERIE_TOKEN: token });

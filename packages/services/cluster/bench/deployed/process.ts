@@ -9,7 +9,6 @@ import { pathToFileURL } from "node:url";
 // This process loads built packages, and the benchmarks' tool is not built.
 import { type Load, type Turn, turn } from "@coterie/bench/load";
 import { serve } from "@coterie/bench/orders";
-import type { NodeHealth } from "@coterie/host";
 import { puts, type Work } from "./puts.ts";
 
 export type Kind = "put" | "job" | "lock" | "object" | "workflow";
@@ -17,7 +16,7 @@ export type Kind = "put" | "job" | "lock" | "object" | "workflow";
 export type Order =
   | { readonly do: "open"; readonly kind: Kind }
   | { readonly do: "serve clients"; readonly port: number }
-  | { readonly do: "leader" | "is history full" | "stop verifying" | "leave" }
+  | { readonly do: "leader" | "is history full" | "leave" }
   | { readonly do: "fill" | "catch up"; readonly keys: number }
   | { readonly do: "turn"; readonly load: Load }
   | { readonly do: "longest call"; readonly callers: number; readonly durationMs: number };
@@ -148,20 +147,6 @@ async function longestCall(callers: number, durationMs: number): Promise<number>
   return longestMs;
 }
 
-/**
- * A node verifies its files for at most a twentieth of the time, but a pass is much longer than a round. It would slow down a few
- * rows at random, also those of other systems.
- */
-function stopVerifying(): null {
-  const health = cluster.host.health as NodeHealth | undefined;
-  // Early commits do not verify their files.
-  if (health === undefined) return null;
-  health[Symbol.dispose]();
-  // A service that opens later would start the passes again.
-  health.scrub = () => () => {};
-  return null;
-}
-
 serve<Order>(async (order) => {
   switch (order.do) {
     case "open":
@@ -176,8 +161,6 @@ serve<Order>(async (order) => {
       return cluster.status().groups.store?.leader ?? null;
     case "is history full":
       return cluster.metrics().store_compacted_revision! > 0;
-    case "stop verifying":
-      return stopVerifying();
     case "fill":
       return fill(order.keys);
     case "catch up":
