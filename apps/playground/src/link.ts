@@ -1,4 +1,4 @@
-// A link holds everything that determines a run: `#setup=raft&seed=1&actions=9000:crash:n1,12000:cut:n2:n3`, or `#story=NAME`.
+// A link holds everything that determines a run: `#setup=raft&seed=1&faults=network&actions=9000:crash:n1,12000:cut:n2:n3`, or `#story=NAME`.
 
 /** Something that the reader did, such as `crash` with the argument `n1`. */
 export interface Action {
@@ -8,10 +8,15 @@ export interface Action {
   readonly args: readonly string[];
 }
 
+/** The levels of random faults. Each includes the ones before it. */
+export const faultLevels = ["none", "network", "crashes", "disks"] as const;
+export type FaultLevel = (typeof faultLevels)[number];
+
 export interface Link {
   readonly story?: string | undefined;
   readonly setup?: string | undefined;
   readonly seed?: number | undefined;
+  readonly faults?: FaultLevel | undefined;
   readonly actions?: readonly Action[] | undefined;
   /** The moment at which the player opens. */
   readonly at?: number | undefined;
@@ -40,6 +45,12 @@ function wholeNumber(name: string, text: string | undefined): number | undefined
   return Number(text);
 }
 
+function parseLevel(text: string): FaultLevel {
+  const level = faultLevels.find((name) => name === text);
+  if (level) return level;
+  throw new LinkError(`the level of faults must be one of ${faultLevels.join(", ")}, but is ${quote(text)}`);
+}
+
 function parseActions(text: string): Action[] {
   const parts = text.split(",");
   if (parts.length > actionsMax) throw new LinkError(`it has more than ${actionsMax} actions`);
@@ -53,24 +64,34 @@ function parseActions(text: string): Action[] {
 /** Throws `LinkError`. The run checks whether the actions are possible. */
 export function parseLink(hash: string): Link {
   const fields = Object.fromEntries(new URLSearchParams(hash.replace(/^#/, "")));
-  const { story, setup, seed, actions, at, digest, ...others } = fields;
+  const { story, setup, seed, faults, actions, at, digest, ...others } = fields;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) throw new LinkError(`it has the unknown part ${quote(unknown)}`);
-  if (story !== undefined && (setup ?? seed ?? actions) !== undefined)
+  if (story !== undefined && (setup ?? seed ?? faults ?? actions) !== undefined)
     throw new LinkError("it names a story, and also a run of its own");
   return {
     story,
     setup,
     digest,
     seed: wholeNumber("the seed", seed),
+    faults: faults === undefined ? undefined : parseLevel(faults),
     at: wholeNumber("the time", at),
     actions: actions === undefined ? undefined : parseActions(actions),
   };
 }
 
 /** The digest comes first, so that a link that was cut off still has it, and the page notices the difference. */
-export function formatLink({ digest, story, setup, seed, at, actions = [] }: Link): string {
+export function formatLink({ digest, story, setup, seed, faults, at, actions = [] }: Link): string {
   const list = actions.map((action) => [action.at, action.verb, ...action.args].join(":")).join(",");
-  const fields = Object.entries({ digest, story, setup, seed, at, actions: list || undefined });
+  const level = faults === "none" ? undefined : faults;
+  const fields = Object.entries({
+    digest,
+    story,
+    setup,
+    seed,
+    faults: level,
+    at,
+    actions: list || undefined,
+  });
   return `#${fields.flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`])).join("&")}`;
 }

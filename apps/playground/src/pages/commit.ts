@@ -288,6 +288,7 @@ function setupOf(
     fromMs: 100,
     toMs: 120_100,
     topics: ["work", "votes", "decisions", "third phase", "recovery"],
+    hasDisks: true,
     commands: [{ verb: "begin", label: "Begin a transaction", nodes: ["A", "B"], isJoint: true }],
     stories,
     create: (context) => create(sides, context),

@@ -226,6 +226,7 @@ const paxos: Setup<Node, State> = {
   fromMs: 100,
   toMs: 60_100,
   topics: ["phase 1", "phase 2", "results", "refusals"],
+  hasDisks: true,
   commands: [{ verb: "propose", label: "Propose its color" }],
   stories,
   create,

@@ -300,6 +300,7 @@ const raft: Setup<Node, State> = {
   toMs: 124_000,
   topics: ["elections", "heartbeats", "log", "clients", "greetings", "probes"],
   hidden: ["greetings", "probes"],
+  hasDisks: true,
   commands: [
     { verb: "write", label: "Write x" },
     { verb: "read", label: "Read x" },

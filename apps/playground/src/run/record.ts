@@ -1,6 +1,7 @@
 // Turns a link into a recording. The worker of each page does this, and the tests do it in Node.
-import { type Action, type Link, LinkError, quote } from "../link.ts";
+import { type Action, type FaultLevel, type Link, LinkError, quote } from "../link.ts";
 import type { Caption, Recording } from "../recording.ts";
+import { type Level, levelsOf } from "./levels.ts";
 import { Run } from "./run.ts";
 import type { Command, Director, Sent, Setup } from "./setup.ts";
 
@@ -11,6 +12,9 @@ export interface Recorded {
   readonly story: string | undefined;
   readonly setup: string;
   readonly seed: number;
+  readonly faults: FaultLevel;
+  /** The levels that the setup offers. */
+  readonly faultLevels: readonly Level[];
   readonly actions: readonly Action[];
   readonly hint: string;
   /** The topics of all setups of the page. */
@@ -53,13 +57,19 @@ function directorOf<State>(run: Run<unknown, State>, setup: Setup, captions: Cap
 /** An empty link opens the first story. Throws `LinkError`. */
 export async function record(setups: readonly Setup[], link: Link): Promise<Recorded> {
   const stories = setups.flatMap((setup) => setup.stories);
-  const isFree = (link.setup ?? link.seed ?? link.actions) !== undefined;
+  const isFree = (link.setup ?? link.seed ?? link.faults ?? link.actions) !== undefined;
   const story = isFree ? undefined : stories.find(({ name }) => name === (link.story ?? name));
   if (!isFree && story === undefined) throw new LinkError(`this page has no story ${quote(link.story!)}`);
   const setup = setups.find(({ name, stories }) =>
     story ? stories.includes(story) : name === (link.setup ?? name),
   );
   if (setup === undefined) throw new LinkError(`this page has no setup ${quote(link.setup!)}`);
+
+  const { faults = "none" } = link;
+  const faultLevels = levelsOf(setup);
+  const level = faultLevels.find(({ name }) => name === faults);
+  if (level === undefined)
+    throw new LinkError("it asks for faults of disks, but these nodes have no journal");
 
   const seed = link.seed ?? setup.seed ?? 1;
   const run = new Run(setup, seed);
@@ -74,8 +84,11 @@ export async function record(setups: readonly Setup[], link: Link): Promise<Reco
     story: story?.name,
     setup: setup.name,
     seed,
+    faults,
+    faultLevels,
     actions: run.actions,
-    hint: setup.hint,
+    hint:
+      faults === "none" ? setup.hint : `${level.about} Each fault heals, and the list of events names it.`,
     topics: [...new Set(setups.flatMap(({ topics }) => topics))],
     hidden: setup.hidden ?? [],
     commands: setup.commands,

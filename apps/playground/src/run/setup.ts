@@ -86,6 +86,8 @@ export interface Setup<Node = unknown, State = unknown> {
   readonly topics: readonly string[];
   /** Topics of messages that are hidden at first. */
   readonly hidden?: readonly string[];
+  /** Whether the nodes keep their state on their disks. Only then can the reader choose faults of disks. */
+  readonly hasDisks?: boolean;
   readonly commands: readonly Command[];
   readonly stories: readonly Story<State>[];
   create(context: Context<State>): Model<Node, State>;
