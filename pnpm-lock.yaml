@@ -1542,9 +1542,18 @@ importers:
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
+      drizzle-orm:
+        specifier: 0.45.4
+        version: 0.45.4(@opentelemetry/api@1.10.0)(@types/better-sqlite3@9.6.0)(@types/pg@8.23.1)(better-sqlite3@13.2.0)(knex@3.3.0(better-sqlite3@13.2.0)(mysql2@3.27.0(@types/node@24.19.2))(pg@8.23.1)(supports-color@7.2.0))(kysely@0.29.10)(mysql2@3.27.0(@types/node@24.19.2))(pg@8.23.1)
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      knex:
+        specifier: 3.3.0
+        version: 3.3.0(better-sqlite3@13.2.0)(mysql2@3.27.0(@types/node@24.19.2))(pg@8.23.1)(supports-color@7.2.0)
+      kysely:
+        specifier: 0.29.10
+        version: 0.29.10
       mysql2:
         specifier: 'catalog:'
         version: 3.27.0(@types/node@24.19.2)
@@ -3007,6 +3016,15 @@ importers:
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../test-support
+      drizzle-orm:
+        specifier: 0.45.4
+        version: 0.45.4(@opentelemetry/api@1.10.0)(@types/better-sqlite3@9.6.0)(@types/pg@8.23.1)(better-sqlite3@13.2.0)(knex@3.3.0(better-sqlite3@13.2.0)(mysql2@3.27.0(@types/node@24.19.2))(pg@8.23.1)(supports-color@7.2.0))(kysely@0.29.10)(mysql2@3.27.0(@types/node@24.19.2))(pg@8.23.1)
+      knex:
+        specifier: 3.3.0
+        version: 3.3.0(better-sqlite3@13.2.0)(mysql2@3.27.0(@types/node@24.19.2))(pg@8.23.1)(supports-color@7.2.0)
+      kysely:
+        specifier: 0.29.10
+        version: 0.29.10
 
   tools/frameworks:
     devDependencies:
