@@ -36,12 +36,22 @@ export interface Span {
   readonly to: number;
   readonly kind: "down" | "paused" | "fault";
   readonly text: string;
+  /** One or two words that the player writes at the node during a fault, such as "disk full". */
+  readonly label?: string | undefined;
 }
 
 /** For values that are themselves colors. */
 export type Color = "red" | "green" | "gold" | "pink" | "blue";
 
 export type Tone = "good" | "warn" | "bad" | "lead" | Color;
+
+/** A timer that was set at `from`, and expires at `to`. */
+export interface Timer {
+  readonly from: number;
+  readonly to: number;
+  /** What the reader calls it. Default: "election timer". */
+  readonly name?: string;
+}
 
 /** How a node is drawn, and what the reader sees after opening it. */
 export interface Look<State = unknown> {
@@ -50,6 +60,8 @@ export interface Look<State = unknown> {
   readonly isHollow?: boolean;
   readonly role?: string | undefined;
   readonly note?: string | undefined;
+  /** Drawn as an arc around the node. */
+  readonly timer?: Timer | undefined;
   readonly state: State;
 }
 
