@@ -8,6 +8,7 @@ export { type DrawOptions, draw } from "./picture/draw.ts";
 export type { CellPlacement, Placement } from "./placement.ts";
 export { AnchorHash, type AnchorOptions, type AnchorState } from "./strategies/anchor.ts";
 export { JumpHash, jumpHash } from "./strategies/jump.ts";
+export { Ketama, type KetamaOptions } from "./strategies/ketama.ts";
 export { MAGLEV_LARGE, MAGLEV_SMALL, Maglev, type MaglevOptions } from "./strategies/maglev.ts";
 export { MultiProbe, type MultiProbeOptions } from "./strategies/multi-probe.ts";
 export { type PartitionOptions, Partitions } from "./strategies/partitions.ts";

@@ -4,7 +4,7 @@ import { InvalidNodeError } from "./errors.ts";
 export interface Node {
   /** 1 to 1,024 characters, the same in every process. */
   readonly id: string;
-  /** Its share of the keys, relative to the other nodes' weights: 0.001 to 1,000, default 1. */
+  /** Its share of the keys, relative to the other nodes' weights: 0.001 to 1,000, default 1. `Ketama` takes positive integers. */
   readonly weight?: number | undefined;
   /** Rack, room or region. Replicas are spread over zones. A node without a zone counts as a zone of its own. */
   readonly zone?: string | undefined;
@@ -18,20 +18,29 @@ export interface PlacedNode {
 }
 
 const ID_LENGTH_MAX = 1024;
-const WEIGHT_MIN = 0.001;
-const WEIGHT_MAX = 1000;
+
+/** The weights that a strategy accepts. */
+export interface Weights {
+  readonly description: string;
+  includes(weight: number): boolean;
+}
+
+const usualWeights: Weights = {
+  description: "from 0.001 to 1000",
+  includes: (weight) => weight >= 0.001 && weight <= 1000,
+};
 
 /** @throws InvalidNodeError */
-export function toNode(given: string | Node): PlacedNode {
+export function toNode(given: string | Node, weights: Weights = usualWeights): PlacedNode {
   if (typeof given === "string") return { id: checkedName("id", given), weight: 1, zone: undefined };
   if (typeof given !== "object" || given === null)
     throw new InvalidNodeError(
       `A node must be an id or { id, weight, zone }, not ${given === null ? "null" : typeof given}.`,
     );
   const { id, weight = 1, zone } = given;
-  if (typeof weight !== "number" || !(weight >= WEIGHT_MIN && weight <= WEIGHT_MAX))
+  if (typeof weight !== "number" || !weights.includes(weight))
     throw new InvalidNodeError(
-      `The weight of node "${id}" must be from ${WEIGHT_MIN} to ${WEIGHT_MAX}, not ${String(weight)}.`,
+      `The weight of node "${id}" must be ${weights.description}, not ${String(weight)}.`,
     );
   if (zone !== undefined) checkedName("zone", zone);
   return { id: checkedName("id", id), weight, zone };

@@ -32,7 +32,7 @@ export function checkedPlacement<Given extends Placement>(placement: Given): Giv
 export function checkedCells(placement: CellPlacement): CellPlacement {
   if (!Number.isSafeInteger(checkedPlacement(placement).cells))
     throw new InvalidOptionError(
-      `A ${placement.strategy} placement has no cells to plan by: wrap it in Partitions, or use planKeys.`,
+      `A ${placement.strategy} placement has no cells to plan by: use planKeys, or wrap it in Partitions, which gives keys other owners.`,
     );
   return placement;
 }

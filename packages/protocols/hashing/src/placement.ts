@@ -5,7 +5,7 @@ import type { Node, PlacedNode } from "./node.ts";
  * Decides which node owns a key. All strategies of this package implement it.
  *
  * The owner depends only on the nodes, the options and the key. It is the same in every process and on every platform,
- * and does not depend on the order in which nodes were added, except for `JumpHash` and `AnchorHash`.
+ * and does not depend on the order in which nodes were added, except for `JumpHash`, `AnchorHash` and `Ketama`.
  */
 export interface Placement {
   /** The strategy's name in the fingerprint. */
@@ -18,7 +18,7 @@ export interface Placement {
   readonly revision: number;
 
   has(id: string): boolean;
-  /** The nodes by id, or by bucket for `JumpHash` and `AnchorHash`. */
+  /** The nodes by id; by bucket for `JumpHash` and `AnchorHash`; in the order in which they were added for `Ketama`. */
   nodes(): readonly PlacedNode[];
 
   /** The key's hash, 0 .. 2^32 - 1. @throws InvalidKeyError */

@@ -1,6 +1,6 @@
 import { CapacityError, DuplicateNodeError, InvalidNodeError, UnknownNodeError } from "./errors.ts";
 import type { KeyHash } from "./hash/key.ts";
-import { type Node, type PlacedNode, toNode } from "./node.ts";
+import { type Node, type PlacedNode, toNode, type Weights } from "./node.ts";
 
 /** Indices of nodes are stored in 16 bits. */
 export const NODES_MAX = 65_536;
@@ -45,8 +45,8 @@ export class Roster {
   }
 
   /** Checks a node before it is added. @throws InvalidNodeError, DuplicateNodeError, CapacityError */
-  admit(given: string | Node): PlacedNode {
-    const node = toNode(given);
+  admit(given: string | Node, weights?: Weights): PlacedNode {
+    const node = toNode(given, weights);
     if (this.#indices.has(node.id)) throw new DuplicateNodeError(node.id);
     if (this.size >= NODES_MAX) throw new CapacityError(`A placement can have at most ${NODES_MAX} nodes.`);
     return node;

@@ -2,6 +2,7 @@
 import "./bounded-loads.cases.ts";
 import "./hash.cases.ts";
 import "./history.cases.ts";
+import "./ketama.cases.ts";
 import "./migration.cases.ts";
 import "./picture.cases.ts";
 import "./small-rings.cases.ts";
