@@ -2,6 +2,7 @@ import test from "ava";
 import { Catalog } from "../error-codes.ts";
 import { render, unknownCodes } from "../error-page.ts";
 import { anchorsOf } from "../links.ts";
+import "./error-classes.cases.ts";
 
 const comment = (happened: string): string =>
   `/**\n * It failed.\n * - May have happened: ${happened}\n * - What to do: Try\n *   again.\n */\n`;

@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/node-kit/web-client";
+
 /**
  * The server cannot open another document, because `openMax` documents are in use or because the server is shutting down.
  * - May have happened: no
@@ -14,6 +16,12 @@ export class DocumentsFullError extends Error {
         : `All ${openMax} documents that may be open at a time are in use. Raise openMax, or add a server.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DocumentsFullError,
+    "crdt-sync.DocumentsFullError",
+    "SYNC_DOCUMENTS_FULL",
+  );
 }
 
 /** The server has closed a document for this client, and reconnecting will not help. The client keeps its changes. */
@@ -24,6 +32,12 @@ export class RefusedError extends Error {
     super(reason);
     this.code = code;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RefusedError,
+    "crdt-sync.RefusedError",
+    /^(forbidden|replaced|invalid|too-large|limit|account|deleted|origin)$/,
+  );
 }
 
 /** Something does not work at the moment. The client keeps trying, and the room stays open. */
@@ -34,6 +48,12 @@ export class SyncProblemError extends Error {
     super(reason, options);
     this.code = code;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    SyncProblemError,
+    "crdt-sync.SyncProblemError",
+    (e) => "code" in e,
+  );
 }
 
 /**
@@ -47,6 +67,12 @@ export class DocumentDeletedError extends Error {
   constructor(document: string) {
     super(`The document ${document} was deleted. Its name cannot be used again: choose another one.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DocumentDeletedError,
+    "crdt-sync.DocumentDeletedError",
+    "SYNC_DOCUMENT_DELETED",
+  );
 }
 
 /**
@@ -57,6 +83,11 @@ export class DocumentDeletedError extends Error {
 export class DocumentCopyError extends Error {
   readonly code = "SYNC_DOCUMENT_COPY";
   override readonly name = "DocumentCopyError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DocumentCopyError,
+    "crdt-sync.DocumentCopyError",
+    "SYNC_DOCUMENT_COPY",
+  );
 }
 
 /** A request for a document's versions or attachments has failed. The document stays open. */
@@ -67,6 +98,12 @@ export class RequestError extends Error {
     super(reason);
     this.code = code;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RequestError,
+    "crdt-sync.RequestError",
+    /^(forbidden|not-found|invalid|too-large|limit|unavailable|timeout|closed)$/,
+  );
 }
 
 /** The values of `RefusedError.code`. */

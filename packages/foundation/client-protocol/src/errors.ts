@@ -11,6 +11,11 @@ export class AccessDeniedError extends Error {
   readonly code = "COTERIE_ACCESS_DENIED";
   override readonly name = "AccessDeniedError";
   readonly mayCommit: boolean = false;
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    AccessDeniedError,
+    "client-protocol.AccessDeniedError",
+    "COTERIE_ACCESS_DENIED",
+  );
 }
 
 /**
@@ -22,6 +27,10 @@ export class ClusterChangedError extends Error {
   readonly code = "COTERIE_CLUSTER_CHANGED";
   override readonly name = "ClusterChangedError";
   readonly mayCommit: boolean = false;
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    ClusterChangedError,
+    "client-protocol.ClusterChangedError",
+  );
 }
 
 /**
@@ -33,6 +42,10 @@ export class ClusterChangedError extends Error {
 export class UnsupportedError extends kit.OptionError {
   override readonly code: string = "COTERIE_UNSUPPORTED";
   override readonly name: string = "UnsupportedError";
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    UnsupportedError,
+    "client-protocol.UnsupportedError",
+  );
 }
 
 /** An error as a gateway sends it: its plain fields, and the names of its classes, beginning with its own. */

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/options";
+import { OptionError, shareOldClass } from "@coterie/options";
 
 /**
  * The data folder belongs to another node or another cluster.
@@ -13,6 +13,12 @@ export class ForeignFolderError extends Error {
       `${directory} belongs to ${found}, not to ${wanted}. A node must not use another node's data. Give this node its own folder, or an empty one.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ForeignFolderError,
+    "host.ForeignFolderError",
+    "HOST_FOREIGN_FOLDER",
+  );
 }
 
 /**
@@ -28,6 +34,12 @@ export class WornFolderError extends Error {
       `A node has started ${starts} times on ${directory}, and cannot start more often. Remove the node from its groups, and add it again with an empty folder.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    WornFolderError,
+    "host.WornFolderError",
+    "HOST_FOLDER_WORN",
+  );
 }
 
 /**
@@ -44,6 +56,12 @@ export class NewerDataError extends Error {
       `${what}. Start this node with ${needed} or a later release, or restore a backup from before the upgrade.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NewerDataError,
+    "host.NewerDataError",
+    "HOST_NEWER_DATA",
+  );
 }
 
 /**
@@ -54,6 +72,11 @@ export class NewerDataError extends Error {
 export class HostOptionError extends OptionError {
   override readonly code = "HOST_OPTION";
   override readonly name = "HostOptionError";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    HostOptionError,
+    "host.HostOptionError",
+    "HOST_OPTION",
+  );
 }
 
 /**
@@ -70,4 +93,10 @@ export class OutdatedFolderError extends Error {
       `The folder ${directory} has gone back to an earlier state: ${peer} knows of a later start of this node. At its next start, the node catches up before it votes again.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OutdatedFolderError,
+    "host.OutdatedFolderError",
+    "HOST_FOLDER_OUTDATED",
+  );
 }

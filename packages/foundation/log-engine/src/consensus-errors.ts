@@ -1,3 +1,4 @@
+import { shareOldClass } from "@coterie/node-kit";
 import { GroupError } from "./errors.ts";
 
 // Errors of logs that elect a leader, in addition to those of any log. Protocols extend these classes.
@@ -26,6 +27,12 @@ export class FirstMembersError extends GroupError {
     this.here = here;
     this.there = there;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    FirstMembersError,
+    "log-engine.FirstMembersError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_FIRST_MEMBERS$/,
+  );
 }
 
 /**
@@ -42,6 +49,12 @@ export class LostDiskError extends Error {
       `${id} has an empty folder for group ${group}, but ${member} knows that it had data before. It receives the log, but does not vote or count toward a majority. Call replace("${id}", "${id}") on the leader to make it a voter again, or restore its folder.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LostDiskError,
+    "log-engine.LostDiskError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_LOST_DISK$/,
+  );
 }
 
 /**
@@ -61,6 +74,12 @@ export class NotLeaderError extends Error {
     );
     this.leader = leader;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NotLeaderError,
+    "log-engine.NotLeaderError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_NOT_LEADER$/,
+  );
 }
 
 const refusals = {
@@ -118,6 +137,12 @@ export class MembersChangeError extends Error {
     this.detail = isDetail(reason) ? reason : undefined;
     this.mayCommit = reason === "leadership-lost";
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MembersChangeError,
+    "log-engine.MembersChangeError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_MEMBERS_CHANGE$/,
+  );
 }
 
 const failures = {
@@ -150,4 +175,10 @@ export class TransferFailedError extends Error {
     );
     this.reason = reason;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TransferFailedError,
+    "log-engine.TransferFailedError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_TRANSFER_FAILED$/,
+  );
 }

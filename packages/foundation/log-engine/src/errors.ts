@@ -1,5 +1,5 @@
 import * as kit from "@coterie/host";
-import { isError } from "@coterie/host";
+import { isError, shareOldClass } from "@coterie/host";
 
 // The errors of any replicated log. Each protocol extends these classes with its own codes and passes them in with its
 // `Protocol`, so that users can catch the classes that the protocol's package exports.
@@ -14,6 +14,12 @@ export class InvariantError extends kit.InvariantError {
   constructor(what: string) {
     super(`Invariant broken: ${what}. This member has stopped; keep its folder and replace the node.`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvariantError,
+    "log-engine.InvariantError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_INVARIANT$/,
+  );
 }
 
 /**
@@ -24,6 +30,11 @@ export class InvariantError extends kit.InvariantError {
 export class OptionError extends kit.OptionError {
   override readonly code: string = "LOG_OPTION";
   override readonly name: string = "OptionError";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OptionError,
+    "log-engine.OptionError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_OPTION$/,
+  );
 }
 
 /** If a disk sync takes at least this long, a `TimeoutError` mentions the slow disk as a possible cause. */
@@ -57,6 +68,12 @@ export class TimeoutError extends kit.TimeoutError {
     });
     this.leader = leader;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TimeoutError,
+    "log-engine.TimeoutError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_TIMEOUT$/,
+  );
 }
 
 /**
@@ -80,6 +97,12 @@ export class StaleError extends Error {
     this.stalenessMs = stalenessMs;
     this.leader = leader;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StaleError,
+    "log-engine.StaleError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_STALE$/,
+  );
 }
 
 /**
@@ -93,6 +116,12 @@ export class BusyError extends kit.BusyError {
   constructor(what: string) {
     super(`${what} Wait for earlier calls to complete, then retry.`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    BusyError,
+    "log-engine.BusyError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_BUSY$/,
+  );
 }
 
 /**
@@ -111,6 +140,12 @@ export class CommandTooLargeError extends Error {
       `A command of ${bytes} bytes is over the limit of ${bytesMax}. Split it, or store the data elsewhere and write a reference to it. If you create the log yourself, you can also raise commandBytesMax on all nodes.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CommandTooLargeError,
+    "log-engine.CommandTooLargeError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_COMMAND_TOO_LARGE$/,
+  );
 }
 
 /**
@@ -128,10 +163,22 @@ export class OutcomeUnknownError extends Error {
       "This member has received a snapshot, which may or may not include the proposal. Propose through a session to retry safely.",
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OutcomeUnknownError,
+    "log-engine.OutcomeUnknownError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_OUTCOME_UNKNOWN$/,
+  );
 }
 
 /** An error that concerns a single group: this member of the group has stopped, and everything else on the host continues. */
-export abstract class GroupError extends Error {}
+export abstract class GroupError extends Error {
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    GroupError,
+    "log-engine.GroupError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_/,
+  );
+}
 
 /**
  * The state machine threw an error, which stopped this member. If the error occurred while a command was being applied,
@@ -162,6 +209,12 @@ export class StateMachineError extends GroupError {
     this.index = index;
     this.term = term;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StateMachineError,
+    "log-engine.StateMachineError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_STATE_MACHINE$/,
+  );
 }
 
 /**
@@ -181,6 +234,12 @@ export class MembersBehindError extends Error {
     );
     this.members = members;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MembersBehindError,
+    "log-engine.MembersBehindError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_MEMBERS_BEHIND$/,
+  );
 }
 
 /**
@@ -201,6 +260,12 @@ export class DivergedError extends GroupError {
     );
     this.index = index;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DivergedError,
+    "log-engine.DivergedError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_DIVERGED$/,
+  );
 }
 
 /**
@@ -218,6 +283,12 @@ export class StateCorruptError extends GroupError {
       { cause },
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StateCorruptError,
+    "log-engine.StateCorruptError",
+    "LOG_STATE_CORRUPT",
+  );
 }
 
 /**
@@ -234,6 +305,12 @@ export class StoppedError extends kit.StoppedError {
       mayCommit,
     });
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StoppedError,
+    "log-engine.StoppedError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_STOPPED$/,
+  );
 }
 
 /**
@@ -245,6 +322,11 @@ export class StoppedError extends kit.StoppedError {
 export class GroupStateError extends Error {
   readonly code: string = "LOG_GROUP_STATE";
   override readonly name = "GroupStateError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    GroupStateError,
+    "log-engine.GroupStateError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_GROUP_STATE$/,
+  );
 }
 
 /**
@@ -264,6 +346,12 @@ export class WitnessError extends Error {
     );
     this.leader = leader;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    WitnessError,
+    "log-engine.WitnessError",
+    /^(LOG|RAFT|PAXOS|ZAB|BFT)_WITNESS$/,
+  );
 }
 
 /**
@@ -281,4 +369,10 @@ export class MemberRefusedError extends Error {
     super(`${member} rejected the request: ${message}`);
     this.reason = reason;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MemberRefusedError,
+    "log-engine.MemberRefusedError",
+    "LOG_MEMBER_REFUSED",
+  );
 }

@@ -1,4 +1,5 @@
 import type { Channel, NodeId } from "@coterie/host";
+import { shareOldClass } from "@coterie/node-kit";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { MemberRefusedError } from "./errors.ts";
 
@@ -19,6 +20,12 @@ export class OutsiderError extends Error {
       `${node} is not a member of group ${group}, and only members receive its state. Send requests to a member instead. If the service has access rights, open it with the option rights.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OutsiderError,
+    "log-engine.OutsiderError",
+    "LOG_OUTSIDER",
+  );
 }
 
 /** The refusal that a member has sent to a node that it does not trust; undefined for any other error. */

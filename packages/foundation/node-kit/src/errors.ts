@@ -1,3 +1,4 @@
+import { shareOldClass } from "@coterie/options";
 import { isError } from "./value-kind.ts";
 
 /** What is known about a failed call in addition to its `cause`. */
@@ -28,6 +29,11 @@ abstract class Failure extends Error {
 export class TimeoutError extends Failure {
   readonly code: string = "COTERIE_TIMEOUT";
   override readonly name = "TimeoutError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TimeoutError,
+    "node-kit.TimeoutError",
+    (e) => "mayCommit" in e,
+  );
 }
 
 /**
@@ -42,6 +48,12 @@ export class StoppedError extends Failure {
   constructor(message: string = "The node has stopped.", options?: FailureOptions) {
     super(message, options);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StoppedError,
+    "node-kit.StoppedError",
+    (e) => "mayCommit" in e,
+  );
 }
 
 /**
@@ -52,6 +64,11 @@ export class StoppedError extends Failure {
 export class BusyError extends Failure {
   readonly code: string = "COTERIE_BUSY";
   override readonly name = "BusyError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    BusyError,
+    "node-kit.BusyError",
+    (e) => "mayCommit" in e,
+  );
 }
 
 /**
@@ -62,6 +79,11 @@ export class BusyError extends Failure {
 export class InvariantError extends Failure {
   readonly code: string = "COTERIE_INVARIANT";
   override readonly name = "InvariantError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvariantError,
+    "node-kit.InvariantError",
+    (e) => "mayCommit" in e,
+  );
 }
 
 /** Asserts an invariant, also in production. If a core throws this error, the node stops instead of guessing. */

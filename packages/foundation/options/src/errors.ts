@@ -1,3 +1,5 @@
+import { shareOldClass } from "./share-class.ts";
+
 /**
  * An option or argument is invalid. Most packages' option errors extend this class.
  * - May have happened: no
@@ -7,6 +9,11 @@ export class OptionError extends Error {
   readonly code: string = "COTERIE_OPTION";
   override readonly name: string = "OptionError";
   readonly mayCommit = false;
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OptionError,
+    "options.OptionError",
+    (e) => "mayCommit" in e,
+  );
 }
 
 /**
@@ -21,4 +28,10 @@ export class NodeOnlyError extends Error {
   constructor(what: string, advice: string) {
     super(`${what} needs Node.js, but this code was bundled for browsers. ${advice}`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NodeOnlyError,
+    "options.NodeOnlyError",
+    "COTERIE_NODE_ONLY",
+  );
 }

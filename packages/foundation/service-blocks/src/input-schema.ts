@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError, shareOldClass } from "@coterie/host";
 
 interface SchemaIssue {
   readonly message: string;
@@ -45,6 +45,12 @@ export class InvalidInputError extends OptionError {
     super(`${what} does not match its schema: ${shown.join("; ")}`);
     this.issues = issues;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidInputError,
+    "service-blocks.InvalidInputError",
+    "COTERIE_INVALID_INPUT",
+  );
 }
 
 export function isStandardSchema(value: unknown): value is StandardSchema {

@@ -1,5 +1,4 @@
-import { guarded, OptionError } from "@coterie/host";
-import { shareClass } from "@coterie/host/internal";
+import { guarded, OptionError, shareOldClass } from "@coterie/host";
 
 /**
  * Throw this error in a job, a step or a queue's handler to make it fail without further attempts.
@@ -9,7 +8,11 @@ import { shareClass } from "@coterie/host/internal";
 export class NonRetryableError extends Error {
   override readonly name = "NonRetryableError";
   readonly code = "WORKFLOW_NON_RETRYABLE";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(NonRetryableError, "NonRetryableError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NonRetryableError,
+    "objects.NonRetryableError",
+    "WORKFLOW_NON_RETRYABLE",
+  );
 }
 
 /**

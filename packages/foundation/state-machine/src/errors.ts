@@ -1,3 +1,5 @@
+import { shareOldClass } from "./share-class.ts";
+
 /**
  * A log entry cannot be decoded as a command.
  * - May have happened: not applicable
@@ -9,6 +11,12 @@ export class CommandFormatError extends Error {
   constructor(what: string, options?: ErrorOptions) {
     super(`${what}. Every member of a group must run compatible versions of its state machine.`, options);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CommandFormatError,
+    "state-machine.CommandFormatError",
+    "STATE_MACHINE_COMMAND_FORMAT",
+  );
 }
 
 /**
@@ -25,6 +33,12 @@ export class NoJsonError extends Error {
       `JSON cannot represent a value of type ${type}. Use null, or give the state machine another codec, such as values().`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NoJsonError,
+    "state-machine.NoJsonError",
+    "STATE_MACHINE_NO_JSON",
+  );
 }
 
 /**
@@ -38,6 +52,12 @@ export class SnapshotFormatError extends Error {
   constructor(what: string) {
     super(`${what}. Remove this snapshot, or start the node with an empty folder and let it catch up.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    SnapshotFormatError,
+    "state-machine.SnapshotFormatError",
+    "STATE_MACHINE_SNAPSHOT_FORMAT",
+  );
 }
 
 /**
@@ -54,6 +74,12 @@ export class RecordFormatError extends Error {
       `Record ${JSON.stringify(key)} cannot be decoded: the state machine must store records unchanged, together with its state. Start the node with an empty folder and let it catch up.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RecordFormatError,
+    "state-machine.RecordFormatError",
+    "STATE_MACHINE_RECORD_FORMAT",
+  );
 }
 
 /**
@@ -70,6 +96,12 @@ export class SessionExpiredError extends Error {
       `Session ${session} has expired. It is unknown whether its last unanswered commands were applied; open a new session.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    SessionExpiredError,
+    "state-machine.SessionExpiredError",
+    "STATE_MACHINE_SESSION_EXPIRED",
+  );
 }
 
 /**
@@ -86,6 +118,12 @@ export class AnswerForgottenError extends Error {
       `Command ${sequence} of session ${session} is too old: its answer was acknowledged, or is no longer stored. The command is not applied.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    AnswerForgottenError,
+    "state-machine.AnswerForgottenError",
+    "STATE_MACHINE_ANSWER_FORGOTTEN",
+  );
 }
 
 /** Messages contain only the beginning of a longer path. */
@@ -109,6 +147,12 @@ export class NotKeptError extends Error {
     );
     this.path = path;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NotKeptError,
+    "state-machine.NotKeptError",
+    "STATE_MACHINE_NOT_KEPT",
+  );
 }
 
 /**
@@ -125,4 +169,10 @@ export class ValueFormatError extends Error {
       options,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ValueFormatError,
+    "state-machine.ValueFormatError",
+    "STATE_MACHINE_VALUE_FORMAT",
+  );
 }

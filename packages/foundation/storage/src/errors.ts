@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/options";
+import { OptionError, shareOldClass } from "@coterie/options";
 
 /** The reason for a permanent failure. Retrying does not help; the machine's configuration must be changed. */
 export type DiskFault =
@@ -24,6 +24,12 @@ export class DiskError extends Error {
     super(message, options);
     this.fault = options?.fault;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DiskError,
+    "storage.DiskError",
+    /^(DISK_|FILE_NOT_FOUND$)/,
+  );
 }
 
 /**
@@ -34,6 +40,11 @@ export class DiskError extends Error {
 export class DiskFullError extends DiskError {
   override readonly code: string = "DISK_FULL";
   override readonly name: string = "DiskFullError";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DiskFullError,
+    "storage.DiskFullError",
+    "DISK_FULL",
+  );
 }
 
 /**
@@ -44,6 +55,11 @@ export class DiskFullError extends DiskError {
 export class FileNotFoundError extends DiskError {
   override readonly code: string = "FILE_NOT_FOUND";
   override readonly name: string = "FileNotFoundError";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    FileNotFoundError,
+    "storage.FileNotFoundError",
+    "FILE_NOT_FOUND",
+  );
 }
 
 /** Whether the error or one of its causes reports a full disk. Compares codes, as `isFileNotFound` does. */
@@ -77,6 +93,12 @@ export class InvalidPathError extends Error {
   constructor(path: string) {
     super(`path ${JSON.stringify(path)} is invalid: use names joined by "/", relative to the disk's root`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidPathError,
+    "storage.InvalidPathError",
+    "INVALID_PATH",
+  );
 }
 
 /**
@@ -87,6 +109,11 @@ export class InvalidPathError extends Error {
 export class InvalidOptionError extends OptionError {
   override readonly code = "INVALID_OPTION";
   override readonly name = "InvalidOptionError";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidOptionError,
+    "storage.InvalidOptionError",
+    "INVALID_OPTION",
+  );
 }
 
 /**
@@ -108,6 +135,12 @@ export class JournalCorruptError extends Error {
     this.file = file;
     this.offset = offset;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    JournalCorruptError,
+    "storage.JournalCorruptError",
+    "JOURNAL_CORRUPT",
+  );
 }
 
 /**
@@ -118,6 +151,11 @@ export class JournalCorruptError extends Error {
 export class JournalMismatchError extends Error {
   readonly code = "JOURNAL_MISMATCH";
   override readonly name = "JournalMismatchError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    JournalMismatchError,
+    "storage.JournalMismatchError",
+    "JOURNAL_MISMATCH",
+  );
 }
 
 /**
@@ -129,6 +167,11 @@ export class JournalMismatchError extends Error {
 export class JournalFailedError extends Error {
   readonly code = "JOURNAL_FAILED";
   override readonly name = "JournalFailedError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    JournalFailedError,
+    "storage.JournalFailedError",
+    "JOURNAL_FAILED",
+  );
 }
 
 /**
@@ -140,6 +183,11 @@ export class JournalFailedError extends Error {
 export class JournalFullError extends Error {
   readonly code = "JOURNAL_FULL";
   override readonly name = "JournalFullError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    JournalFullError,
+    "storage.JournalFullError",
+    "JOURNAL_FULL",
+  );
 }
 
 /**
@@ -150,6 +198,11 @@ export class JournalFullError extends Error {
 export class JournalOverloadedError extends Error {
   readonly code = "JOURNAL_OVERLOADED";
   override readonly name = "JournalOverloadedError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    JournalOverloadedError,
+    "storage.JournalOverloadedError",
+    "JOURNAL_OVERLOADED",
+  );
 }
 
 /**
@@ -160,6 +213,11 @@ export class JournalOverloadedError extends Error {
 export class RecordTooLargeError extends Error {
   readonly code = "RECORD_TOO_LARGE";
   override readonly name = "RecordTooLargeError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RecordTooLargeError,
+    "storage.RecordTooLargeError",
+    "RECORD_TOO_LARGE",
+  );
 }
 
 /**
@@ -174,6 +232,12 @@ export class JournalClosedError extends Error {
   constructor() {
     super("the journal is closed: open it again to append");
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    JournalClosedError,
+    "storage.JournalClosedError",
+    "JOURNAL_CLOSED",
+  );
 }
 
 /**
@@ -197,6 +261,12 @@ export class SnapshotCorruptError extends Error {
     this.sequence = sequence;
     this.offset = offset;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    SnapshotCorruptError,
+    "storage.SnapshotCorruptError",
+    "SNAPSHOT_CORRUPT",
+  );
 }
 
 /**
@@ -207,6 +277,11 @@ export class SnapshotCorruptError extends Error {
 export class SnapshotStateError extends Error {
   readonly code = "SNAPSHOT_STATE";
   override readonly name = "SnapshotStateError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    SnapshotStateError,
+    "storage.SnapshotStateError",
+    "SNAPSHOT_STATE",
+  );
 }
 
 /**
@@ -223,6 +298,12 @@ export class AtomicFileCorruptError extends Error {
     super(`${file} is corrupt: ${what}`);
     this.file = file;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    AtomicFileCorruptError,
+    "storage.AtomicFileCorruptError",
+    "ATOMIC_FILE_CORRUPT",
+  );
 }
 
 /**
@@ -233,6 +314,11 @@ export class AtomicFileCorruptError extends Error {
 export class AtomicFileFailedError extends Error {
   readonly code = "ATOMIC_FILE_FAILED";
   override readonly name = "AtomicFileFailedError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    AtomicFileFailedError,
+    "storage.AtomicFileFailedError",
+    "ATOMIC_FILE_FAILED",
+  );
 }
 
 /**
@@ -249,6 +335,12 @@ export class FolderInUseError extends Error {
       options,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    FolderInUseError,
+    "storage.FolderInUseError",
+    "HOST_FOLDER_IN_USE",
+  );
 }
 
 /**
@@ -265,4 +357,10 @@ export class FolderLockError extends Error {
       options,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    FolderLockError,
+    "storage.FolderLockError",
+    "HOST_FOLDER_LOCK",
+  );
 }

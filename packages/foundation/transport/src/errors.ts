@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/node-kit";
+import { errorText, shareOldClass } from "@coterie/node-kit";
 import { type RemoteCode, TransportError } from "@coterie/node-kit/rpc";
 import type { NodeId } from "@coterie/ports";
 
@@ -29,6 +29,12 @@ export class InvalidNodeIdError extends TransportError {
   constructor(id: string) {
     super(`"${id}" is not a valid node id: use 1 to 64 characters of A-Z a-z 0-9 . _ -`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidNodeIdError,
+    "transport.InvalidNodeIdError",
+    "ERR_INVALID_NODE_ID",
+  );
 }
 
 /**
@@ -44,6 +50,12 @@ export class InvalidAddressError extends TransportError {
       options,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidAddressError,
+    "transport.InvalidAddressError",
+    "ERR_INVALID_ADDRESS",
+  );
 }
 
 /**
@@ -56,6 +68,12 @@ export class AddressInUseError extends TransportError {
   constructor(address: string, options?: ErrorOptions) {
     super(`${address} is in use: stop the process that listens there, or choose another address`, options);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    AddressInUseError,
+    "transport.AddressInUseError",
+    "ERR_ADDRESS_IN_USE",
+  );
 }
 
 /**
@@ -73,6 +91,12 @@ export class InsecureAddressError extends TransportError {
   ) {
     super(`${address} can be reached from other machines: ${advice}`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InsecureAddressError,
+    "transport.InsecureAddressError",
+    "ERR_INSECURE_ADDRESS",
+  );
 }
 
 /**
@@ -85,6 +109,12 @@ export class UnknownKeyError extends TransportError {
   constructor(peer: NodeId) {
     super(`the public key of "${peer}" is unknown: add it to security.peers first`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnknownKeyError,
+    "transport.UnknownKeyError",
+    "ERR_UNKNOWN_KEY",
+  );
 }
 
 /**
@@ -102,6 +132,12 @@ export class ChannelInUseError extends TransportError {
         : `the channels "${name}" and "${holder}" have the same hash on the wire: rename one of them`,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ChannelInUseError,
+    "transport.ChannelInUseError",
+    "ERR_CHANNEL_IN_USE",
+  );
 }
 
 /**
@@ -117,6 +153,12 @@ export class NobodyAnsweredError extends TransportError {
       `no node responded at ${address} within ${timeoutMs} ms: check the address, and that the node is running`,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NobodyAnsweredError,
+    "transport.NobodyAnsweredError",
+    "ERR_NOBODY_ANSWERED",
+  );
 }
 
 /**
@@ -129,6 +171,12 @@ export class PeerRefusedError extends TransportError {
   constructor(peer: NodeId, address: string, reason: string) {
     super(`"${peer}" at ${address} is refused: ${reason}`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    PeerRefusedError,
+    "transport.PeerRefusedError",
+    "ERR_PEER_REFUSED",
+  );
 }
 
 /**
@@ -146,6 +194,12 @@ export class GroupCallError extends TransportError {
     );
     this.failures = failures;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    GroupCallError,
+    "transport.GroupCallError",
+    "ERR_GROUP_CALL",
+  );
 }
 
 /**
@@ -158,6 +212,12 @@ export class QueueFullError extends TransportError {
   constructor(limit: number) {
     super(`${limit} tasks are waiting for a worker: wait for some of them, add workers, or raise queueMax`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    QueueFullError,
+    "transport.QueueFullError",
+    "ERR_QUEUE_FULL",
+  );
 }
 
 /**
@@ -172,4 +232,10 @@ export class TaskFailedError extends TransportError {
     super(`the task failed: ${message} (${remoteCode})`);
     this.remoteCode = remoteCode;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TaskFailedError,
+    "transport.TaskFailedError",
+    "ERR_TASK_FAILED",
+  );
 }

@@ -1,9 +1,17 @@
-/** The base class of all errors in this package. Match on `code`, because `instanceof` fails between copies of the package. */
+import { shareOldClass } from "./share-class.ts";
+
+/** The base class of all errors in this package. */
 export abstract class ClocksError extends Error {
   abstract readonly code: string;
   override get name(): string {
     return this.constructor.name;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ClocksError,
+    "clocks.ClocksError",
+    /^CLOCKS_/,
+  );
 }
 
 /**
@@ -13,6 +21,11 @@ export abstract class ClocksError extends Error {
  */
 export class InvalidArgumentError extends ClocksError {
   readonly code = "CLOCKS_INVALID_ARGUMENT";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidArgumentError,
+    "clocks.InvalidArgumentError",
+    "CLOCKS_INVALID_ARGUMENT",
+  );
 }
 
 /**
@@ -22,6 +35,11 @@ export class InvalidArgumentError extends ClocksError {
  */
 export class CounterOverflowError extends ClocksError {
   readonly code = "CLOCKS_COUNTER_OVERFLOW";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CounterOverflowError,
+    "clocks.CounterOverflowError",
+    "CLOCKS_COUNTER_OVERFLOW",
+  );
 }
 
 /**
@@ -31,6 +49,11 @@ export class CounterOverflowError extends ClocksError {
  */
 export class TooLargeError extends ClocksError {
   readonly code = "CLOCKS_TOO_LARGE";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TooLargeError,
+    "clocks.TooLargeError",
+    "CLOCKS_TOO_LARGE",
+  );
 }
 
 /**
@@ -47,6 +70,12 @@ export class MalformedBytesError extends ClocksError {
     super(`${what} at byte ${offset}. Drop the message, or request it again.`, options);
     this.offset = offset;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MalformedBytesError,
+    "clocks.MalformedBytesError",
+    "CLOCKS_MALFORMED_BYTES",
+  );
 }
 
 /**
@@ -68,6 +97,12 @@ export class ClockDriftError extends ClocksError {
     this.aheadMs = aheadMs;
     this.driftMaxMs = driftMaxMs;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ClockDriftError,
+    "clocks.ClockDriftError",
+    "CLOCKS_DRIFT",
+  );
 }
 
 /**
@@ -77,6 +112,11 @@ export class ClockDriftError extends ClocksError {
  */
 export class CeilingReachedError extends ClocksError {
   readonly code = "CLOCKS_CEILING_REACHED";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CeilingReachedError,
+    "clocks.CeilingReachedError",
+    "CLOCKS_CEILING_REACHED",
+  );
 }
 
 /**
@@ -86,6 +126,11 @@ export class CeilingReachedError extends ClocksError {
  */
 export class AnonymousClockError extends ClocksError {
   readonly code = "CLOCKS_ANONYMOUS";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    AnonymousClockError,
+    "clocks.AnonymousClockError",
+    "CLOCKS_ANONYMOUS",
+  );
 }
 
 /**
@@ -95,6 +140,11 @@ export class AnonymousClockError extends ClocksError {
  */
 export class IdentityConflictError extends ClocksError {
   readonly code = "CLOCKS_IDENTITY_CONFLICT";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    IdentityConflictError,
+    "clocks.IdentityConflictError",
+    "CLOCKS_IDENTITY_CONFLICT",
+  );
 }
 
 /**
@@ -111,4 +161,10 @@ export class InvalidHistoryError extends ClocksError {
     super(`Event ${index} of the log: ${what}`);
     this.index = index;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidHistoryError,
+    "clocks.InvalidHistoryError",
+    "CLOCKS_INVALID_HISTORY",
+  );
 }

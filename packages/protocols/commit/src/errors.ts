@@ -1,4 +1,4 @@
-import { isError } from "@coterie/host";
+import { isError, shareOldClass } from "@coterie/host";
 
 /**
  * The transaction was aborted because it conflicted with another one, for example an older transaction that needed one of
@@ -16,6 +16,12 @@ export class ConflictError extends Error {
       `An older transaction needed a lock that this one held in ${participant}. Set attemptsMax to call the work function again.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ConflictError,
+    "commit.ConflictError",
+    "COMMIT_CONFLICT",
+  );
 }
 
 /**
@@ -34,6 +40,12 @@ export class EndedError extends Error {
       `Transaction ${transaction} has ended${where === undefined ? "" : ` at ${where}`}. Start a new one.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    EndedError,
+    "commit.EndedError",
+    "COMMIT_ENDED",
+  );
 }
 
 /**
@@ -55,6 +67,12 @@ export class UnavailableError extends Error {
       options,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnavailableError,
+    "commit.UnavailableError",
+    "COMMIT_UNAVAILABLE",
+  );
 }
 
 /**
@@ -74,4 +92,10 @@ export class LostError extends Error {
       `${participant} has lost its part of the committed transaction ${transaction}, through a failover to a replica that lagged or a manual rollback. Repair its data.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LostError,
+    "commit.LostError",
+    "COMMIT_LOST",
+  );
 }

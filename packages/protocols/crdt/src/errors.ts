@@ -1,6 +1,9 @@
+import { shareOldClass } from "./share-class.ts";
+
 /** Base class of all errors of this package. `code` is stable; use it in a `switch`. */
 export abstract class CrdtError extends Error {
   abstract readonly code: string;
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(CrdtError, "crdt.CrdtError", /^CRDT_/);
 }
 
 /**
@@ -15,6 +18,12 @@ export class CorruptBytesError extends CrdtError {
     super(`The bytes are invalid: ${what}. Nothing was applied. Fetch them again from a replica.`, options);
     this.name = "CorruptBytesError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CorruptBytesError,
+    "crdt.CorruptBytesError",
+    "CRDT_CORRUPT_BYTES",
+  );
 }
 
 /**
@@ -33,6 +42,12 @@ export class InvalidUpdateError extends CrdtError {
     );
     this.name = "InvalidUpdateError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidUpdateError,
+    "crdt.InvalidUpdateError",
+    "CRDT_INVALID_UPDATE",
+  );
 }
 
 /**
@@ -59,6 +74,12 @@ export class ReplicaReusedError extends CrdtError {
     this.replica = replica;
     this.sequence = sequence;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ReplicaReusedError,
+    "crdt.ReplicaReusedError",
+    "CRDT_REPLICA_REUSED",
+  );
 }
 
 /**
@@ -77,6 +98,12 @@ export class PendingFullError extends CrdtError {
     );
     this.name = "PendingFullError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    PendingFullError,
+    "crdt.PendingFullError",
+    "CRDT_PENDING_FULL",
+  );
 }
 
 /**
@@ -95,6 +122,12 @@ export class HistoryForgottenError extends CrdtError {
     );
     this.name = "HistoryForgottenError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    HistoryForgottenError,
+    "crdt.HistoryForgottenError",
+    "CRDT_HISTORY_FORGOTTEN",
+  );
 }
 
 /**
@@ -114,6 +147,12 @@ export class HistoryNotKeptError extends CrdtError {
     );
     this.name = "HistoryNotKeptError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    HistoryNotKeptError,
+    "crdt.HistoryNotKeptError",
+    "CRDT_HISTORY_NOT_KEPT",
+  );
 }
 
 /**
@@ -134,6 +173,12 @@ export class UnknownVersionError extends CrdtError {
     this.name = "UnknownVersionError";
     this.replica = replica;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnknownVersionError,
+    "crdt.UnknownVersionError",
+    "CRDT_UNKNOWN_VERSION",
+  );
 }
 
 /**
@@ -152,6 +197,12 @@ export class RemovedValueError extends CrdtError {
     );
     this.name = "RemovedValueError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RemovedValueError,
+    "crdt.RemovedValueError",
+    "CRDT_REMOVED_VALUE",
+  );
 }
 
 /**
@@ -167,6 +218,12 @@ export class InvalidArgumentError extends CrdtError {
     super(what, options);
     this.name = "InvalidArgumentError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidArgumentError,
+    "crdt.InvalidArgumentError",
+    "CRDT_INVALID_ARGUMENT",
+  );
 }
 
 /** A value that was assigned to a document does not fit its schema or its state. */
@@ -179,6 +236,12 @@ export class InvalidValueError extends InvalidArgumentError {
     this.name = "InvalidValueError";
     this.path = path;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidValueError,
+    "crdt.InvalidValueError",
+    "CRDT_INVALID_ARGUMENT",
+  );
 }
 
 /**
@@ -193,4 +256,10 @@ export class LimitExceededError extends CrdtError {
     super(`${what} Nothing was changed.`, options);
     this.name = "LimitExceededError";
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LimitExceededError,
+    "crdt.LimitExceededError",
+    "CRDT_LIMIT_EXCEEDED",
+  );
 }

@@ -1,4 +1,4 @@
-import { type NodeId, TimeoutError } from "@coterie/host";
+import { type NodeId, shareOldClass, TimeoutError } from "@coterie/host";
 
 // The errors that only this package has. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -36,6 +36,12 @@ export class TooFewHoldersError extends TimeoutError {
     this.asked = asked;
     this.answered = answered;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TooFewHoldersError,
+    "dht.TooFewHoldersError",
+    "DHT_TOO_FEW_HOLDERS",
+  );
 }
 
 /**
@@ -52,6 +58,12 @@ export class TableFullError extends Error {
   constructor() {
     super("The holders of this key have no room. Delete values, add nodes, or raise bytesMax.");
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TableFullError,
+    "dht.TableFullError",
+    "DHT_FULL",
+  );
 }
 
 /**
@@ -69,6 +81,12 @@ export class ValueTooLargeError extends Error {
       `The data has ${bytes} bytes, but ${option} is ${bytesMax}. Raise the limit on every node, or split the data.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ValueTooLargeError,
+    "dht.ValueTooLargeError",
+    "DHT_VALUE_TOO_LARGE",
+  );
 }
 
 /**
@@ -83,4 +101,10 @@ export class UndecodableValueError extends Error {
   constructor(key: string, options: ErrorOptions) {
     super(`The value of ${JSON.stringify(key)} cannot be decoded. Use the same codec on all nodes.`, options);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UndecodableValueError,
+    "dht.UndecodableValueError",
+    "DHT_UNDECODABLE_VALUE",
+  );
 }

@@ -10,6 +10,11 @@ import * as kit from "@coterie/host";
 export class OptionError extends kit.OptionError {
   override readonly code = "GOSSIP_OPTION";
   override readonly name = "OptionError";
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    OptionError,
+    "gossip.OptionError",
+    "GOSSIP_OPTION",
+  );
 }
 
 /**
@@ -23,6 +28,12 @@ export class InvariantError extends kit.InvariantError {
   constructor(what: string) {
     super(`Invariant broken: ${what}. This node has stopped; start it again.`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    InvariantError,
+    "gossip.InvariantError",
+    "GOSSIP_INVARIANT",
+  );
 }
 
 /**
@@ -37,6 +48,12 @@ export class TimeoutError extends kit.TimeoutError {
   constructor(what: string, timeoutMs: number, options?: kit.FailureOptions) {
     super(`${what} within ${timeoutMs} ms.`, options);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    TimeoutError,
+    "gossip.TimeoutError",
+    "GOSSIP_TIMEOUT",
+  );
 }
 
 /**
@@ -52,6 +69,12 @@ export class BusyError extends kit.BusyError {
       "Too many messages are waiting to be gossiped, so this one was not sent. Wait a moment and send it again.",
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    BusyError,
+    "gossip.BusyError",
+    "GOSSIP_BUSY",
+  );
 }
 
 /**
@@ -65,6 +88,12 @@ export class StoppedError extends kit.StoppedError {
   constructor(options?: kit.FailureOptions) {
     super("The node has stopped.", options);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    StoppedError,
+    "gossip.StoppedError",
+    "GOSSIP_STOPPED",
+  );
 }
 
 /**
@@ -81,6 +110,12 @@ export class MessageTooLargeError extends Error {
       `The message has ${bytes} bytes, but the limit is ${bytesMax}. Raise it on every node or send less.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    MessageTooLargeError,
+    "gossip.MessageTooLargeError",
+    "GOSSIP_MESSAGE_TOO_LARGE",
+  );
 }
 
 /**
@@ -95,6 +130,12 @@ export class MalformedMessageError extends Error {
   constructor(what: string) {
     super(`Malformed message: ${what}.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    MalformedMessageError,
+    "gossip.MalformedMessageError",
+    "GOSSIP_MALFORMED",
+  );
 }
 
 /**
@@ -112,6 +153,12 @@ export class UndecodableValueError extends Error {
       options,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    UndecodableValueError,
+    "gossip.UndecodableValueError",
+    "GOSSIP_UNDECODABLE_VALUE",
+  );
 }
 
 /**
@@ -128,4 +175,10 @@ export class MapFullError extends Error {
       `The map has reached its limit of ${entriesMax} entries. Raise entriesMax on every node, or delete keys and wait until their tombstones expire.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    MapFullError,
+    "gossip.MapFullError",
+    "GOSSIP_MAP_FULL",
+  );
 }

@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/options";
+
 /** The base class of this package's errors: each has a stable `code`, and a message that says what to do. */
 export abstract class HashingError extends Error {
   /** Stable across versions. Match on the code, not on the message. */
@@ -7,6 +9,12 @@ export abstract class HashingError extends Error {
     super(message);
     this.name = new.target.name;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    HashingError,
+    "hashing.HashingError",
+    /^HASHING_/,
+  );
 }
 
 /**
@@ -20,6 +28,12 @@ export class NoNodesError extends HashingError {
   constructor() {
     super("The placement has no nodes: add a node before you look up owners.");
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NoNodesError,
+    "hashing.NoNodesError",
+    "HASHING_NO_NODES",
+  );
 }
 
 /**
@@ -35,6 +49,12 @@ export class DuplicateNodeError extends HashingError {
     super(`The placement already has node "${id}": remove it first to change its weight or zone.`);
     this.id = id;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DuplicateNodeError,
+    "hashing.DuplicateNodeError",
+    "HASHING_DUPLICATE_NODE",
+  );
 }
 
 /**
@@ -50,6 +70,12 @@ export class UnknownNodeError extends HashingError {
     super(`The placement has no node "${id}": check has(id) before you remove a node.`);
     this.id = id;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnknownNodeError,
+    "hashing.UnknownNodeError",
+    "HASHING_UNKNOWN_NODE",
+  );
 }
 
 /**
@@ -59,6 +85,11 @@ export class UnknownNodeError extends HashingError {
  */
 export class InvalidNodeError extends HashingError {
   readonly code = "HASHING_INVALID_NODE";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidNodeError,
+    "hashing.InvalidNodeError",
+    "HASHING_INVALID_NODE",
+  );
 }
 
 /**
@@ -68,6 +99,11 @@ export class InvalidNodeError extends HashingError {
  */
 export class InvalidKeyError extends HashingError {
   readonly code = "HASHING_INVALID_KEY";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidKeyError,
+    "hashing.InvalidKeyError",
+    "HASHING_INVALID_KEY",
+  );
 }
 
 /**
@@ -77,6 +113,11 @@ export class InvalidKeyError extends HashingError {
  */
 export class InvalidOptionError extends HashingError {
   readonly code = "HASHING_INVALID_OPTION";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidOptionError,
+    "hashing.InvalidOptionError",
+    "HASHING_INVALID_OPTION",
+  );
 }
 
 /**
@@ -86,6 +127,11 @@ export class InvalidOptionError extends HashingError {
  */
 export class CapacityError extends HashingError {
   readonly code = "HASHING_CAPACITY";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CapacityError,
+    "hashing.CapacityError",
+    "HASHING_CAPACITY",
+  );
 }
 
 /**
@@ -95,6 +141,11 @@ export class CapacityError extends HashingError {
  */
 export class MismatchedHashError extends HashingError {
   readonly code = "HASHING_MISMATCHED_HASH";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MismatchedHashError,
+    "hashing.MismatchedHashError",
+    "HASHING_MISMATCHED_HASH",
+  );
 }
 
 /**
@@ -108,6 +159,12 @@ export class StalePlanError extends HashingError {
   constructor() {
     super("The placement has changed since the migration was planned: make a new plan.");
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StalePlanError,
+    "hashing.StalePlanError",
+    "HASHING_STALE_PLAN",
+  );
 }
 
 /**
@@ -121,4 +178,10 @@ export class UnknownStepError extends HashingError {
   constructor(step: number) {
     super(`Step ${step} is not under way: report each step that next() returned exactly once.`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnknownStepError,
+    "hashing.UnknownStepError",
+    "HASHING_UNKNOWN_STEP",
+  );
 }

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError, shareOldClass } from "@coterie/host";
 
 /** `conflict`: the request does not fit the present state, or a limit. `upgrading`: not all nodes know this kind of request. */
 export type RefusalReason = "invalid" | "not-found" | "access-refused" | "conflict" | "upgrading";
@@ -27,6 +27,12 @@ export class BrokerRefusedError extends Error {
     this.reason = options.reason ?? "invalid";
     this.replyCode = options.replyCode;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    BrokerRefusedError,
+    "broker.BrokerRefusedError",
+    "BROKER_REFUSED",
+  );
 }
 
 /**
@@ -36,6 +42,11 @@ export class BrokerRefusedError extends Error {
  */
 export class BrokerOptionError extends OptionError {
   override readonly code = "BROKER_OPTION";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    BrokerOptionError,
+    "broker.BrokerOptionError",
+    "BROKER_OPTION",
+  );
 }
 
 /**
@@ -56,4 +67,10 @@ export class BrokerCorruptError extends Error {
     this.file = file;
     this.offset = offset;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    BrokerCorruptError,
+    "broker.BrokerCorruptError",
+    "BROKER_CORRUPT",
+  );
 }

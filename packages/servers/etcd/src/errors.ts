@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/node-kit";
+
 /** An error that is sent to a client. It has the same text as in etcd, because clients compare the text. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
@@ -8,6 +10,12 @@ export class EtcdError extends Error {
     super(from === "" ? text : `${from}: ${text}`);
     this.code = code;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    EtcdError,
+    "etcd.EtcdError",
+    (e) => typeof e.code === "number",
+  );
 }
 
 /**
@@ -18,4 +26,9 @@ export class EtcdError extends Error {
 export class EtcdOptionError extends Error {
   override readonly name = "EtcdOptionError";
   readonly code = "ETCD_OPTION";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    EtcdOptionError,
+    "etcd.EtcdOptionError",
+    "ETCD_OPTION",
+  );
 }

@@ -1,3 +1,5 @@
+import { shareClass } from "@coterie/options";
+
 /**
  * The settings of a command are invalid or contradict each other.
  * - May have happened: no
@@ -6,6 +8,7 @@
 export class SettingsError extends Error {
   readonly code = "SETTINGS";
   override readonly name = "SettingsError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(SettingsError, "server.SettingsError");
 }
 
 /**
@@ -16,6 +19,10 @@ export class SettingsError extends Error {
 export class ClusterUnreachableError extends Error {
   readonly code = "CLUSTER_UNREACHABLE";
   override readonly name = "ClusterUnreachableError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ClusterUnreachableError,
+    "server.ClusterUnreachableError",
+  );
 }
 
 /**
@@ -35,4 +42,9 @@ export class RequestRefusedError extends Error {
     this.status = status;
     this.reason = reason;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    RequestRefusedError,
+    "server.RequestRefusedError",
+  );
 }

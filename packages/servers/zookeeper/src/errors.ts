@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError, shareOldClass } from "@coterie/host";
 
 /**
  * An option of `createZooKeeper` or a line in `zoo.cfg` is invalid.
@@ -7,6 +7,11 @@ import { OptionError } from "@coterie/host";
  */
 export class ZooKeeperOptionError extends OptionError {
   override readonly code = "ZOOKEEPER_OPTION";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ZooKeeperOptionError,
+    "zookeeper.ZooKeeperOptionError",
+    "ZOOKEEPER_OPTION",
+  );
 }
 
 /**
@@ -17,4 +22,9 @@ export class ZooKeeperOptionError extends OptionError {
 export class ZooKeeperImportError extends Error {
   readonly code = "ZOOKEEPER_IMPORT";
   override readonly name = "ZooKeeperImportError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ZooKeeperImportError,
+    "zookeeper.ZooKeeperImportError",
+    "ZOOKEEPER_IMPORT",
+  );
 }

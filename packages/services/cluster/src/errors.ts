@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError, shareOldClass } from "@coterie/host";
 
 /**
  * An option, an environment variable or an argument passed to the cluster is invalid.
@@ -8,6 +8,11 @@ import { OptionError } from "@coterie/host";
 export class ClusterOptionError extends OptionError {
   override readonly code = "CLUSTER_OPTION";
   override readonly name = "ClusterOptionError";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ClusterOptionError,
+    "cluster.ClusterOptionError",
+    "CLUSTER_OPTION",
+  );
 }
 
 /**
@@ -20,6 +25,11 @@ export class ClusterOptionError extends OptionError {
 export class ClusterMemberError extends Error {
   readonly code = "CLUSTER_MEMBER";
   override readonly name = "ClusterMemberError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ClusterMemberError,
+    "cluster.ClusterMemberError",
+    "CLUSTER_MEMBER",
+  );
 }
 
 /**
@@ -30,4 +40,9 @@ export class ClusterMemberError extends Error {
 export class ClusterBackupError extends Error {
   readonly code = "CLUSTER_BACKUP";
   override readonly name = "ClusterBackupError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ClusterBackupError,
+    "cluster.ClusterBackupError",
+    "CLUSTER_BACKUP",
+  );
 }

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError, shareOldClass } from "@coterie/host";
 
 /**
  * An argument of `createConsole` is invalid.
@@ -8,4 +8,9 @@ import { OptionError } from "@coterie/host";
 export class ConsoleOptionError extends OptionError {
   override readonly code = "CONSOLE_OPTION";
   override readonly name = "ConsoleOptionError";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ConsoleOptionError,
+    "console.ConsoleOptionError",
+    "CONSOLE_OPTION",
+  );
 }

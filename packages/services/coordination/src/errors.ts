@@ -1,3 +1,4 @@
+import { shareOldClass } from "@coterie/host";
 import type { Result, Target } from "./core/machine.ts";
 
 /**
@@ -16,6 +17,12 @@ export class LockBusyError extends Error {
     super(`${holder} holds the lock ${lock}. Try again later, or set timeoutMs to wait for it.`);
     this.holder = holder;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LockBusyError,
+    "coordination.LockBusyError",
+    "COORDINATION_LOCK_BUSY",
+  );
 }
 
 /**
@@ -39,6 +46,12 @@ export class LockTimeoutError extends Error {
     super(`The lock ${lock} was not granted within ${timeoutMs} ms: ${why} The work has not been started.`);
     this.holder = holder;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LockTimeoutError,
+    "coordination.LockTimeoutError",
+    "COORDINATION_LOCK_TIMEOUT",
+  );
 }
 
 /**
@@ -60,6 +73,12 @@ export class LockLostError extends Error {
     );
     this.token = token;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LockLostError,
+    "coordination.LockLostError",
+    "COORDINATION_LOCK_LOST",
+  );
 }
 
 /**
@@ -78,6 +97,12 @@ export class StaleTokenError extends Error {
         : `A later holder had token ${latest}`;
     super(`Token ${token} is out of date. ${later}: stop, and acquire the lock again.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StaleTokenError,
+    "coordination.StaleTokenError",
+    "COORDINATION_STALE_TOKEN",
+  );
 }
 
 /**
@@ -98,6 +123,12 @@ export class ConflictError extends Error {
     );
     this.revision = revision;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ConflictError,
+    "coordination.ConflictError",
+    "COORDINATION_CONFLICT",
+  );
 }
 
 /**
@@ -112,6 +143,12 @@ export class NotEmptyError extends Error {
   constructor(path: string) {
     super(path === "/" ? "The root cannot be removed." : `${path} has children: remove them first.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NotEmptyError,
+    "coordination.NotEmptyError",
+    "COORDINATION_NOT_EMPTY",
+  );
 }
 
 /**
@@ -129,6 +166,12 @@ export class EphemeralError extends Error {
       `The write to ${path} conflicts with an ephemeral file. An ephemeral file belongs to one session and cannot have children, and a file cannot switch between ephemeral and permanent. Choose another path, or remove the file first.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    EphemeralError,
+    "coordination.EphemeralError",
+    "COORDINATION_EPHEMERAL",
+  );
 }
 
 /**
@@ -151,6 +194,12 @@ export class DeniedError extends Error {
     this.right = right;
     this.path = path;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DeniedError,
+    "coordination.DeniedError",
+    "COORDINATION_DENIED",
+  );
 }
 
 /**
@@ -165,6 +214,12 @@ export class FullError extends Error {
   constructor(what: string) {
     super(`A limit has been reached: ${what}. See "Limits" in docs/reference.md of @coterie/coordination.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    FullError,
+    "coordination.FullError",
+    "COORDINATION_FULL",
+  );
 }
 
 /**
@@ -181,6 +236,12 @@ export class WatchBehindError extends Error {
       `Changes of ${path} after revision ${from} are no longer stored: the history starts after revision ${forgotten}. Read the files again, and watch from their revisions.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    WatchBehindError,
+    "coordination.WatchBehindError",
+    "COORDINATION_WATCH_BEHIND",
+  );
 }
 
 /** The error for a change of files that the group refused. */

@@ -1,4 +1,11 @@
-import { BusyError, type FailureOptions, OptionError, StoppedError, TimeoutError } from "@coterie/node-kit";
+import {
+  BusyError,
+  type FailureOptions,
+  OptionError,
+  StoppedError,
+  shareOldClass,
+  TimeoutError,
+} from "@coterie/node-kit";
 
 /** Errors quote invalid values, and a secret key that was passed in the wrong place must not reach a log file. */
 const withoutSecrets = (message: string): string =>
@@ -15,6 +22,12 @@ export class LedgerOptionError extends OptionError {
   constructor(message: string = "", options?: ErrorOptions) {
     super(withoutSecrets(message), options);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LedgerOptionError,
+    "ledger.LedgerOptionError",
+    "LEDGER_OPTION",
+  );
 }
 
 /**
@@ -28,6 +41,12 @@ export class NoteFormatError extends Error {
   constructor(message: string = "", options?: ErrorOptions) {
     super(withoutSecrets(message), options);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NoteFormatError,
+    "ledger.NoteFormatError",
+    "LEDGER_NOTE_FORMAT",
+  );
 }
 
 /**
@@ -38,6 +57,11 @@ export class NoteFormatError extends Error {
 export class NotProvenError extends Error {
   readonly code = "LEDGER_NOT_PROVEN";
   override readonly name = "NotProvenError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NotProvenError,
+    "ledger.NotProvenError",
+    "LEDGER_NOT_PROVEN",
+  );
 }
 
 /**
@@ -48,6 +72,11 @@ export class NotProvenError extends Error {
 export class LedgerDamagedError extends Error {
   readonly code = "LEDGER_DAMAGED";
   override readonly name = "LedgerDamagedError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LedgerDamagedError,
+    "ledger.LedgerDamagedError",
+    "LEDGER_DAMAGED",
+  );
 }
 
 /**
@@ -57,6 +86,11 @@ export class LedgerDamagedError extends Error {
  */
 export class LedgerBusyError extends BusyError {
   override readonly code = "LEDGER_BUSY";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LedgerBusyError,
+    "ledger.LedgerBusyError",
+    "LEDGER_BUSY",
+  );
 }
 
 /**
@@ -69,6 +103,12 @@ export class LedgerStoppedError extends StoppedError {
   constructor(message: string = "The ledger is closed. Open it again.", options?: FailureOptions) {
     super(message, options);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LedgerStoppedError,
+    "ledger.LedgerStoppedError",
+    "LEDGER_STOPPED",
+  );
 }
 
 /**
@@ -78,6 +118,11 @@ export class LedgerStoppedError extends StoppedError {
  */
 export class LedgerTimeoutError extends TimeoutError {
   override readonly code = "LEDGER_TIMEOUT";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LedgerTimeoutError,
+    "ledger.LedgerTimeoutError",
+    "LEDGER_TIMEOUT",
+  );
 }
 
 /**
@@ -89,6 +134,11 @@ export class LedgerTimeoutError extends TimeoutError {
 export class LedgerForkedError extends Error {
   readonly code = "LEDGER_FORKED";
   override readonly name = "LedgerForkedError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    LedgerForkedError,
+    "ledger.LedgerForkedError",
+    "LEDGER_FORKED",
+  );
 }
 
 /**
@@ -99,4 +149,9 @@ export class LedgerForkedError extends Error {
 export class WitnessError extends Error {
   readonly code = "LEDGER_WITNESS";
   override readonly name = "WitnessError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    WitnessError,
+    "ledger.WitnessError",
+    "LEDGER_WITNESS",
+  );
 }

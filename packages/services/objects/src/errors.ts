@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { shareClass } from "./core/copies.ts";
+import { OptionError, shareClass, shareOldClass } from "@coterie/host";
 
 /**
  * A definition, an option, a name or an argument is invalid.
@@ -9,7 +8,11 @@ import { shareClass } from "./core/copies.ts";
 export class ObjectOptionError extends OptionError {
   override readonly code = "OBJECTS_OPTION";
   override readonly name = "ObjectOptionError";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(ObjectOptionError, "ObjectOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ObjectOptionError,
+    "objects.ObjectOptionError",
+    "OBJECTS_OPTION",
+  );
 }
 
 /**
@@ -22,9 +25,10 @@ export class UnknownMethodError extends Error {
   readonly code = "OBJECTS_UNKNOWN_METHOD";
   override readonly name = "UnknownMethodError";
   readonly mayCommit = false;
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     UnknownMethodError,
-    "UnknownMethodError",
+    "objects.UnknownMethodError",
+    "OBJECTS_UNKNOWN_METHOD",
   );
 }
 
@@ -38,7 +42,12 @@ export class ObjectValueError extends Error {
   readonly code = "OBJECTS_VALUE";
   override readonly name = "ObjectValueError";
   readonly mayCommit = false;
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(ObjectValueError, "ObjectValueError");
+  // Not `shareOldClass`, which would exceed the size limit of the client for pages.
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ObjectValueError,
+    "objects.ObjectValueError",
+    (e) => e.stack && e.constructor?.name === "ObjectValueError" && "mayCommit" in e,
+  );
 }
 
 /**
@@ -51,7 +60,12 @@ export class ObjectLimitError extends Error {
   readonly code = "OBJECTS_LIMIT";
   override readonly name = "ObjectLimitError";
   readonly mayCommit = false;
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(ObjectLimitError, "ObjectLimitError");
+  // Not `shareOldClass`, which would exceed the size limit of the client for pages.
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ObjectLimitError,
+    "objects.ObjectLimitError",
+    (e) => e.stack && e.constructor?.name === "ObjectLimitError" && "mayCommit" in e,
+  );
 }
 
 /**
@@ -63,7 +77,11 @@ export class CallCycleError extends Error {
   readonly code = "OBJECTS_CALL_CYCLE";
   override readonly name = "CallCycleError";
   readonly mayCommit = false;
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(CallCycleError, "CallCycleError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CallCycleError,
+    "objects.CallCycleError",
+    "OBJECTS_CALL_CYCLE",
+  );
 }
 
 /**
@@ -75,9 +93,10 @@ export class ObjectVersionError extends Error {
   readonly code = "OBJECTS_VERSION";
   override readonly name = "ObjectVersionError";
   readonly mayCommit = false;
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     ObjectVersionError,
-    "ObjectVersionError",
+    "objects.ObjectVersionError",
+    "OBJECTS_VERSION",
   );
 }
 
@@ -90,9 +109,10 @@ export class OutcomeUnknownError extends Error {
   readonly code = "OBJECTS_OUTCOME_UNKNOWN";
   override readonly name = "OutcomeUnknownError";
   readonly mayCommit = true;
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     OutcomeUnknownError,
-    "OutcomeUnknownError",
+    "objects.OutcomeUnknownError",
+    "OBJECTS_OUTCOME_UNKNOWN",
   );
 }
 
@@ -112,9 +132,11 @@ export class BroadcastsLostError extends Error {
       `The broadcasts after number ${after} are not stored. Read the object again, and subscribe after its current sequence.`,
     );
   }
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     BroadcastsLostError,
-    "BroadcastsLostError",
+    "objects.BroadcastsLostError",
+    "OBJECTS_BROADCASTS_LOST",
   );
 }
 
@@ -132,5 +154,10 @@ export class MethodError extends Error {
     this.name = name;
     this.code = code;
   }
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(MethodError, "MethodError");
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MethodError,
+    "objects.MethodError",
+    (e) => "mayCommit" in e,
+  );
 }

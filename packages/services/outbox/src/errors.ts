@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/host";
+
 /**
  * The relay could not confirm that a row was put into its queue. The row is still in the table.
  * - May have happened: yes
@@ -20,6 +22,12 @@ export class OutboxDeliveryError extends Error {
     this.id = id;
     this.isFinal = isFinal;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OutboxDeliveryError,
+    "outbox.OutboxDeliveryError",
+    "OUTBOX_DELIVERY",
+  );
 }
 
 /**
@@ -37,6 +45,12 @@ export class OutboxDuplicateError extends Error {
     );
     this.id = id;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OutboxDuplicateError,
+    "outbox.OutboxDuplicateError",
+    "OUTBOX_DUPLICATE",
+  );
 }
 
 /**
@@ -55,4 +69,10 @@ export class OutboxTableError extends Error {
       },
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OutboxTableError,
+    "outbox.OutboxTableError",
+    "OUTBOX_TABLE",
+  );
 }

@@ -1,3 +1,4 @@
+import { shareOldClass } from "@coterie/host";
 import type { Refusal, Result } from "./core/commands.ts";
 import { capitalized, type Noun } from "./node/nouns.ts";
 
@@ -13,6 +14,12 @@ export class NoQueueError extends Error {
   constructor(queue: string) {
     super(`There is no queue ${queue}: open it first, with \`await queues.open(${JSON.stringify(queue)})\`.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NoQueueError,
+    "queue.NoQueueError",
+    "QUEUE_NONE",
+  );
 }
 
 /**
@@ -27,6 +34,12 @@ export class NoMessageError extends Error {
   constructor(id: number) {
     super(`There is no message ${id}. It was never put, or it has ended and is no longer kept.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NoMessageError,
+    "queue.NoMessageError",
+    "QUEUE_NO_MESSAGE",
+  );
 }
 
 /**
@@ -53,6 +66,12 @@ export class QueueFullError extends Error {
     }[what];
     super(`${full} full: its limit is ${limit} bytes. Nothing was added: ${advice}.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    QueueFullError,
+    "queue.QueueFullError",
+    "QUEUE_FULL",
+  );
 }
 
 /**
@@ -72,6 +91,12 @@ export class FlowConflictError extends Error {
     );
     this.mayCommit = mayCommit;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    FlowConflictError,
+    "queue.FlowConflictError",
+    "QUEUE_FLOW_CONFLICT",
+  );
 }
 
 /**
@@ -89,6 +114,12 @@ export class QueueCorruptError extends Error {
     super(`The file ${path} is damaged: ${what}.`, options);
     this.path = path;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    QueueCorruptError,
+    "queue.QueueCorruptError",
+    "QUEUE_CORRUPT",
+  );
 }
 
 /**
@@ -103,6 +134,12 @@ export class GroupLimitError extends Error {
   constructor(what: string, limit: number) {
     super(`The group may have at most ${limit} ${what}. Remove or close unused ones.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    GroupLimitError,
+    "queue.GroupLimitError",
+    "QUEUE_GROUP_LIMIT",
+  );
 }
 
 /**
@@ -118,6 +155,12 @@ export class QueueInUseError extends Error {
   constructor(queue: string) {
     super(`The queue ${queue} still has consumers or messages: close the consumers first.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    QueueInUseError,
+    "queue.QueueInUseError",
+    "QUEUE_IN_USE",
+  );
 }
 
 /**
@@ -132,6 +175,12 @@ export class QueueElsewhereError extends Error {
   constructor(queue: string) {
     super(`The queue ${queue} belongs to another cluster: consume its messages there.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    QueueElsewhereError,
+    "queue.QueueElsewhereError",
+    "QUEUE_ELSEWHERE",
+  );
 }
 
 /**
@@ -162,6 +211,12 @@ export class DeliveryLostError extends Error {
     );
     this.mayCommit = mayCommit;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DeliveryLostError,
+    "queue.DeliveryLostError",
+    "QUEUE_DELIVERY_LOST",
+  );
 }
 
 /**
@@ -176,6 +231,12 @@ export class DeliveryCancelledError extends Error {
   constructor(queue: string, id: number, noun: Noun = "message") {
     super(`${capitalized(noun)} ${id} of ${queue} was cancelled.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DeliveryCancelledError,
+    "queue.DeliveryCancelledError",
+    "QUEUE_DELIVERY_CANCELLED",
+  );
 }
 
 /** The error for a command on this queue that the group refused. */

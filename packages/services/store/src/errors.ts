@@ -9,6 +9,11 @@ import type { Done, Refusal } from "./core/commands.ts";
 export class StoreOptionError extends kit.OptionError {
   override readonly code = "STORE_OPTION";
   override readonly name = "StoreOptionError";
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    StoreOptionError,
+    "store.StoreOptionError",
+    "STORE_OPTION",
+  );
 }
 
 /**
@@ -28,6 +33,12 @@ export class CompactedError extends Error {
     );
     this.compacted = compacted;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    CompactedError,
+    "store.CompactedError",
+    "STORE_COMPACTED",
+  );
 }
 
 /**
@@ -44,6 +55,12 @@ export class FutureRevisionError extends Error {
       `Revision ${revision} does not exist yet: the store is at ${current}. Use a revision that the store has returned. If the store was restored since then, read the keys again.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    FutureRevisionError,
+    "store.FutureRevisionError",
+    "STORE_FUTURE_REVISION",
+  );
 }
 
 /**
@@ -59,6 +76,12 @@ export class LeaseLostError extends Error {
   constructor(lease: number) {
     super(`Lease ${lease} has ended, and its keys are deleted. Create a new lease, and put the keys again.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    LeaseLostError,
+    "store.LeaseLostError",
+    "STORE_LEASE_LOST",
+  );
 }
 
 /**
@@ -81,6 +104,12 @@ export class StoreValueError extends Error {
     this.key = key;
     this.revision = revision;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    StoreValueError,
+    "store.StoreValueError",
+    "STORE_VALUE",
+  );
 }
 
 /**
@@ -93,6 +122,11 @@ export class StoreLimitError extends Error {
   readonly code = "STORE_LIMIT";
   override readonly name = "StoreLimitError";
   readonly mayCommit = false;
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    StoreLimitError,
+    "store.StoreLimitError",
+    "STORE_LIMIT",
+  );
 }
 
 /**
@@ -110,6 +144,12 @@ export class StoreCorruptError extends Error {
     super(`The file ${path} is damaged: ${what}.`, options);
     this.path = path;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+    StoreCorruptError,
+    "store.StoreCorruptError",
+    "STORE_CORRUPT",
+  );
 }
 
 const fullText = "The store is full";

@@ -1,4 +1,4 @@
-import { type ErrorInfo, rebuildError, TimeoutError } from "@coterie/host";
+import { type ErrorInfo, rebuildError, shareClass, shareOldClass, TimeoutError } from "@coterie/host";
 import type { MessageOutcome } from "@coterie/queue/internal";
 
 /** What is known about a job without an output. */
@@ -38,6 +38,12 @@ export class TaskFailedError extends Error {
     this.mayCommit = attempts > 0 || outcome !== "failed";
     this.isDone = outcome === "done";
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TaskFailedError,
+    "tasks.TaskFailedError",
+    "TASK_FAILED",
+  );
 }
 
 /**
@@ -56,6 +62,12 @@ export class TaskCancelledError extends Error {
     super(`Job ${id} of ${task} was cancelled.${why}`);
     this.mayCommit = attempts > 0 || hasChildren;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TaskCancelledError,
+    "tasks.TaskCancelledError",
+    "TASK_CANCELLED",
+  );
 }
 
 /**
@@ -71,6 +83,12 @@ export class TaskNotFoundError extends Error {
       `There is no job ${typeof id === "string" ? `with the id ${JSON.stringify(id)}` : id}${task === undefined ? "" : ` of ${task}`}. If it has ended, it is no longer kept: see keepMs and keepMax.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TaskNotFoundError,
+    "tasks.TaskNotFoundError",
+    "TASK_NOT_FOUND",
+  );
 }
 
 /**
@@ -88,6 +106,11 @@ export class TaskTimeoutError extends TimeoutError {
     );
     this.id = id;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TaskTimeoutError,
+    "tasks.TaskTimeoutError",
+  );
 }
 
 /**
@@ -98,6 +121,11 @@ export class TaskTimeoutError extends TimeoutError {
 export class TaskPostponedError extends Error {
   readonly code = "TASK_POSTPONED";
   override readonly name = "TaskPostponedError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TaskPostponedError,
+    "tasks.TaskPostponedError",
+    "TASK_POSTPONED",
+  );
 }
 
 /** Why a job that has ended has no output. Undefined if it has one. */

@@ -1,10 +1,23 @@
+import { shareOldClass } from "@coterie/host";
 import { type ProtocolErrors, protocolErrors } from "@coterie/log-engine";
 
 // The common errors of replicated logs, with this package's error codes, and errors caused by Byzantine members.
 const errors: ProtocolErrors<"BFT"> = protocolErrors("BFT");
 
-export class InvariantError extends errors.InvariantError {}
-export class OptionError extends errors.OptionError {}
+export class InvariantError extends errors.InvariantError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvariantError,
+    "bft.InvariantError",
+    "BFT_INVARIANT",
+  );
+}
+export class OptionError extends errors.OptionError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OptionError,
+    "bft.OptionError",
+    "BFT_OPTION",
+  );
+}
 
 /** A proposal or read was not completed in time. */
 export class TimeoutError extends errors.TimeoutError {
@@ -15,18 +28,84 @@ export class TimeoutError extends errors.TimeoutError {
       "Check that this member and validators with more than two thirds of the power can reach each other.",
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TimeoutError,
+    "bft.TimeoutError",
+    "BFT_TIMEOUT",
+  );
 }
 
-export class StaleError extends errors.StaleError {}
-export class BusyError extends errors.BusyError {}
-export class CommandTooLargeError extends errors.CommandTooLargeError {}
-export class OutcomeUnknownError extends errors.OutcomeUnknownError {}
-export class StateMachineError extends errors.StateMachineError {}
-export class MembersBehindError extends errors.MembersBehindError {}
-export class DivergedError extends errors.DivergedError {}
-export class StoppedError extends errors.StoppedError {}
-export class GroupStateError extends errors.GroupStateError {}
-export class WitnessError extends errors.WitnessError {}
+export class StaleError extends errors.StaleError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StaleError,
+    "bft.StaleError",
+    "BFT_STALE",
+  );
+}
+export class BusyError extends errors.BusyError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    BusyError,
+    "bft.BusyError",
+    "BFT_BUSY",
+  );
+}
+export class CommandTooLargeError extends errors.CommandTooLargeError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CommandTooLargeError,
+    "bft.CommandTooLargeError",
+    "BFT_COMMAND_TOO_LARGE",
+  );
+}
+export class OutcomeUnknownError extends errors.OutcomeUnknownError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OutcomeUnknownError,
+    "bft.OutcomeUnknownError",
+    "BFT_OUTCOME_UNKNOWN",
+  );
+}
+export class StateMachineError extends errors.StateMachineError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StateMachineError,
+    "bft.StateMachineError",
+    "BFT_STATE_MACHINE",
+  );
+}
+export class MembersBehindError extends errors.MembersBehindError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MembersBehindError,
+    "bft.MembersBehindError",
+    "BFT_MEMBERS_BEHIND",
+  );
+}
+export class DivergedError extends errors.DivergedError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DivergedError,
+    "bft.DivergedError",
+    "BFT_DIVERGED",
+  );
+}
+export class StoppedError extends errors.StoppedError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StoppedError,
+    "bft.StoppedError",
+    "BFT_STOPPED",
+  );
+}
+export class GroupStateError extends errors.GroupStateError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    GroupStateError,
+    "bft.GroupStateError",
+    "BFT_GROUP_STATE",
+  );
+}
+export class WitnessError extends errors.WitnessError {
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    WitnessError,
+    "bft.WitnessError",
+    "BFT_WITNESS",
+  );
+}
 
 /**
  * Other members hold a vote that was signed with this member's key but is missing from this member's data folder. The member has stopped
@@ -43,6 +122,12 @@ export class OlderFolderError extends Error {
       `This member has signed a vote at height ${height} that is missing from its folder: the folder is an older copy, was wiped, or another process uses the same key. The member has stopped voting. Make sure that no other process has this key, and restart the member once the others have decided that height.`,
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    OlderFolderError,
+    "bft.OlderFolderError",
+    "BFT_OLDER_FOLDER",
+  );
 }
 
 /**
@@ -65,4 +150,10 @@ export class ForkedError extends Error {
     this.height = height;
     this.guilty = guilty;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ForkedError,
+    "bft.ForkedError",
+    "BFT_FORKED",
+  );
 }

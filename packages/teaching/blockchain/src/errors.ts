@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/node-kit";
+
 /** Why a header, transaction or block was rejected. */
 export type Reason =
   /** The bytes have the wrong length or an invalid format. */
@@ -46,6 +48,12 @@ export class RefusedError extends Error {
     this.reason = reason;
     this.isForNow = temporary.includes(reason);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RefusedError,
+    "blockchain.RefusedError",
+    "BLOCKCHAIN_REFUSED",
+  );
 }
 
 /** Runs a function that may throw `RefusedError`. Returns whether it succeeded. */
@@ -67,4 +75,9 @@ export function attempt(act: () => void): boolean {
 export class ProofError extends Error {
   readonly code = "BLOCKCHAIN_PROOF";
   override readonly name = "ProofError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ProofError,
+    "blockchain.ProofError",
+    "BLOCKCHAIN_PROOF",
+  );
 }

@@ -1,4 +1,4 @@
-import { TimeoutError } from "@coterie/host";
+import { shareOldClass, TimeoutError } from "@coterie/host";
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -13,4 +13,10 @@ export class NoLeaderError extends TimeoutError {
   constructor(timeoutMs: number) {
     super(`No leader was elected within ${timeoutMs} ms. Check that the nodes can reach each other.`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NoLeaderError,
+    "election.NoLeaderError",
+    "ELECTION_NO_LEADER",
+  );
 }

@@ -1,4 +1,4 @@
-import { BusyError, TimeoutError } from "@coterie/host";
+import { BusyError, shareOldClass, TimeoutError } from "@coterie/host";
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -15,6 +15,12 @@ export class DeadlockError extends Error {
   constructor(why: string) {
     super(`This would wait forever: ${why}.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    DeadlockError,
+    "mpi.DeadlockError",
+    "MPI_DEADLOCK",
+  );
 }
 
 /**
@@ -29,6 +35,12 @@ export class TruncatedError extends Error {
   constructor(length: number, bytesMax: number) {
     super(`A message of ${length} bytes exceeds the receive's limit of ${bytesMax}. Raise bytesMax.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TruncatedError,
+    "mpi.TruncatedError",
+    "MPI_TRUNCATED",
+  );
 }
 
 /**
@@ -44,6 +56,12 @@ export class BufferFullError extends BusyError {
       `A message of ${length} bytes does not fit into the remaining ${bytesMax} bytes of the buffer. Await a send or raise bufferBytesMax.`,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    BufferFullError,
+    "mpi.BufferFullError",
+    "MPI_BUFFER_FULL",
+  );
 }
 
 /**
@@ -57,6 +75,12 @@ export class UnfinishedError extends TimeoutError {
   constructor(timeoutMs: number) {
     super(`The operation was not complete within ${timeoutMs} ms. It continues.`, { mayCommit: true });
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnfinishedError,
+    "mpi.UnfinishedError",
+    "MPI_UNFINISHED",
+  );
 }
 
 /**
@@ -71,4 +95,10 @@ export class CancelledError extends Error {
   constructor() {
     super("The receive was cancelled.");
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CancelledError,
+    "mpi.CancelledError",
+    "MPI_CANCELLED",
+  );
 }

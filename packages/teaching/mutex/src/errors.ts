@@ -1,4 +1,4 @@
-import { TimeoutError } from "@coterie/host";
+import { shareOldClass, TimeoutError } from "@coterie/host";
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -15,6 +15,12 @@ export class NotEnteredError extends TimeoutError {
       `The lock was not acquired within ${timeoutMs} ms: another node holds it, or a node that must agree is unreachable.`,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    NotEnteredError,
+    "mutex.NotEnteredError",
+    "MUTEX_NOT_ENTERED",
+  );
 }
 
 /**
@@ -33,4 +39,10 @@ export class ExpelledError extends Error {
       "This node was silent for so long that the others have created a new token. It may no longer be the only holder: stop, and acquire the lock again.",
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ExpelledError,
+    "mutex.ExpelledError",
+    "MUTEX_EXPELLED",
+  );
 }

@@ -1,3 +1,5 @@
+import { shareOldClass } from "./share-class.ts";
+
 /**
  * The history is invalid. For example, a line cannot be parsed, timestamps go backward, or the model does not define an operation.
  * - May have happened: not applicable
@@ -25,6 +27,12 @@ export class HistoryError extends Error {
     this.line = place.line;
     this.operation = place.operation;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    HistoryError,
+    "checker.HistoryError",
+    "CHECKER_BAD_HISTORY",
+  );
 }
 
 /**
@@ -35,6 +43,11 @@ export class HistoryError extends Error {
 export class ModelError extends Error {
   override readonly name = "ModelError";
   readonly code = "CHECKER_BAD_MODEL";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    ModelError,
+    "checker.ModelError",
+    "CHECKER_BAD_MODEL",
+  );
 }
 
 /**
@@ -45,6 +58,11 @@ export class ModelError extends Error {
 export class CheckerOptionError extends Error {
   override readonly name = "CheckerOptionError";
   readonly code = "CHECKER_BAD_OPTION";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CheckerOptionError,
+    "checker.CheckerOptionError",
+    "CHECKER_BAD_OPTION",
+  );
 }
 
 /** The values of `warning.code` in the checker's process warnings. */

@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/host";
+
 /**
  * Code in a simulation used the real clock or a global source of randomness, which would make the run unrepeatable.
  * - May have happened: not applicable
@@ -12,6 +14,12 @@ export class AmbientUseError extends Error {
         "Use host.clock and host.random.",
     );
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    AmbientUseError,
+    "simulation.AmbientUseError",
+    "AMBIENT_USE",
+  );
 }
 
 /**
@@ -22,6 +30,11 @@ export class AmbientUseError extends Error {
 export class WorldOptionsError extends Error {
   readonly code = "WORLD_OPTIONS";
   override readonly name = "WorldOptionsError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    WorldOptionsError,
+    "simulation.WorldOptionsError",
+    "WORLD_OPTIONS",
+  );
 }
 
 /**
@@ -35,6 +48,12 @@ export class UnknownNodeError extends Error {
   constructor(id: string, known: readonly string[]) {
     super(`There is no node ${JSON.stringify(id)} in this world. Its nodes are ${known.join(", ")}.`);
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnknownNodeError,
+    "simulation.UnknownNodeError",
+    "UNKNOWN_NODE",
+  );
 }
 
 /**
@@ -45,6 +64,7 @@ export class UnknownNodeError extends Error {
 export class PlanError extends Error {
   readonly code = "PLAN";
   override readonly name = "PlanError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(PlanError, "simulation.PlanError", "PLAN");
 }
 
 /**
@@ -55,6 +75,11 @@ export class PlanError extends Error {
 export class PlantError extends Error {
   readonly code = "PLANT";
   override readonly name = "PlantError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    PlantError,
+    "simulation.PlantError",
+    "PLANT",
+  );
 }
 
 /** The values of `warning.code` in the simulator's process warnings. */

@@ -1,3 +1,4 @@
+import { shareOldClass } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 
 /** The base class of the errors of @coterie/transport. `code` is stable across versions. */
@@ -8,6 +9,12 @@ export abstract class TransportError extends Error {
     super(message, options);
     this.name = new.target.name;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TransportError,
+    "node-kit.TransportError",
+    /^ERR_/,
+  );
 }
 
 /**
@@ -17,6 +24,11 @@ export abstract class TransportError extends Error {
  */
 export class InvalidOptionError extends TransportError {
   readonly code = "ERR_INVALID_OPTION";
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    InvalidOptionError,
+    "node-kit.InvalidOptionError",
+    "ERR_INVALID_OPTION",
+  );
 }
 
 /**
@@ -32,6 +44,12 @@ export class UnencodableMessageError extends TransportError {
       options,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnencodableMessageError,
+    "node-kit.UnencodableMessageError",
+    "ERR_UNENCODABLE_MESSAGE",
+  );
 }
 
 /**
@@ -44,6 +62,12 @@ export class TransportClosedError extends TransportError {
   constructor(id: NodeId) {
     super(`the transport of "${id}" is closed`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TransportClosedError,
+    "node-kit.TransportClosedError",
+    "ERR_TRANSPORT_CLOSED",
+  );
 }
 
 /**
@@ -58,6 +82,12 @@ export class CallTimeoutError extends TransportError {
       `"${to}" did not answer ${method} within ${Math.round(timeoutMs)} ms, and may or may not have executed it`,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    CallTimeoutError,
+    "node-kit.CallTimeoutError",
+    "ERR_CALL_TIMEOUT",
+  );
 }
 
 /**
@@ -70,6 +100,12 @@ export class UnreachableError extends TransportError {
   constructor(to: NodeId, method: string) {
     super(`cannot send ${method} to "${to}": connect it first, or wait until its outbox has room`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnreachableError,
+    "node-kit.UnreachableError",
+    "ERR_UNREACHABLE",
+  );
 }
 
 /**
@@ -82,6 +118,12 @@ export class TooManyCallsError extends TransportError {
   constructor(limit: number) {
     super(`${limit} calls are waiting for answers: wait for some of them, or raise callsMax`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    TooManyCallsError,
+    "node-kit.TooManyCallsError",
+    "ERR_TOO_MANY_CALLS",
+  );
 }
 
 /**
@@ -98,6 +140,12 @@ export class MethodInUseError extends TransportError {
         : `the methods ${method} and ${holder} have the same hash on the wire: rename one of them`,
     );
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    MethodInUseError,
+    "node-kit.MethodInUseError",
+    "ERR_METHOD_IN_USE",
+  );
 }
 
 /**
@@ -119,6 +167,12 @@ export class RemoteError extends TransportError {
     this.method = method;
     this.remoteCode = remoteCode;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RemoteError,
+    "node-kit.RemoteError",
+    "ERR_REMOTE",
+  );
 }
 
 /**
@@ -131,6 +185,12 @@ export class StreamInUseError extends TransportError {
   constructor(name: string) {
     super(`the stream "${name}" is already offered: dispose of the first offer, or choose another name`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StreamInUseError,
+    "node-kit.StreamInUseError",
+    "ERR_STREAM_IN_USE",
+  );
 }
 
 /**
@@ -147,6 +207,12 @@ export class StreamFailedError extends TransportError {
     this.remoteMessage = message;
     this.remoteCode = remoteCode;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StreamFailedError,
+    "node-kit.StreamFailedError",
+    "ERR_STREAM_FAILED",
+  );
 }
 
 /**
@@ -161,6 +227,12 @@ export class StreamInterruptedError extends TransportError {
     super(`"${from}" stopped sending at byte ${offset} of "${name}": fetch it again from that offset`);
     this.offset = offset;
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StreamInterruptedError,
+    "node-kit.StreamInterruptedError",
+    "ERR_STREAM_INTERRUPTED",
+  );
 }
 
 /** The transport's own values of `remoteCode`. */
@@ -224,4 +296,10 @@ export class UnsupportedNodeError extends TransportError {
   constructor(version: string, least: number | string) {
     super(`Coterie does not run on Node.js ${version}: install Node.js ${least} or later.`);
   }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    UnsupportedNodeError,
+    "node-kit.UnsupportedNodeError",
+    "ERR_UNSUPPORTED_NODE",
+  );
 }

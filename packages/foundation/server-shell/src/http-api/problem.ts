@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError, shareOldClass } from "@coterie/host";
 import type { ApiCode } from "./codes.ts";
 
 /** A response that is not a success: its status and JSON body. */
@@ -21,6 +21,12 @@ export class Problem extends Error {
   toJSON(): { error: Record<string, string | number | boolean> } {
     return { error: { code: this.code, message: this.message, ...this.details } };
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    Problem,
+    "server-shell.Problem",
+    (e) => "status" in e && "code" in e && "details" in e,
+  );
 }
 
 const waitMsDefault = 5_000;

@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/node-kit";
+
 /**
  * A test of `simulateCluster` has failed. The message tells which faults have led to the failure, and how to replay it.
  * - May have happened: not applicable
@@ -13,4 +15,10 @@ export class SimulationFailedError extends Error {
     super(message, options);
     this.seed = seed;
   }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    SimulationFailedError,
+    "cluster.SimulationFailedError",
+    "SIMULATION_FAILED",
+  );
 }

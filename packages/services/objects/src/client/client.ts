@@ -1,5 +1,5 @@
 import { WebSocketLink } from "@coterie/node-kit/web-client";
-import { byteLength, decode, encodeMessage, isRich } from "../core/json.ts";
+import { decode, encodeMessage, isRich } from "../core/json.ts";
 import type { Definitions } from "../definition.ts";
 import { Calls } from "./calls.ts";
 import { GatewayError } from "./error.ts";
@@ -14,12 +14,6 @@ import {
   type ToGateway,
 } from "./wire.ts";
 
-const CLOSED: Problem = { code: "closed", message: "The client was closed." };
-const JSON_ONLY: Problem = {
-  code: "invalid",
-  message: "The argument is not JSON, and the server reads only JSON. Update @coterie/objects on the server.",
-};
-
 /**
  * Connects to `serveObjects`, and reconnects until it is closed. With several addresses, it tries them in turn. An address may
  * be relative to the page, and may begin with `http` or `ws`.
@@ -29,7 +23,7 @@ export function connectObjects<Types extends Definitions = Definitions>(
   options: ConnectOptions = {},
 ): ObjectsClient<Types> {
   const client = new Client([url].flat().map(socketUrl), options);
-  const close = (): void => client.close(CLOSED);
+  const close = (): void => client.close({ code: "closed", message: "The client was closed." });
   return {
     open: (type, name, listeners = {}) => client.open(type, name, listeners as AnyOpenOptions) as never,
     close,
@@ -104,11 +98,15 @@ class Client implements Session {
   send(message: ToGateway): Problem | undefined {
     const text = encodeMessage(message.kind === "open" ? { ...message, readsRich: true } : message);
     // In both cases, the server would close the whole connection.
-    if (byteLength(text) > (this.limits?.messageBytesMax ?? Infinity)) {
+    if (new TextEncoder().encode(text).length > (this.limits?.messageBytesMax ?? Infinity)) {
       const subject = message.kind === "open" ? "The name, token and argument exceed" : "The call exceeds";
       return { code: "limit", message: `${subject} the server's messageBytesMax.` };
     }
-    if (isRich(text) && !this.limits?.readsRich) return JSON_ONLY;
+    if (isRich(text) && !this.limits?.readsRich)
+      return {
+        code: "invalid",
+        message: "The argument must be JSON. Update @coterie/objects on the server.",
+      };
     if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send(text);
     return undefined;
   }

@@ -1,3 +1,4 @@
+import { shareClass } from "@coterie/node-kit/web-client";
 import type { Problem, ProblemCode } from "./wire.ts";
 
 /** A client's call has failed, or the client cannot use an object. */
@@ -12,4 +13,11 @@ export class GatewayError extends Error {
     this.code = code;
     this.mayCommit = mayCommit;
   }
+
+  // Not `shareOldClass`, which would exceed the size limit of the client for pages.
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    GatewayError,
+    "objects.GatewayError",
+    (e) => e.stack && e.constructor?.name === "GatewayError" && "mayCommit" in e,
+  );
 }

@@ -1,14 +1,16 @@
 // What workflows and the node know of each other, beyond the public types.
-import { StoppedError } from "@coterie/host";
+import { StoppedError, shareClass } from "@coterie/host";
 import type { StandardSchema, TraceContext } from "@coterie/service-blocks/internal";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
-import { shareClass } from "./copies.ts";
 import type { Counters } from "./counters.ts";
 
 /** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
 export class InterruptedError extends StoppedError {
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(InterruptedError, "InterruptedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InterruptedError,
+    "objects.InterruptedError",
+  );
 }
 
 /** After this many losses, a step or an alarm is suspected of causing them. */

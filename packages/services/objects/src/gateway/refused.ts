@@ -1,3 +1,5 @@
+import { shareOldClass } from "@coterie/node-kit";
+
 export const REFUSED = "OBJECTS_REFUSED";
 
 /**
@@ -9,4 +11,9 @@ export const REFUSED = "OBJECTS_REFUSED";
 export class RefusedError extends Error {
   readonly code: string = REFUSED;
   override readonly name = "RefusedError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RefusedError,
+    "objects.RefusedError",
+    REFUSED,
+  );
 }

@@ -1,4 +1,4 @@
-import { shareClass } from "../core/copies.ts";
+import { shareOldClass } from "@coterie/node-kit";
 import type { ErrorInfo } from "./types.ts";
 
 /**
@@ -18,7 +18,12 @@ export class StepFailedError extends Error {
     super(`Step "${step}" has failed: ${cause.message}`, { cause });
     this.step = step;
   }
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(StepFailedError, "StepFailedError");
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    StepFailedError,
+    "objects.StepFailedError",
+    "WORKFLOW_STEP_FAILED",
+  );
 }
 
 export { NonRetryableError } from "@coterie/service-blocks/internal";
@@ -31,7 +36,11 @@ export { NonRetryableError } from "@coterie/service-blocks/internal";
 export class EventTimeoutError extends Error {
   override readonly name = "EventTimeoutError";
   readonly code = "WORKFLOW_EVENT_TIMEOUT";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(EventTimeoutError, "EventTimeoutError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    EventTimeoutError,
+    "objects.EventTimeoutError",
+    "WORKFLOW_EVENT_TIMEOUT",
+  );
 }
 
 /**
@@ -42,9 +51,10 @@ export class EventTimeoutError extends Error {
 export class WorkflowCancelledError extends Error {
   override readonly name = "WorkflowCancelledError";
   readonly code = "WORKFLOW_CANCELLED";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     WorkflowCancelledError,
-    "WorkflowCancelledError",
+    "objects.WorkflowCancelledError",
+    "WORKFLOW_CANCELLED",
   );
 }
 
@@ -57,9 +67,10 @@ export class WorkflowFailedError extends Error {
   override readonly name = "WorkflowFailedError";
   readonly code = "WORKFLOW_FAILED";
   declare readonly cause: ErrorInfo;
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     WorkflowFailedError,
-    "WorkflowFailedError",
+    "objects.WorkflowFailedError",
+    "WORKFLOW_FAILED",
   );
 }
 
@@ -71,9 +82,10 @@ export class WorkflowFailedError extends Error {
 export class WorkflowNotFoundError extends Error {
   override readonly name = "WorkflowNotFoundError";
   readonly code = "WORKFLOW_NOT_FOUND";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     WorkflowNotFoundError,
-    "WorkflowNotFoundError",
+    "objects.WorkflowNotFoundError",
+    "WORKFLOW_NOT_FOUND",
   );
 }
 
@@ -85,9 +97,10 @@ export class WorkflowNotFoundError extends Error {
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";
   readonly code = "WORKFLOW_CHANGED";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     WorkflowChangedError,
-    "WorkflowChangedError",
+    "objects.WorkflowChangedError",
+    "WORKFLOW_CHANGED",
   );
 }
 
@@ -99,9 +112,10 @@ export class WorkflowChangedError extends Error {
 export class WorkflowParkedError extends Error {
   override readonly name = "WorkflowParkedError";
   readonly code = "WORKFLOW_PARKED";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     WorkflowParkedError,
-    "WorkflowParkedError",
+    "objects.WorkflowParkedError",
+    "WORKFLOW_PARKED",
   );
 }
 
@@ -114,8 +128,9 @@ export class WorkflowParkedError extends Error {
 export class WorkflowUsageError extends Error {
   override readonly name = "WorkflowUsageError";
   readonly code = "WORKFLOW_USAGE";
-  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
     WorkflowUsageError,
-    "WorkflowUsageError",
+    "objects.WorkflowUsageError",
+    "WORKFLOW_USAGE",
   );
 }
