@@ -10,5 +10,10 @@ const show = {
   hintAt: () =>
     "Play or step from here. Turn off the channels that do not matter, and open a message to read it.",
 };
-const options = { topics: "Channels", timeOf: (ms: number) => `${ms.toFixed(2)} ms`, pace: spaced };
+const options = {
+  topics: "Channels",
+  timeOf: (ms: number) => `${ms.toFixed(2)} ms`,
+  pace: spaced,
+  stopsAtCaptions: () => true,
+};
 new Player(document.getElementById("player")!, options, show).open(show, openingOf(run));

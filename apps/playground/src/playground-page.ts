@@ -24,6 +24,8 @@ async function record(link: Link): Promise<Recorded> {
   return reply.recorded;
 }
 
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
+
 let player: Player | undefined;
 let current: Recorded | undefined;
 /** For each action that the reader can undo, the run and the moment before it. */
@@ -59,11 +61,18 @@ const showOf = (recorded: Recorded): Show => ({
   recording: recorded.recording,
   topics: recorded.topics,
   hintAt: (ms) => hintAt(recorded, ms),
-  controls: { commands: recorded.commands, act, undo: undoable.length > 0 ? undo : undefined },
+  controls: {
+    commands: recorded.commands,
+    faults: recorded.faults,
+    faultLevels: recorded.faultLevels,
+    setFaults: (faults) => choose({ setup: recorded.setup, seed: recorded.seed, faults }),
+    act,
+    undo: undoable.length > 0 ? undo : undefined,
+  },
 });
 
-function linkTo({ digest, story, setup, seed, actions }: Recorded, at?: number): string {
-  return formatLink(story ? { story, at } : { digest, setup, seed, at, actions });
+function linkTo({ digest, story, setup, seed, faults, actions }: Recorded, at?: number): string {
+  return formatLink(story ? { story, at } : { digest, setup, seed, faults, at, actions });
 }
 
 async function open(link: Link): Promise<void> {
@@ -73,8 +82,13 @@ async function open(link: Link): Promise<void> {
   const { recording, hidden, digest } = current;
   const show = showOf(current);
   const timeOf = (ms: number): string => `${((ms - current!.recording.from) / 1_000).toFixed(1)} s`;
-  player ??= new Player(document.getElementById("player")!, { topics: "Messages", timeOf, drawPanel }, show);
+  player ??= new Player(
+    document.getElementById("player")!,
+    { topics: "Messages", timeOf, drawPanel, stopsAtCaptions: () => reducedMotion.matches },
+    show,
+  );
   player.open(show, link.at ?? recording.captions[0]?.at ?? recording.from, hidden);
+  if (link.at === undefined && !reducedMotion.matches) player.playback.play();
   if (link.digest !== undefined && link.digest !== digest)
     notice =
       "This run differs from the one that was shared. The link was cut off or changed, or it was made with another version of Coterie.";
@@ -90,7 +104,7 @@ function choose(link: Link): void {
 /** An action replaces the future: the actions after it, and the rest of a story. */
 function act(verb: string, ...args: string[]): void {
   change(async () => {
-    const { story, stories, setup, seed, recording } = current!;
+    const { story, stories, setup, seed, faults, recording } = current!;
     const { playback } = player!;
     const [at, wasPlaying] = [Math.ceil(playback.at), playback.isPlaying];
     const actions = [...current!.actions.filter((action) => action.at <= playback.at), { at, verb, args }];
@@ -98,8 +112,11 @@ function act(verb: string, ...args: string[]): void {
     if (actions.length > actionsMax)
       throw new Error(`A run can have at most ${actionsMax} actions. Go back in time to change it.`);
     playback.pause();
-    const before = { ...(story ? { story } : { setup, seed, actions: current!.actions }), at: playback.at };
-    current = await record({ setup, seed, actions });
+    const before = {
+      ...(story ? { story } : { setup, seed, faults, actions: current!.actions }),
+      at: playback.at,
+    };
+    current = await record({ setup, seed, faults, actions });
     undoable = [...undoable, before].slice(-actionsMax);
     leftStory ??= stories.find(({ name }) => name === story)?.title;
     player!.update(showOf(current), at + effectMs);
@@ -137,7 +154,7 @@ function share(): void {
 }
 
 function drawHead(): void {
-  const { stories = [], story, setup, seed, digest } = current ?? {};
+  const { stories = [], story, setup, seed, faults, digest } = current ?? {};
   const chip = (label: string, isCurrent: boolean, link: Link) =>
     html`<button type="button" aria-pressed=${isCurrent} @click=${() => choose(link)}>${label}</button>`;
   const run = html`<div class="stories" role="group" aria-label="Stories">
@@ -146,7 +163,7 @@ function drawHead(): void {
     </div>
     <div class="run">
       <span class="quiet">Seed ${seed} (fixes all random choices), digest <code id="digest">${digest}</code> (the run's fingerprint)</span>
-      ${button("New seed", () => choose({ setup, seed: 1 + Math.floor(Math.random() * 99_999) }))}
+      ${button("New seed", () => choose({ setup, faults, seed: 1 + Math.floor(Math.random() * 99_999) }))}
       ${button("Copy link", share)}
     </div>`;
   render(

@@ -27,13 +27,14 @@ export function dock(
   playback: Playback,
   hint: string,
 ): TemplateResult {
-  const { captions, from, to } = recording;
+  const { captions, from } = recording;
   const index = captions.findLastIndex((caption) => caption.at <= at);
-  const { isPlaying } = playback;
-  const label = isPlaying ? "Pause" : index < captions.length - 1 ? "Continue" : "Play";
+  const { isPlaying, end, waitLeft } = playback;
+  const label = isPlaying ? "Pause" : at === end && end < recording.to ? "Play on" : "Play";
   const chapter = ({ at }: { at: number }, i: number): TemplateResult =>
     html`<button type="button" aria-label="Caption ${i + 1}" aria-current=${i === index} @click=${() => playback.pause(at)}>${i + 1}</button>`;
   return html`<div class="dock">
+    ${waitLeft > 0 ? html`<div class="waiting" style="scale: ${waitLeft} 1"></div>` : nothing}
     <div class="caption">
       <p aria-live="polite">${captions[index]?.text ?? hint}</p>
       ${controls?.undo ? button("Undo", controls.undo) : nothing}
@@ -41,7 +42,7 @@ export function dock(
     </div>
     <div class="transport">
       <button type="button" class="play" title="${label} (Space)" @click=${() => playback.toggle()}>${icon(isPlaying ? "pause" : "play")}${label}</button>
-      ${iconButton("start", "Go to the start", "Home", () => playback.pause(from))}
+      ${iconButton("start", "Go to the start", "Home", () => playback.rewind())}
       ${iconButton("back", "Step back", "←", () => playback.stepBack())}
       ${iconButton("forward", "Step", "→", () => playback.step())}
       <input
@@ -49,7 +50,7 @@ export function dock(
         aria-label="Time"
         aria-valuetext=${timeOf(at)}
         min=${from}
-        max=${to}
+        max=${end}
         step="any"
         .value=${live(String(at))}
         @input=${({ target }: Event) => playback.pause((target as HTMLInputElement).valueAsNumber)}

@@ -1,10 +1,9 @@
-// Shows the node or the message that the reader has opened, with the actions for it.
+// Shows the node or the message that the reader has opened.
 import { html, nothing, type TemplateResult } from "lit-html";
-import { isInTransit, linkOf, type Message } from "../recording.ts";
-import { type Controls, isChosen, outageOf, type Sight, titleOf } from "./sight.ts";
+import { isInTransit, type Message } from "../recording.ts";
+import { isChosen, outageOf, type Sight, timerOf, titleOf } from "./sight.ts";
 
 const listedMax = 12;
-const peersShownMax = 6;
 
 /** JSON with one line for each field. Parts that are short stay on one line. */
 function pretty(value: unknown, indent = ""): string {
@@ -34,61 +33,30 @@ function decoded(body: string): string {
 export const button = (label: string, act: () => void, isOff = false): TemplateResult =>
   html`<button type="button" aria-disabled=${isOff} @click=${() => isOff || act()}>${label}</button>`;
 
-function nodeActions(sight: Sight, { commands, act }: Controls, id: string): TemplateResult {
-  const isDown = outageOf(sight, id) === "down";
-  const peers = sight.recording.groups
-    .find(({ nodes }) => nodes.includes(id))!
-    .nodes.filter((one) => one !== id);
-  const isCut = (peer: string): boolean => sight.frame.cuts.includes(linkOf(id, peer));
-  const own = commands.filter(({ nodes, isJoint }) => !isJoint && (nodes?.includes(id) ?? true));
-  return html`<div class="buttons own">${own.map(({ verb, label }) => button(label, () => act(verb, id), isDown))}</div>
-    <div class="buttons">
-      ${button(isDown ? "Restart" : "Crash", () => act(isDown ? "restart" : "crash", id))}
-      ${button("Cut all links", () => act("cut", id), peers.every(isCut))}
-      ${button("Heal all links", () => act("heal", id), !peers.some(isCut))}
-    </div>
-    <details ?open=${peers.length <= peersShownMax}>
-      <summary class="quiet">Cut or heal one link</summary>
-      <div class="buttons peers">
-      ${peers.map((peer) => {
-        const verb = isCut(peer) ? "heal" : "cut";
-        return html`<button type="button" class=${verb} aria-label="${verb} the link to ${peer}" @click=${() => act(verb, id, peer)}>${peer}</button>`;
-      })}
-      </div>
-    </details>`;
-}
-
 function drawNode(sight: Sight, id: string): TemplateResult {
-  const { controls, frame, recording, at } = sight;
+  const { frame, recording, at } = sight;
   const look = frame.looks[id];
   const outage = outageOf(sight, id);
+  const timer = timerOf(sight, id);
   const own = recording.marks.filter((mark) => mark.node === id && mark.at <= at).slice(-listedMax);
   const text = look
     ? pretty(look.state)
     : own.map((mark) => `${sight.timeOf(mark.at)}  ${mark.text}`).join("\n");
   return html`<h2>Node ${id} <span class="quiet">${outage ?? look?.role}</span></h2>
-    ${controls ? nodeActions(sight, controls, id) : nothing}
+    ${timer ? html`<p class="quiet">Its ${timer.name} expires in ${(timer.leftMs / 1_000).toFixed(1)} s.</p>` : nothing}
     <h3>${look ? (outage ? "Its state before the crash" : "Its state") : "Its last events"}</h3>
     <pre tabindex="0">${text || "None so far."}</pre>`;
 }
 
 function drawMessage(sight: Sight, message: Message): TemplateResult {
-  const { at, controls, timeOf } = sight;
-  const { id, from, to, what, sentAt, endAt, reach, held, isDropped } = message;
+  const { at, timeOf } = sight;
+  const { from, to, what, sentAt, endAt, reach, held, isDropped } = message;
   const isUnderWay = isInTransit(message, at);
   const isDelayed = held !== undefined && held[0] <= at;
   const ending = reach === 1 ? `arrived at ${timeOf(endAt)}` : isDropped ? "dropped" : "not received";
   const fate = at < sentAt ? "not sent yet" : isUnderWay ? (isDelayed ? "delayed" : "in transit") : ending;
   return html`<h2>Message ${from} → ${to} <span class="quiet">${fate}</span></h2>
     <p>${what} <span class="quiet">(${message.topic}, sent at ${timeOf(sentAt)})</span></p>
-    ${
-      controls
-        ? html`<div class="buttons">
-            ${button("Drop", () => controls.act("drop", String(id)), !isUnderWay)}
-            ${button("Delay by 5 s", () => controls.act("delay", String(id)), !isUnderWay || isDelayed)}
-          </div>`
-        : nothing
-    }
     <pre tabindex="0">${decoded(message.body)}</pre>`;
 }
 
@@ -106,7 +74,7 @@ export function transit(sight: Sight): TemplateResult {
     <ul class="transit">
       ${all.slice(0, 100).map(
         (message) => html`<li>
-          <button type="button" class=${sight.colourOf(message.topic)} aria-pressed=${isChosen(sight, message)} @click=${() => sight.choose({ message: message.id })}>${titleOf(message)}</button>
+          <button type="button" class=${sight.colourOf(message.topic)} aria-pressed=${isChosen(sight, message)} @click=${(event: Event) => sight.choose({ message: message.id }, event)}>${titleOf(message)}</button>
         </li>`,
       )}
     </ul>`;
@@ -119,6 +87,6 @@ export function events({ recording, at, timeOf }: Sight): TemplateResult {
     .reverse();
   return html`<h2>Events <span class="quiet">newest first</span></h2>
     <ol class="events" tabindex="0" aria-label="Events">
-      ${latest.map(({ at, node, text }) => html`<li><time>${timeOf(at)}</time><span><b>${node}</b> ${text}</span></li>`)}
+      ${latest.map(({ at, node, kind, text }) => html`<li class=${kind}><time>${timeOf(at)}</time><span><b>${node}</b> ${text}</span></li>`)}
     </ol>`;
 }

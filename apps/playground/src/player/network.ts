@@ -2,9 +2,11 @@
 import { diagram, type Line } from "@coterie/demo/drawing/diagram.ts";
 import { type Edge, type Flight, type StageNode, stage } from "@coterie/demo/drawing/stage.ts";
 import { html, nothing, type TemplateResult } from "lit-html";
+import { guard } from "lit-html/directives/guard.js";
 import { type Group, linkOf, type Message, progressOf } from "../recording.ts";
 import { apart } from "./apart.ts";
-import { isChosen, outageOf, type Sight, titleOf } from "./sight.ts";
+import { faultsOf } from "./faults.ts";
+import { isChosen, outageOf, type Sight, timerName, timerOf, titleOf } from "./sight.ts";
 
 /** A larger group shows only the links that are cut. */
 const linkedMax = 8;
@@ -15,14 +17,19 @@ function nodeOf(sight: Sight, id: string, share: number | undefined): StageNode 
   const { tone = "", isHollow, role, note } = sight.frame.looks[id] ?? {};
   const outage = outageOf(sight, id);
   const isOpen = "node" in sight.choice && sight.choice.node === id;
+  const span = faultsOf(sight).findLast(({ node }) => node === id);
+  const fault = span && (span.label ?? "fault");
   return {
     id,
     share,
+    fault,
+    timer: timerOf(sight, id)?.left,
+    isExpanded: sight.controls && isOpen && sight.isMenuOpen,
     role: outage ?? role,
     note: outage ? undefined : note,
     looks: `${outage ?? `${tone} ${tone === "lead" ? "leads" : ""} ${isHollow ? "hollow" : ""}`} ${isOpen ? "chosen" : ""}`,
-    title: [id, outage ?? role].filter(Boolean).join(", "),
-    choose: () => sight.choose({ node: id }),
+    title: [id, outage ?? role, fault].filter(Boolean).join(", "),
+    choose: (event) => sight.choose({ node: id }, event),
   };
 }
 
@@ -66,7 +73,7 @@ function flightsOf(sight: Sight, nodes: readonly string[]): Flight[] {
       done: apart(wanted, isShort ? 0.4 : 0.2)[together.indexOf(message)]!,
       looks: `${looksOf(sight, message)} ${together.length > 1 ? "crowded" : ""}`,
       title: titleOf(message),
-      choose: () => sight.choose({ message: message.id }),
+      choose: (event: Event) => sight.choose({ message: message.id }, event),
     };
   });
 }
@@ -91,6 +98,17 @@ export function stages(sight: Sight): TemplateResult {
   return html`<div class="stages of-${groups.length}">${groups.map((group) => drawGroup(sight, group))}</div>`;
 }
 
+/** Tells the reader how to read and use the picture. */
+export function legend({ recording }: Sight): TemplateResult {
+  const explainArc = (): string => {
+    const timer = recording.frames
+      .flatMap(({ looks }) => Object.values(looks))
+      .find((look) => look.timer)?.timer;
+    return timer ? `An arc shows a node's ${timerName(timer)}.` : "";
+  };
+  return html`<p class="quiet">Click a node or a message to act. ${guard([recording], explainArc)}</p>`;
+}
+
 /** The time diagram of the last `windowMs`. */
 export function history(sight: Sight, windowMs: number): TemplateResult {
   const { recording, at } = sight;
@@ -105,7 +123,7 @@ export function history(sight: Sight, windowMs: number): TemplateResult {
     isLost: message.reach < 1 && message.endAt <= at,
     looks: looksOf(sight, message),
     title: titleOf(message),
-    choose: () => sight.choose({ message: message.id }),
+    choose: (event: Event) => sight.choose({ message: message.id }, event),
   });
   return diagram({
     title: "Time diagram",

@@ -1,8 +1,11 @@
 import { html, nothing, render, type TemplateResult } from "lit-html";
+import { keyed } from "lit-html/directives/keyed.js";
 import { frameAt, type Panel, type Recording } from "../recording.ts";
 import { dock } from "./dock.ts";
+import { faultControl, faultList } from "./faults.ts";
 import { button, events, inspector, transit } from "./inspector.ts";
-import { history, stages } from "./network.ts";
+import { menu, placeMenu } from "./menu.ts";
+import { history, legend, stages } from "./network.ts";
 import { Playback } from "./playback.ts";
 import type { Choice, Controls, Sight } from "./sight.ts";
 
@@ -26,6 +29,8 @@ export interface PlayerOptions {
   /** The name of the filter. */
   readonly topics: string;
   timeOf(ms: number): string;
+  /** Whether playing stops at each caption, instead of going on after the time to read it. */
+  stopsAtCaptions(): boolean;
   drawPanel?(panel: Panel): TemplateResult;
   /** By default, the player's time is the time of the run. */
   pace?(recording: Recording): Paced;
@@ -49,15 +54,23 @@ export class Player {
   #topics: string[] = [];
   #hidden = new Set<string>();
   #choice: Choice = { node: "" };
+  /** The open menu. It belongs to one moment, and closes when the time moves. */
+  #menu:
+    | { readonly anchor: HTMLElement | SVGElement; readonly at: number; readonly wasPlaying: boolean }
+    | undefined;
 
   constructor(element: HTMLElement, options: PlayerOptions, show: Show) {
     this.#element = element;
     this.#options = options;
     this.#show = show;
     this.#paced = asItIs(show.recording);
-    this.playback = new Playback(show.recording, () => this.#draw());
+    this.playback = new Playback(show.recording, () => this.#draw(), options.stopsAtCaptions);
     addEventListener("keydown", (event) => this.#onKey(event));
-    narrow.addEventListener("change", () => this.#draw());
+    addEventListener("resize", () => this.#draw());
+    // The menu grows when the reader opens its list of links.
+    element.addEventListener("toggle", () => this.#draw(), { capture: true });
+    for (const type of ["pointerdown", "focusin"])
+      addEventListener(type, (event) => this.#dismissMenu(event));
   }
 
   /** The time of the run that is shown. */
@@ -79,6 +92,7 @@ export class Player {
     const { recording } = show;
     const { pace = asItIs } = this.#options;
     this.#show = show;
+    this.#menu = undefined;
     this.#topics = [...new Set([...this.#topics, ...recording.messages.map(({ topic }) => topic)])];
     this.#paced = pace({
       ...recording,
@@ -92,20 +106,59 @@ export class Player {
     const { key, altKey, ctrlKey, metaKey, defaultPrevented } = event;
     const target = event.target as Element;
     if (altKey || ctrlKey || metaKey || defaultPrevented || target.matches("select")) return;
-    if (key === "ArrowRight") this.playback.step();
+    if (key === "Escape" && this.#menu) this.#closeMenu();
+    else if (key === "ArrowRight") this.playback.step();
     else if (key === "ArrowLeft") this.playback.stepBack();
-    else if (key === "Home") this.playback.pause(this.#paced.recording.from);
+    else if (key === "Home") this.playback.rewind();
     else if (key === " " && !target.matches("button, summary, [type=checkbox]")) this.playback.toggle();
     else return;
     event.preventDefault();
   }
 
-  #choose(choice: Choice): void {
+  #choose(choice: Choice, { currentTarget }: Event): void {
+    const anchor = currentTarget as HTMLElement | SVGElement;
+    if (anchor === this.#menu?.anchor) {
+      this.#closeMenu();
+      return;
+    }
+    const { at, isPlaying } = this.playback;
     this.#choice = choice;
+    this.#menu = this.#show.controls && { anchor, at, wasPlaying: this.#menu?.wasPlaying ?? isPlaying };
     this.playback.pause();
-    this.#element
-      .querySelector(".inspector h2")
-      ?.scrollIntoView({ block: narrow.matches ? "center" : "nearest" });
+    if (this.#menu) this.#element.querySelector<HTMLElement>(".menu")!.focus({ preventScroll: true });
+    else this.#inspector.scrollIntoView({ block: "nearest" });
+  }
+
+  get #inspector(): HTMLElement {
+    return this.#element.querySelector(".inspector")!;
+  }
+
+  /** Gives the focus back, and plays on if the menu has paused the run. */
+  #closeMenu(): void {
+    const { anchor, wasPlaying } = this.#menu!;
+    this.#menu = undefined;
+    anchor.focus({ preventScroll: true });
+    if (wasPlaying) this.playback.play();
+    else this.#draw();
+  }
+
+  /** Closes the menu if the reader turns to something other than the nodes. The run stays paused. */
+  #dismissMenu({ target }: Event): void {
+    if (this.#menu === undefined || (target as Element).closest(".menu, .node")) return;
+    this.#menu = undefined;
+    this.#draw();
+  }
+
+  #drawMenu(sight: Sight, controls: Controls): TemplateResult {
+    return menu(sight, {
+      ...controls,
+      act: (...action) => {
+        this.#closeMenu();
+        controls.act(...action);
+      },
+      close: () => this.#closeMenu(),
+      inspect: () => this.#inspector.focus(),
+    });
   }
 
   #filter({ colourOf }: Sight): TemplateResult {
@@ -125,7 +178,12 @@ export class Player {
 
   #draw(): void {
     const { recording, toRun } = this.#paced;
-    const { at } = this.playback;
+    const { at, isPlaying } = this.playback;
+    if (this.#menu && (isPlaying || at !== this.#menu.at)) {
+      const { anchor } = this.#menu;
+      this.#menu = undefined;
+      anchor.focus({ preventScroll: true });
+    }
     const { controls, hintAt, topics = this.#topics } = this.#show;
     const { drawPanel, timeOf } = this.#options;
     const sight: Sight = {
@@ -134,36 +192,42 @@ export class Player {
       controls,
       frame: frameAt(recording, at),
       choice: this.#choice,
-      choose: (choice) => this.#choose(choice),
+      isMenuOpen: this.#menu !== undefined,
+      choose: (choice, event) => this.#choose(choice, event),
       colourOf: (topic) => `topic-${topics.indexOf(topic) % colours}`,
       timeOf: (at) => timeOf(toRun(at)),
     };
     const { verdict, panels } = sight.frame;
-    const [first, ...others] = panels.map(
+    const [first, beside, ...others] = panels.map(
       (panel) => html`<section class="panel">${drawPanel?.(panel)}</section>`,
     );
     const joint = controls?.commands.filter(({ isJoint }) => isJoint) ?? [];
     const hasDiagram = recording.groups.flatMap(({ nodes }) => nodes).length <= lanesMax;
-    const faults = recording.spans.filter(({ kind, from, to }) => kind === "fault" && from <= at && at < to);
     render(
       html`${dock(sight, this.playback, hintAt(this.at))}
         <div class="column">
-          ${others.length > 0 ? html`<div class="pair">${others}</div>` : nothing}
-          <section class="network">
-            <div class="buttons own">${joint.map(({ verb, label }) => button(label, () => controls!.act(verb)))}</div>
-            ${stages(sight)} ${this.#filter(sight)}
-            ${faults.map(({ text }) => html`<p class="bad">Fault: ${text}</p>`)}
-          </section>
+          <div class="pair">
+            <section class="network">
+              <div class="buttons own">${joint.map(({ verb, label }) => button(label, () => controls!.act(verb)))}</div>
+              ${stages(sight)}
+              ${controls && this.#menu ? keyed(this.#menu, this.#drawMenu(sight, controls)) : nothing}
+              ${faultList(sight)}
+              ${controls ? html`<div class="tools">${legend(sight)}${faultControl(controls)}</div>` : nothing}
+              ${this.#filter(sight)}
+            </section>
+            ${beside}
+          </div>
           ${hasDiagram ? html`<section class="history"><h2>Time diagram <span class="quiet">time runs to the right</span></h2>${history(sight, narrow.matches ? 6_000 : 12_000)}</section>` : nothing}
           <section class="log">${events(sight)}</section>
         </div>
         <div class="column">
           <p class="verdict ${verdict.ok ? "good" : "bad"}" role="status"><b>${verdict.ok ? "✓ Checker" : "✗ Violation"}</b> <span>${verdict.text}</span></p>
-          ${first}
-          <section class="inspector">${inspector(sight)}</section>
+          ${others} ${first}
+          <section class="inspector" tabindex="-1" aria-label="Details">${inspector(sight)}</section>
           <section class="log">${transit(sight)}</section>
         </div>`,
       this.#element,
     );
+    if (this.#menu) placeMenu(this.#element, this.#menu.anchor);
   }
 }

@@ -12,7 +12,7 @@ export interface Line {
   readonly isLost: boolean;
   readonly looks: string;
   readonly title: string;
-  readonly choose: () => void;
+  readonly choose: (event: Event) => void;
 }
 
 /** A period of one node, or of all nodes. */

@@ -6,7 +6,7 @@ interface Shape {
   readonly looks: string;
   /** The tooltip, and the name for screen readers. */
   readonly title?: string;
-  readonly choose?: () => void;
+  readonly choose?: (event: Event) => void;
 }
 
 export interface StageNode extends Shape {
@@ -16,6 +16,12 @@ export interface StageNode extends Shape {
   /** A word inside the node, and a few words next to it. */
   readonly role?: string | undefined;
   readonly note?: string | undefined;
+  /** The fraction of a timer that is left, from 0 to 1. It is drawn as an arc around the node. */
+  readonly timer?: number | undefined;
+  /** One or two words about a fault of the node. */
+  readonly fault?: string | undefined;
+  /** Whether the node's menu is open. Undefined if it has none. */
+  readonly isExpanded?: boolean | undefined;
 }
 
 /** A line between two nodes. */
@@ -24,7 +30,7 @@ export interface Edge extends Shape {
   readonly to: string;
 }
 
-/** A message in transit. */
+/** A message in transit. It is drawn as an arrowhead that points to its receiver. */
 export interface Flight extends Edge {
   /** The fraction of the distance to the receiver that the message has covered, from 0 to 1. */
   readonly done: number;
@@ -44,13 +50,21 @@ export interface Stage {
 const size = 360;
 const middle: Place = { x: size / 2, y: size / 2 };
 
+function drawBadge(text: string, radius: number): TemplateResult {
+  const width = 10 + 7 * text.length;
+  return svg`<g class="node-fault" transform="translate(0 ${-0.8 * radius})">
+    <rect x=${-width / 2} y="-9" width=${width} height="17" rx="8.5" /><text y="4">${text}</text>
+  </g>`;
+}
+
 function drawNode(node: StageNode, { x, y }: Place, radius: number): TemplateResult {
-  const { id, looks, title, role, note, choose } = node;
+  const { id, looks, title, role, note, timer, fault, isExpanded, choose } = node;
   const hasWords = radius >= 26;
+  const arc = radius + (hasWords ? 4 : 3);
   const onKey = (event: KeyboardEvent): void => {
     if (event.key !== "Enter" && event.key !== " ") return;
     event.preventDefault();
-    choose?.();
+    choose?.(event);
   };
   return svg`<g
     class="node ${looks} ${hasWords ? "" : "small"}"
@@ -58,13 +72,17 @@ function drawNode(node: StageNode, { x, y }: Place, radius: number): TemplateRes
     role=${choose ? "button" : nothing}
     tabindex=${choose ? 0 : nothing}
     aria-label=${title ?? nothing}
+    aria-haspopup=${isExpanded === undefined ? nothing : "dialog"}
+    aria-expanded=${isExpanded ?? nothing}
     @click=${choose}
     @keydown=${onKey}
   >
-    <circle class="halo" r=${radius + (hasWords ? 5 : 3)} /><circle r=${radius} />
+    <circle class="halo" r=${radius + (hasWords ? 8 : 3)} /><circle r=${radius} />
+    ${timer === undefined ? nothing : svg`<path class="node-timer" d="M0 ${-arc}a${arc} ${arc} 0 0 1 0 ${2 * arc}a${arc} ${arc} 0 0 1 0 ${-2 * arc}" pathLength="1" stroke-dasharray="${timer} 1" />`}
     ${radius >= 15 ? svg`<text class="id" y=${hasWords ? (role ? 0 : 6) : 4}>${id}</text>` : nothing}
     ${hasWords && role ? svg`<text class="role" y="15">${role}</text>` : nothing}
-    ${hasWords && note ? svg`<text class="term" y=${y < middle.y - 1 ? -radius - 10 : radius + 19}>${note}</text>` : nothing}
+    ${hasWords && note ? svg`<text class="term" y=${y < middle.y - 1 ? -radius - 13 : radius + 22}>${note}</text>` : nothing}
+    ${fault ? drawBadge(hasWords ? fault : "!", radius) : nothing}
   </g>`;
 }
 
@@ -99,8 +117,11 @@ export function stage({ title, nodes, flights, links = [], arrows = [], ticks }:
   const drawFlight = (flight: Flight): TemplateResult => {
     const dot = Math.min(6.5, radius / 3);
     const { x, y } = between(flight, flight.done, dot, dot);
+    const [a, b] = [places.get(flight.from)!, places.get(flight.to)!];
+    const degrees = (Math.atan2(b.y - a.y, b.x - a.x) * 180) / Math.PI;
     return svg`<g class="dot ${flight.looks}" transform="translate(${x} ${y})" @click=${flight.choose}>
-      <title>${flight.title}</title><circle class="grip" r=${dot * 2.2} /><circle r=${dot} />
+      <title>${flight.title}</title><circle class="grip" r=${dot * 2.2} />
+      <path d="M1.5 0L-1.2 1.05L-0.6 0L-1.2 -1.05Z" transform="rotate(${degrees}) scale(${dot})" />
     </g>`;
   };
   return html`<svg class="stage" viewBox="0 0 ${size} ${size}" role="group" aria-label=${title}>
