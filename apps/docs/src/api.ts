@@ -108,5 +108,9 @@ const copies = types.filter((type) =>
 );
 for (const type of copies) delete type.comment;
 
+// The static field `shared` of the error classes only serves `instanceof`.
+for (const field of project.getReflectionsByKind(ReflectionKind.Property))
+  if (field.name === "shared" && field.flags.isStatic) project.removeReflection(field);
+
 await typedoc.generateOutputs(project);
 process.exitCode = typedoc.logger.hasErrors() ? 1 : 0;

@@ -36,11 +36,17 @@ export function shareClass(Class: ErrorClass, id: string, acceptsUnmarked?: Test
 export function shareOldClass(Class: ErrorClass, id: string, evidence: string | RegExp | Test): unknown {
   // The class does not have its own field yet, so this is its nearest shared base.
   const Base = Class.shared as ErrorConstructor | undefined;
-  return shareClass(Class, id, (error) => {
-    if (!hasUnmarkedClass(error, Class.name) || (Base && !Base[Symbol.hasInstance](error))) return false;
-    if (typeof evidence === "function") return evidence(error);
-    return typeof evidence === "string" ? error.code === evidence : evidence.test(String(error.code));
-  });
+  const fits: Test =
+    typeof evidence === "function"
+      ? evidence
+      : ({ code }) =>
+          typeof code === "string" &&
+          (typeof evidence === "string" ? code === evidence : evidence.test(code));
+  return shareClass(
+    Class,
+    id,
+    (error) => fits(error) && hasUnmarkedClass(error, Class.name) && (!Base || error instanceof Base),
+  );
 }
 
 function hasUnmarkedClass(error: object, name: string): boolean {

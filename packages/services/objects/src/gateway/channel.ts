@@ -8,7 +8,7 @@ import { GatewayError } from "../client/error.ts";
 import type { Call, ChannelEvent, Invocation, Open, Problem, ToClient } from "../client/wire.ts";
 import { isInAudience } from "../core/audience.ts";
 import { hasConnectionHooks } from "../core/connections.ts";
-import { isNamed } from "../core/copies.ts";
+import { isNamed } from "../core/error-names.ts";
 import type { BrowserMethods, Objects } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
 import { type Access, accessOf, checkedArguments, demandValidName, isSameAccess } from "./access.ts";

@@ -1,6 +1,6 @@
 import { GatewayError } from "../client/error.ts";
 import type { Problem } from "../client/wire.ts";
-import { isNamed } from "../core/copies.ts";
+import { isNamed } from "../core/error-names.ts";
 import { MethodError, ObjectLimitError, ObjectVersionError } from "../errors.ts";
 import { REFUSED } from "./refused.ts";
 

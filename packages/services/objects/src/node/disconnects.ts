@@ -1,7 +1,7 @@
 import { errorText } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { ConnectionKeys, disconnectMethod, type StoredConnection } from "../core/connections.ts";
-import { isNamed } from "../core/copies.ts";
+import { isNamed } from "../core/error-names.ts";
 import { decode } from "../core/json.ts";
 import type { Objects } from "../definition.ts";
 import type { Parts } from "./parts.ts";

@@ -1,5 +1,5 @@
 import { OptionError, sleep, TimeoutError, type Wait, withTimeLimit } from "@coterie/host";
-import { isNamed } from "../core/copies.ts";
+import { isNamed } from "../core/error-names.ts";
 import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
 import { checkWait, demandLimit } from "../node/checks.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "./errors.ts";

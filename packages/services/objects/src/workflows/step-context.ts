@@ -1,7 +1,7 @@
 // What the work of a step gets, and what happens around that work.
 import { type Clock, OptionError, sleep } from "@coterie/host";
 import { ChunkWriter } from "@coterie/service-blocks/internal";
-import { isNamed } from "../core/copies.ts";
+import { isNamed } from "../core/error-names.ts";
 import { decode, encodePart } from "../core/json.ts";
 import type { CallOptions, Objects } from "../definition.ts";
 import { durationMsMax } from "./limits.ts";

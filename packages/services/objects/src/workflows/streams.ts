@@ -6,7 +6,7 @@ import {
   type StreamEvent,
   type StreamStatus,
 } from "@coterie/service-blocks/internal";
-import { isNamed } from "../core/copies.ts";
+import { isNamed } from "../core/error-names.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { checkWait } from "../node/checks.ts";
 import { notFound } from "./methods.ts";
