@@ -12,7 +12,7 @@ export const catalog: readonly CatalogEntry[] = [
     name: "raft",
     title: "Raft",
     about:
-      "Five nodes elect a leader, which copies its log to the others. The log holds writes of one value, x.",
+      "The nodes elect a leader, which copies its log to the others. The log holds writes of one value, x.",
     package: "raft",
   },
   {
@@ -31,6 +31,12 @@ export const catalog: readonly CatalogEntry[] = [
     name: "gossip",
     title: "Gossip",
     about: "Each node talks only to random peers, and news still spreads within a few rounds.",
+    package: "gossip",
+  },
+  {
+    name: "swim",
+    title: "SWIM",
+    about: "Five nodes probe each other to find out which have failed. A suspected node gets time to object.",
     package: "gossip",
   },
   {

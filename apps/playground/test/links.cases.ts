@@ -62,6 +62,8 @@ test.serial("a damaged link says what is wrong", async (t) => {
   const damaged: Record<string, RegExp> = {
     "#seed=abc": /the seed must be a whole number.*"abc"/,
     "#seed=1&at=-5": /the time must be/,
+    "#faults=all": /must be one of none, network, crashes, disks, but is "all"/,
+    "#story=alone&faults=network": /names a story, and also/,
     "#sed=1": /unknown part "sed"/,
     "#story=nothing": /no story "nothing"/,
     "#setup=__proto__": /no setup "__proto__"/,
@@ -88,8 +90,12 @@ for (const { name } of catalog)
       const random = seededRandom(process.env.SEED ?? setup);
       const pick = <Item>(items: readonly Item[]): Item => items[random.between(0, items.length - 1)]!;
       const actions = Array.from({ length: 40 }, (_, i): Action => {
-        const [at, ids, command] = [fromMs + i * 600, groups.flatMap(({ nodes }) => nodes), pick(commands)];
-        if (i % 2 === 1)
+        const [at, ids, command] = [
+          fromMs + i * 600,
+          groups.flatMap(({ nodes }) => nodes),
+          commands[0] && pick(commands),
+        ];
+        if (i % 2 === 1 || !command)
           return { at, verb: pick(["crash", "restart", "restart", "cut", "heal"]), args: [pick(ids)] };
         return { at, verb: command.verb, args: command.isJoint ? [] : [pick(command.nodes ?? ids)] };
       });

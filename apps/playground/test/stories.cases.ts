@@ -46,9 +46,21 @@ const reached = ({ looks }: ReturnType<Caption>, prefix: string): number =>
     ([id, { state }]) => id.startsWith(prefix) && (state.version ?? state.heard) > 0,
   ).length;
 const percents = (row: string[]): number[] => row.slice(1).map((cell) => Number.parseInt(cell, 10));
+const named = ({ text }: ReturnType<Caption>): string[] => text.match(/n\d/g)!;
+const flights = ({ inTransit }: ReturnType<Caption>, what: string): string[] =>
+  inTransit
+    .filter((one) => one.what === what)
+    .map(({ from, to }) => `${from}>${to}`)
+    .sort();
 
 const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
   "raft election"(t, at) {
+    const { from, sentAt } = at(2).sent.find(({ topic }) => topic === "elections")!;
+    const { looks } = frameAt(at.recording, sentAt - 1);
+    t.true(Math.abs(looks[from]!.timer!.to - sentAt) <= 1, "the election begins when the timer expires");
+    t.true(Object.values(looks).every(({ timer }) => timer!.to >= looks[from]!.timer!.to));
+    for (const { role, timer } of Object.values(at(6).looks))
+      t.true(role === "leader" ? timer === undefined : timer!.from > sentAt);
     t.deepEqual(logs(at(4)), [...times(4, "no-op"), "no-op (x=1)"]);
     t.is(logs(at(5)).filter((log) => log === "no-op x=1").length, 1);
     t.deepEqual(logs(at(6)), times(5, "no-op x=1"));
@@ -66,6 +78,66 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
     t.regex(events, /the client gives up, but the write may still commit/);
     t.notRegex(events, /confirms the write x=1/);
     t.regex(at(5).verdict.text, /is linearizable/);
+  },
+  "raft members"(t, at) {
+    const having = (caption: number, what: string, key: "stored" | "committed"): string[] =>
+      ["n1", "n2", "n3", "n4"].filter((id) => {
+        const [{ log, commitIndex }] = at(caption).states(id);
+        return log.slice(0, key === "stored" ? undefined : commitIndex).some((entry) => entry.what === what);
+      });
+    const members = (caption: number): string[] =>
+      at(caption)
+        .rows(1)
+        .map((row) => row.slice(1).join("/"));
+    t.deepEqual(members(1), [...times(3, "n1 n2 n3//2 of 3"), "//"]);
+    t.is(at(2).looks[named(at(2))[0]!]!.role, "leader");
+    t.deepEqual(having(2, "x=1", "committed"), ["n1", "n2", "n3"]);
+    t.deepEqual(at(2).states("n4")[0].log, []);
+    t.is(having(3, "x=1", "committed").length, 4);
+    t.deepEqual(members(3), times(4, "n1 n2 n3/n4/2 of 3"));
+    t.deepEqual(members(4), times(4, "n1 n2 n3 n4//3 of 4"));
+    t.deepEqual(having(5, "x=2", "stored"), named(at(5)).sort());
+    t.true(at(5).sent.some(({ what }) => what === "stored up to entry 5"));
+    t.deepEqual(flights(at(5), "stored up to entry 5"), [], "the leader has the answer");
+    t.deepEqual(having(5, "x=2", "committed"), []);
+    t.is(having(6, "x=2", "committed").length, 4);
+    const rest = named(at(7)).slice(0, 3).join(" ");
+    t.deepEqual(members(7).sort(), [...times(3, `${rest}//2 of 3`), "n1 n2 n3 n4//3 of 4"].sort());
+    t.deepEqual(having(8, "x=3", "committed"), named(at(8)));
+    t.is(at(8).events.filter((event) => /n[123] crashes/.test(event)).length, 2);
+  },
+  "swim suspicion"(t, at) {
+    const [prober, one, other, target] = named(at(3)) as [string, string, string, string];
+    const belief = (caption: number, id: string) => at(caption).states(id)[0][target];
+    const holding = (caption: number, state: string): string[] =>
+      Object.keys(at(caption).looks).filter((id) => belief(caption, id).state === state);
+    const dropped = (caption: number): string[] =>
+      at(caption)
+        .sent.flatMap(({ isDropped, what, from, to }) => (isDropped ? `${what} ${from}>${to}` : []))
+        .sort();
+    const [first, second] = at(3).sent.filter(({ from, what }) => from === target && what === "ping");
+    t.is(Math.round((second!.sentAt - first!.sentAt) / 100), 20);
+    t.deepEqual(dropped(2), [`ping ${prober}>${target}`]);
+    t.deepEqual(flights(at(3), `please ping ${target}`), [`${prober}>${one}`, `${prober}>${other}`]);
+    t.deepEqual(dropped(4), [prober, one, other].map((id) => `ping ${id}>${target}`).sort());
+    t.deepEqual([holding(3, "suspect"), holding(4, "suspect")], [[], [prober]]);
+    t.true(at(5).sent.some(({ from, what }) => from === prober && what.includes(`${target} is suspect`)));
+    t.is(belief(5, target).incarnation, belief(4, target).incarnation + 1);
+    t.regex(at(5).events.at(-1)!, new RegExp(`^${target} refutes`));
+    t.is(holding(6, "alive").length, 5);
+    t.notRegex(at(7).events.join(), /as failed/);
+    t.true(at(7).events.includes(`${target} crashes`));
+    t.deepEqual(holding(7, "suspect"), [named(at(7))[0]]);
+    t.is(holding(8, "failed").length, 4);
+    t.regex(at(7).verdict.text, /unsure or wrong/);
+    t.regex(at(8).verdict.text, /knows which nodes run/);
+  },
+  "swim detour"(t, at) {
+    const [prober, one, other, target] = named(at(2));
+    t.deepEqual(at(1).cuts, [[prober, target].sort().join(" ")]);
+    t.deepEqual(flights(at(2), `please ping ${target}`), [`${prober}>${one}`, `${prober}>${other}`]);
+    for (const helper of [one, other]) t.true(flights(at(3), "ack").includes(`${helper}>${prober}`));
+    t.false(at.recording.marks.some(({ text }) => text.startsWith("suspects")));
   },
   "paxos alone"(t, at) {
     t.deepEqual(

@@ -183,9 +183,11 @@ const ring: Setup<Ring, Pointers> = {
   jitterMs: 10,
   fromMs: 24_000,
   toMs: 74_000,
+  recoveryMs: 70_000,
   topics: ["maintenance", "lookups"],
   hidden: ["maintenance"],
   commands: [{ verb: "lookup", label: "Look up a key" }],
+  work: { everyMs: 5_000 },
   stories,
   create: createRing,
 };
@@ -307,6 +309,12 @@ const tree: Setup<Multicast<number>, Member> = {
     { verb: "join", label: "Join the group" },
     { verb: "post", label: "Post to the group" },
   ],
+  work: {
+    everyMs: 3_000,
+    next: (random, { state }) => [
+      hosts.filter((id) => state(id)!.isInGroup).length < random.between(2, 6) ? "join" : "post",
+    ],
+  },
   stories: [treeStory],
   create: createTree,
 };

@@ -173,6 +173,7 @@ const stamps: Setup<Process, Counters> = {
       nodes: nodes.filter((id) => id !== to),
     })),
   ],
+  work: { everyMs: 2_000 },
   stories: stampStories,
   create: createStamps,
 };
@@ -200,6 +201,7 @@ function createChat({ note, state }: Context<Chat>): Model<Member, Chat> {
   const shown = new Map(nodes.map((id): [string, string[]] => [id, []]));
   /** For each post, the posts that its author had seen. */
   const causes = new Map<string, readonly string[]>();
+  const posts = new Map(nodes.map((id): [string, Post[]] => [id, []]));
   let wrong: string | undefined;
 
   function show(id: string, text: string): void {
@@ -215,7 +217,7 @@ function createChat({ note, state }: Context<Chat>): Model<Member, Chat> {
       const channel = transport.open("posts", jsonCodec<Post>());
       channel.receive((from, { stamp, text }) => {
         const ready = delivery.receive({ from, stamp: versionVector(stamp), payload: text });
-        if (ready.length === 0) note(id, `holds ${text} back`, "waits");
+        if (ready.length === 0 && !shown.get(id)!.includes(text)) note(id, `holds ${text} back`, "waits");
         for (const { payload } of ready) show(id, payload);
       });
       return { delivery, channel };
@@ -230,11 +232,18 @@ function createChat({ note, state }: Context<Chat>): Model<Member, Chat> {
       topic: "posts",
       what: `${text}, stamp ${textOf(versionVector(stamp))}`,
     }),
-    perform(_, { delivery, channel }, id) {
+    perform(verb, { delivery, channel }, id) {
+      if (verb === "resend") {
+        // A real author would learn from acknowledgements which posts are missing.
+        for (const post of posts.get(id)!)
+          for (const to of nodes) if (!shown.get(to)!.includes(post.text)) channel.send(to, post);
+        return;
+      }
       const text = `post ${causes.size + 1}`;
       causes.set(text, [...shown.get(id)!]);
       const stamp = delivery.broadcast(text).stamp.toJSON();
       for (const to of nodes) if (to !== id) channel.send(to, { stamp, text });
+      posts.get(id)!.push({ stamp, text });
       show(id, text);
     },
     overview: () => ({
@@ -284,9 +293,12 @@ const overtaken: Story<Chat> = {
 const delivery: Setup<Member, Chat> = {
   ...stamps,
   name: "delivery",
-  hint: "Open a node and post. Then open a message and delay it. If you drop one, later posts wait forever, because this chat does not send posts again.",
+  hint: "Open a node and post. Then open a message and delay it. If you drop one, later posts wait until you send the missing posts again.",
   topics: ["posts"],
-  commands: [{ verb: "post", label: "Post" }],
+  commands: [
+    { verb: "post", label: "Post" },
+    { verb: "resend", label: "Send missing posts again", isJoint: true },
+  ],
   stories: [overtaken],
   create: createChat,
 };

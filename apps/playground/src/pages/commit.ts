@@ -85,16 +85,21 @@ function create(sides: readonly Side[], { note, isUp }: Context<State>): Model<C
   }
 
   function verdict(): Verdict {
+    /** The first violation of each side. One side must not hide the other. */
+    const wrong = new Map<Side, string>();
     for (const states of steps.values()) {
       const having = (step: StepState): string[] =>
         [...states.keys()].filter((id) => states.get(id) === step);
       const [committed, aborted] = [having("committed"), having("aborted")];
-      if (committed.length > 0 && aborted.length > 0)
-        return {
-          ok: false,
-          text: `${sideOf(committed[0]!).title} is not atomic: ${listOf(committed.sort())} committed, but ${listOf(aborted)} aborted.`,
-        };
+      if (committed.length === 0 || aborted.length === 0) continue;
+      const side = sideOf(committed[0]!);
+      if (!wrong.has(side))
+        wrong.set(
+          side,
+          `${side.title} is not atomic: ${listOf(committed.sort())} committed, but ${listOf(aborted)} aborted.`,
+        );
     }
+    if (wrong.size > 0) return { ok: false, text: [...wrong.values()].join(" ") };
     return { ok: true, text: "No transaction has committed on one node and aborted on another." };
   }
 
@@ -290,6 +295,11 @@ function setupOf(
     topics: ["work", "votes", "decisions", "third phase", "recovery"],
     hasDisks: true,
     commands: [{ verb: "begin", label: "Begin a transaction", nodes: ["A", "B"], isJoint: true }],
+    work: {
+      everyMs: 8_000,
+      // All transactions change one key, so the client waits until the last one has released it.
+      next: (_, { state }) => ([...as, ...bs].some((id) => state(id)!.holdsLock) ? undefined : ["begin"]),
+    },
     stories,
     create: (context) => create(sides, context),
   };

@@ -203,6 +203,7 @@ const crdts: Setup<Replica, Content> = {
     { verb: "remove", label: "Remove milk" },
     { verb: "type", label: "Type a word" },
   ],
+  work: { everyMs: 4_000 },
   stories,
   create,
 };

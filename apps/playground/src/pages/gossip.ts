@@ -90,11 +90,12 @@ function createReplicas({ note, now, state }: Context<Version>): Model<Replica, 
       return { tone: version === 0 ? undefined : version % 2 === 1 ? "lead" : "good", state: { version } };
     },
     describe: describeSync,
+    prepare() {
+      if (now() === writtenAt) return;
+      [latest, writtenAt] = [latest + 1, now()];
+      reached.clear();
+    },
     perform(_, replica, id) {
-      if (now() !== writtenAt) {
-        [latest, writtenAt] = [latest + 1, now()];
-        reached.clear();
-      }
       note(id, `writes version ${latest}`);
       return replica.write(latest);
     },
@@ -177,6 +178,7 @@ const antiEntropy: Setup<Replica, Version> = {
   fromMs: 500,
   toMs: 30_500,
   commands: [{ verb: "write", label: "Write an update", nodes: ["a1", "b1", "c1"], isJoint: true }],
+  work: { everyMs: 18_000 },
   stories: syncStories,
   create: createReplicas,
 };
@@ -292,6 +294,7 @@ const rumors: Setup<GossipChannel<number>, Heard> = {
   fromMs: 100,
   toMs: 40_100,
   commands: [{ verb: "tell", label: "Start a rumor", nodes: ["a1", "b1", "c1"], isJoint: true }],
+  work: { everyMs: 12_000 },
   stories: [rumorStory],
   create: createCrowds,
 };

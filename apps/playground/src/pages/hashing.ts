@@ -228,6 +228,7 @@ const setupOf = (name: string, virtualNodes: number, story: Story<State>): Setup
   fromMs: 100,
   toMs: 90_100,
   commands: [{ verb: "get", label: "Look up a key", nodes: [router], isJoint: true }],
+  work: { everyMs: 4_000 },
   stories: [story],
   create: (context) => create(virtualNodes, context),
 });

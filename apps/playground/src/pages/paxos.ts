@@ -1,3 +1,4 @@
+import type { Host } from "@coterie/host";
 import { createSynod, type Synod } from "@coterie/paxos";
 import type { Color, Verdict } from "../recording.ts";
 import {
@@ -22,8 +23,22 @@ interface Proposal {
 }
 
 /** A synod also has `inspect`, for checks of invariants. */
-interface Node extends Synod<Color> {
+interface Inspected extends Synod<Color> {
   inspect(): { readonly acceptor: { readonly promised: Ballot; readonly accepted: Proposal | undefined } };
+}
+
+/** A synod chooses only once, so each new choice has its own. */
+interface Node {
+  readonly host: Host;
+  synod: Inspected;
+  choice: Choice;
+  isOpening: boolean;
+}
+
+interface Choice {
+  readonly name: string;
+  readonly proposed: Set<Color>;
+  readonly chosen: Set<Color>;
 }
 
 interface State {
@@ -80,33 +95,53 @@ function describe(_: string, { body: { $case: type, value } }: { body: OneOf<unk
   }
 }
 
+function verdictOf({ proposed, chosen }: Choice): Verdict {
+  const [color, other] = chosen;
+  if (color === undefined) return { ok: true, text: "No node knows a chosen color yet." };
+  if (other) return { ok: false, text: `Both ${color} and ${other} were chosen.` };
+  return proposed.has(color)
+    ? { ok: true, text: `Only one color is chosen, ${color}, and a node has proposed it.` }
+    : { ok: false, text: `${color} is chosen, but no node has proposed it.` };
+}
+
+const choiceOf = (name: string): Choice => ({ name, proposed: new Set(), chosen: new Set() });
+
+const open = async (host: Host, { name }: Choice): Promise<Inspected> =>
+  (await createSynod<Color>(host, {
+    name,
+    acceptors: nodes,
+    retryMs: 4_000,
+    timeoutMs: 120_000,
+  })) as Inspected;
+
 function create({ note, state }: Context<State>): Model<Node, State> {
-  const proposed = new Set<string>();
-  const chosen = new Set<string>();
-  function verdict(): Verdict {
-    const [color, other] = chosen;
-    if (color === undefined) return { ok: true, text: "No node knows a chosen color yet." };
-    if (other) return { ok: false, text: `Both ${color} and ${other} were chosen.` };
-    return proposed.has(color)
-      ? { ok: true, text: `Only one color is chosen, ${color}, and a node has proposed it.` }
-      : { ok: false, text: `${color} is chosen, but no node has proposed it.` };
+  const choices = [choiceOf("color")];
+  const latest = (): Choice => choices.at(-1)!;
+  const verdict = (): Verdict => choices.map(verdictOf).find(({ ok }) => !ok) ?? verdictOf(latest());
+
+  async function moveOn(node: Node): Promise<Node> {
+    while (!node.isOpening && node.choice !== latest()) {
+      const [old, choice] = [node.synod, latest()];
+      node.isOpening = true;
+      Object.assign(node, { synod: await open(node.host, choice), choice, isOpening: false });
+      await old[Symbol.asyncDispose]();
+    }
+    return node;
   }
+
   return {
-    start: async (host) =>
-      (await createSynod<Color>(host, {
-        name: "color",
-        acceptors: nodes,
-        retryMs: 4_000,
-        timeoutMs: 120_000,
-      })) as Node,
-    observe(node, id) {
-      const { promised, accepted } = node.inspect().acceptor;
+    async start(host) {
+      const choice = latest();
+      return await moveOn({ host, choice, synod: await open(host, choice), isOpening: false });
+    },
+    observe({ synod, choice }, id) {
+      const { promised, accepted } = synod.inspect().acceptor;
       const now: State = {
         promised: promised.number > 0 ? ballotOf(promised) : null,
         accepted: accepted ? proposalOf(accepted) : null,
-        chosen: node.chosen ?? null,
+        chosen: synod.chosen ?? null,
       };
-      if (now.chosen) chosen.add(now.chosen);
+      if (now.chosen) choice.chosen.add(now.chosen);
       if (now.chosen && !state(id)?.chosen) note(id, `learns that ${now.chosen} is chosen`);
       return {
         tone: now.chosen ?? now.accepted?.color,
@@ -117,18 +152,27 @@ function create({ note, state }: Context<State>): Model<Node, State> {
       };
     },
     describe,
-    async perform(_, node, id) {
+    prepare(verb) {
+      if (verb !== "again") return;
+      choices.push(choiceOf(`color-${choices.length + 1}`));
+      note(
+        undefined,
+        `Choice ${choices.length} begins. It is a new instance of Paxos, and changes no earlier choice`,
+      );
+    },
+    async perform(verb, node, id) {
+      if (verb === "again") return void moveOn(node).catch((error) => node.host.fail(error));
       const color = colors[id]!;
-      proposed.add(color);
+      node.choice.proposed.add(color);
       note(id, `proposes ${color}`, color);
-      note(id, `answers its caller: ${await node.propose(color)}`);
+      note(id, `answers its caller: ${await node.synod.propose(color)}`);
     },
     overview: () => ({
       verdict: verdict(),
       panels: [
         {
           kind: "table",
-          title: "What each node has on its disk",
+          title: `What each node has on its disk${choices.length > 1 ? ` for choice ${choices.length}` : ""}`,
           about:
             "A ballot such as 1.n5 is a number and its proposer. Ballots are ordered by number, and then by name.",
           head: ["node", "promised", "accepted", "knows as chosen"],
@@ -227,7 +271,14 @@ const paxos: Setup<Node, State> = {
   toMs: 60_100,
   topics: ["phase 1", "phase 2", "results", "refusals"],
   hasDisks: true,
-  commands: [{ verb: "propose", label: "Propose its color" }],
+  commands: [
+    { verb: "propose", label: "Propose its color" },
+    { verb: "again", label: "Begin a new choice", isJoint: true },
+  ],
+  work: {
+    everyMs: 2_500,
+    next: (_, { state, isUp }) => [nodes.filter(isUp).every((id) => state(id)!.chosen) ? "again" : "propose"],
+  },
   stories,
   create,
 };

@@ -1,205 +1,9 @@
-import { checkLinearizable, createRecorder, type RegisterInput, register } from "@coterie/checker";
-import { createRaft, type Entry, type Raft } from "@coterie/raft";
-import { decodeCommand, stateMachine, values } from "@coterie/state-machine";
-import type { Panel, Verdict } from "../recording.ts";
-import {
-  type Context,
-  type Description,
-  type Director,
-  listOf,
-  type Model,
-  names,
-  type OneOf,
-  type Setup,
-  type Story,
-} from "../run/setup.ts";
-
-type Node = Raft<number, null, null, number | null>;
-
-interface State {
-  readonly role: string;
-  readonly term: number;
-  readonly votedFor: string | null;
-  readonly leader: string | null;
-  readonly commitIndex: number;
-  readonly log: readonly { readonly term: number; readonly what: string }[];
-}
+import { pick } from "@coterie/simulation";
+import { listOf, names, type Setup, type Story } from "../run/setup.ts";
+import { common, createGroup, has, leaderAmong, type Node, type State, settled } from "./raft/group.ts";
+import { members } from "./raft/members.ts";
 
 const nodes = names("n", 5);
-const columns = 7;
-/** A client gives up before a new leader is elected. Otherwise its node would send the write again, to the new leader. */
-const patience = { timeoutMs: 4_000 };
-
-const machine = () =>
-  stateMachine({
-    initial: { x: null as number | null },
-    apply(state, x: number) {
-      state.x = x;
-      return null;
-    },
-    query: (state) => state.x,
-  });
-
-function commandOf(data: Uint8Array): string {
-  const logged = decodeCommand(data);
-  return "command" in logged ? `x=${values().decode(logged.command)}` : logged.kind;
-}
-
-/** The members never change here, so an entry is a command, or the empty entry that a new leader appends. */
-const whatOf = ({ kind, data }: Entry): string => (kind === 0 ? commandOf(data) : "no-op");
-
-function describe(channel: string, { term, body }: { term: number; body: OneOf }): Description {
-  const { $case: type, value } = body;
-  if (channel.startsWith("placement/")) return { topic: "probes", what: "measures the link" };
-  const say = (topic: string, what: string, more = {}): Description => ({
-    topic,
-    what,
-    body: { term, type, ...value, ...more },
-  });
-  const vote = value.preVote ? "pre-vote" : "vote";
-  switch (type) {
-    case "voteRequest":
-      return say("elections", `asks for a ${vote} in term ${term}`);
-    case "voteResponse":
-      return say("elections", `${value.granted ? "grants" : "refuses"} the ${vote}`);
-    case "appendRequest": {
-      const entries = (value.entries as Entry[]).map((entry) => ({ term: entry.term, what: whatOf(entry) }));
-      return say("log", `append ${entries.map(({ what }) => what).join(", ") || "nothing"}`, { entries });
-    }
-    case "appendResponse":
-      return say("log", value.rejected ? "the logs do not match" : `stored up to entry ${value.index}`);
-    case "heartbeat":
-      return say("heartbeats", `heartbeat, committed up to entry ${value.leaderCommit}`);
-    case "heartbeatResponse":
-      return say("heartbeats", "answers the heartbeat");
-    case "proposeRequest": {
-      const proposals = (value.proposals as Entry[]).map(({ data }) => commandOf(data));
-      return say("clients", `forwards ${proposals.join(", ")}`, { proposals });
-    }
-    default:
-      return say(
-        type.startsWith("greeting") ? "greetings" : "clients",
-        type.replace(/[A-Z]/g, " $&").toLowerCase(),
-      );
-  }
-}
-
-function logsOf({ state }: Context<State>): Panel {
-  const first = Math.max(0, ...nodes.map((id) => state(id)!.log.length - columns));
-  const rows = nodes.map((id) => {
-    const { log, commitIndex } = state(id)!;
-    const squares = Array.from({ length: columns }, (_, i) => {
-      const [entry, index] = [log[first + i], first + i + 1];
-      const isCommitted = index <= commitIndex;
-      const title = `Entry ${index}, term ${entry?.term}, ${isCommitted ? "committed" : "not committed"}`;
-      return entry && { term: entry.term, isCommitted, text: entry.what, title };
-    });
-    return { id, squares };
-  });
-  const about =
-    "Each term has its own color. An entry is dashed until the node knows that it is committed. A new leader appends a no-op: an empty entry that lets it commit the earlier ones.";
-  return { kind: "logs", title: "Logs", about, caption: `From entry ${first + 1}`, rows };
-}
-
-function create(context: Context<State>): Model<Node, State> {
-  const { note, now } = context;
-  const recorder = createRecorder<RegisterInput<unknown>, unknown>();
-  const leaders = new Map<number, string>();
-  const committed: string[] = [];
-  let [calls, written, reads] = [0, 0, 0];
-  let wrong: string | undefined;
-  let linearizable = true;
-
-  function check(id: string, { role, term, log, commitIndex }: State): void {
-    const before = context.state(id);
-    if (role === "leader" && !leaders.has(term)) {
-      leaders.set(term, id);
-      note(id, `becomes the leader of term ${term}`, "leader");
-    }
-    if (role === "leader" && leaders.get(term) !== id) wrong ??= `Term ${term} has two leaders.`;
-    for (const [i, entry] of log.slice(0, commitIndex).entries()) {
-      committed[i] ??= JSON.stringify(entry);
-      if (committed[i] !== JSON.stringify(entry)) wrong ??= `${id} has committed a different entry ${i + 1}.`;
-    }
-    for (const [i, entry] of before?.log.entries() ?? [])
-      if (log[i]?.term !== entry.term) note(id, `discards the uncommitted entry ${entry.what}`, "discards");
-  }
-
-  function verdict(): Verdict {
-    if (wrong) return { ok: false, text: wrong };
-    const safe = "No term has two leaders, and no committed entry has changed.";
-    if (reads === 0) return { ok: true, text: safe };
-    return linearizable
-      ? { ok: true, text: `${safe} The clients' history is linearizable.` }
-      : { ok: false, text: "The clients' history is not linearizable." };
-  }
-
-  return {
-    start: (host) =>
-      createRaft(host, {
-        group: "x",
-        voters: nodes,
-        stateMachine: machine(),
-        electionTimeoutMs: 5_000,
-        heartbeatIntervalMs: 1_600,
-        // Each action repeats the run, and a node reads a whole segment at its start.
-        journalSegmentBytes: 1 << 18,
-        commandBytesMax: 1 << 10,
-      }),
-    observe(node, id) {
-      const { role, term, vote, leader, commitIndex, log } = node.inspect();
-      const entries = Array.from({ length: log.lastIndex }, (_, i) => {
-        const entry = log.entry(i + 1);
-        return {
-          term: log.term(i + 1) ?? 0,
-          what: entry ? whatOf(entry) : (context.state(id)?.log[i]?.what ?? ""),
-        };
-      });
-      const state = { role, term, votedFor: vote, leader, commitIndex, log: entries };
-      check(id, state);
-      const tone = role === "leader" ? "lead" : role === "follower" ? undefined : "warn";
-      return { tone, role: role === "pre-candidate" ? "pre-vote" : role, note: `term ${term}`, state };
-    },
-    describe,
-    async perform(verb, node, id) {
-      const x = verb === "write" ? ++written : undefined;
-      const call = recorder.invoke(
-        ++calls,
-        now(),
-        x === undefined ? { op: "read" } : { op: "write", value: x },
-      );
-      const what = x === undefined ? "the read" : `the write x=${x}`;
-      note(id, `receives ${what}`, x === undefined ? "read" : `x=${x}`);
-      try {
-        const answer = await (x === undefined ? node.read(null, patience) : node.propose(x, patience));
-        call.ok(now(), answer);
-        note(id, x === undefined ? `answers the read: x=${answer ?? "nothing"}` : `confirms ${what}`);
-      } catch {
-        const outlook = x === undefined ? "" : ", but the write may still commit";
-        return note(id, `has not confirmed ${what} in time, so the client gives up${outlook}`);
-      }
-      // Writes alone cannot contradict each other.
-      if (x === undefined) reads++;
-      if (reads > 0) linearizable = checkLinearizable(recorder.history(), register).verdict !== "illegal";
-    },
-    overview: () => ({ verdict: verdict(), panels: [logsOf(context)] }),
-  };
-}
-
-const leaderAmong = ({ state }: Director<State>, ids: readonly string[]): string | undefined =>
-  ids.find((id) => state(id).role === "leader");
-
-/** Waits until one of these nodes leads, and all of them have committed its whole log. */
-async function settled(d: Director<State>, ids: readonly string[]): Promise<string> {
-  await d.until(() => {
-    const leader = leaderAmong(d, ids);
-    const { log = [], term = 0 } = leader ? d.state(leader) : {};
-    return log.at(-1)?.term === term && ids.every((id) => d.state(id).commitIndex === log.length);
-  });
-  return leaderAmong(d, ids)!;
-}
-
-const has = ({ log }: State, what: string): boolean => log.some((entry) => entry.what === what);
 
 const stories: Story<State>[] = [
   {
@@ -289,24 +93,15 @@ const stories: Story<State>[] = [
 ];
 
 const raft: Setup<Node, State> = {
+  ...common,
   name: "raft",
   hint: "Try to make Raft discard an entry. Play until there is a leader. Open it, cut all its links, and write to it at once. Play on, and heal its links when the others have a new leader.",
   // With this seed, the first election has a single candidate.
   seed: 13,
   groups: [{ nodes }],
-  latencyMs: 380,
-  jitterMs: 30,
-  fromMs: 4_000,
-  toMs: 124_000,
-  topics: ["elections", "heartbeats", "log", "clients", "greetings", "probes"],
-  hidden: ["greetings", "probes"],
-  hasDisks: true,
-  commands: [
-    { verb: "write", label: "Write x" },
-    { verb: "read", label: "Read x" },
-  ],
+  work: { everyMs: 3_500, next: (random) => [pick(random, ["write", "write", "read"])] },
   stories,
-  create,
+  create: (context) => createGroup(nodes, nodes, context),
 };
 
-export const setups: readonly Setup[] = [raft];
+export const setups: readonly Setup[] = [raft, members];

@@ -72,7 +72,7 @@ export async function record(setups: readonly Setup[], link: Link): Promise<Reco
     throw new LinkError("it asks for faults of disks, but these nodes have no journal");
 
   const seed = link.seed ?? setup.seed ?? 1;
-  const run = new Run(setup, seed);
+  const run = new Run(setup, seed, faults);
   const captions: Caption[] = [];
   await run.advance(setup.fromMs);
   await story?.play(directorOf(run, setup, captions));

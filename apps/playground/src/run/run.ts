@@ -1,8 +1,11 @@
-import { World } from "@coterie/simulation";
-import { marksOf, messagesOf, spansOf } from "../from-trace.ts";
-import { type Action, LinkError, quote } from "../link.ts";
-import { type Frame, type Look, linkOf, type Mark, type Message, type Recording } from "../recording.ts";
-import type { Model, Sent, Setup } from "./setup.ts";
+import { type NodeFailure, type TraceEntry, World } from "@coterie/simulation";
+import { marksOf, messagesOf, type Reading, spansOf } from "../from-trace.ts";
+import { type Action, type FaultLevel, LinkError, quote } from "../link.ts";
+import type { Frame, Look, Mark, Message, Recording } from "../recording.ts";
+import { planClients } from "./clients.ts";
+import { Cuts } from "./cuts.ts";
+import { RandomFaults } from "./faults.ts";
+import type { Context, Model, Sent, Setup } from "./setup.ts";
 
 /** How long the action `delay` holds a message back. */
 const delayMs = 5_000;
@@ -13,6 +16,10 @@ function readable(_: string, value: unknown): unknown {
   if (value.every((byte) => byte >= 32 && byte < 127)) return String.fromCharCode(...value);
   return `0x${Array.from(value, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
 }
+
+/** A message without a channel is the transport's own: it asks which node has an address. */
+const readingOf = ({ channel, text = "" }: TraceEntry): Reading =>
+  channel === undefined ? { topic: "greetings", what: text, body: JSON.stringify(text) } : JSON.parse(text);
 
 /**
  * Runs a setup in the simulator and records it. Actions happen between events, at whole milliseconds. So the same seed and
@@ -27,8 +34,11 @@ export class Run<Node, State> {
   readonly #looks = new Map<string, { readonly look: Look<State>; readonly text: string }>();
   readonly #frames: Frame[] = [];
   readonly #notes: Mark[] = [];
-  /** For each cut link, the function that heals it. */
-  readonly #cuts = new Map<string, () => void>();
+  readonly #cuts: Cuts;
+  readonly #faults: RandomFaults;
+  /** The first stop of a node that no injected fault explains. */
+  #failure: NodeFailure | undefined;
+  #failuresSeen = 0;
   /** When the reader dropped or delayed a message, by its number. */
   readonly #dropped = new Map<number, number>();
   readonly #delayed = new Map<number, number>();
@@ -36,14 +46,15 @@ export class Run<Node, State> {
   #entriesSeen = 0;
   #hasChanged = true;
 
-  constructor(setup: Setup<Node, State>, seed: number) {
-    this.#setup = setup;
-    this.#model = setup.create({
+  constructor(setup: Setup<Node, State>, seed: number, level: FaultLevel) {
+    this.#setup = level === "none" ? setup : { ...setup, toMs: setup.toMs + (setup.recoveryMs ?? 0) };
+    const context: Context<State> = {
       now: () => this.now,
       isUp: (id) => this.#world.isUp(id),
       state: (id) => this.state(id),
       note: (id, text, label) => this.#note(id, text, label),
-    });
+    };
+    this.#model = setup.create(context);
     this.#world = new World<Node>({
       seed,
       nodes: setup.groups.flatMap(({ nodes }) => nodes),
@@ -63,6 +74,11 @@ export class Run<Node, State> {
       (isHeld ? held : this.#arrived).add(id);
       return isHeld ? delayMs : 0;
     });
+    this.#cuts = new Cuts(this.#world);
+    this.#faults = new RandomFaults(this.#world, setup, this.#cuts);
+    if (level === "none") return;
+    this.#faults.plan(level, seed);
+    planClients(this.#world, setup, context, (verb, args) => this.#command(verb, args));
   }
 
   get now(): number {
@@ -127,6 +143,7 @@ export class Run<Node, State> {
     if (verb !== "crash" && verb !== "restart") return this.#command(verb, args);
     if (peers === undefined || args.length !== 1) return false;
     if (verb === "crash") world.crash(one);
+    else if (world.isPaused(one)) world.resume(one);
     else world.start(one);
     return true;
   }
@@ -136,9 +153,11 @@ export class Run<Node, State> {
     if (command === undefined) return false;
     const { nodes = this.#world.ids, isJoint } = command;
     if (isJoint ? args.length > 0 : args.length !== 1 || !nodes.includes(args[0]!)) return false;
+    this.#model.prepare?.(verb);
     for (const id of isJoint ? nodes : args) {
-      if (!this.#world.isUp(id)) this.#note(id, "is down, and does nothing");
-      this.#world.on(id, async (node) => {
+      const performer = this.#model.performer?.(verb) ?? id;
+      if (!this.#world.isUp(performer)) this.#note(id, "is down, and does nothing");
+      this.#world.on(performer, async (node) => {
         try {
           await this.#model.perform(verb, node, id);
         } catch (error) {
@@ -150,10 +169,8 @@ export class Run<Node, State> {
   }
 
   #setLink(one: string, other: string, isCut: boolean): void {
-    const link = linkOf(one, other);
-    this.#cuts.get(link)?.();
-    this.#cuts.delete(link);
-    if (isCut) this.#cuts.set(link, this.#world.partition([one], [other]));
+    this.#cuts.heal(one, other);
+    if (isCut) this.#cuts.cut(one, other);
   }
 
   #note(node: string | undefined, text: string, label?: string): void {
@@ -169,21 +186,32 @@ export class Run<Node, State> {
     this.#hasChanged = true;
   }
 
+  #stopped(failure: NodeFailure): void {
+    const isRight = this.#faults.restartsAfter(failure);
+    if (!isRight) this.#failure ??= failure;
+    const text = isRight
+      ? "stops itself, because it can no longer trust its disk"
+      : `has failed: ${failure.error}`;
+    this.#note(failure.node, text);
+  }
+
   /** Called after each event. Adds a frame if anything has changed. */
   #sample(): void {
     const { trace, failures } = this.#world;
+    while (this.#failuresSeen < failures.length) this.#stopped(failures[this.#failuresSeen++]!);
     for (; this.#entriesSeen < trace!.entries.length; this.#entriesSeen++) {
-      const { what, message, node, peer, text, atMs } = trace!.entries[this.#entriesSeen]!;
-      if (what === "failed") this.#hasChanged = true;
+      const entry = trace!.entries[this.#entriesSeen]!;
+      const { what, message, node, peer, atMs } = entry;
+      if (["fault", "lifted", "crashed", "started"].includes(what)) this.#hasChanged = true;
       if (what !== "sent" || node === peer) continue;
-      const sent: Sent = { ...JSON.parse(text!), id: message, from: node, to: peer, at: atMs };
+      const sent: Sent = { ...readingOf(entry), id: message!, from: node!, to: peer!, at: atMs };
       this.sent.push(sent);
       this.#model.sent?.(sent);
     }
     if (!this.#hasChanged || this.#looks.size < this.#world.ids.length) return;
     this.#hasChanged = false;
     const overview = this.#model.overview();
-    const [failure] = failures;
+    const failure = this.#failure;
     // The player needs only the last frame of each instant, and of the time before its start.
     if (this.#frames.at(-1)?.at === this.now || this.now <= this.#setup.fromMs) this.#frames.pop();
     this.#frames.push({
@@ -193,7 +221,7 @@ export class Run<Node, State> {
         : overview.verdict,
       at: this.now,
       looks: Object.fromEntries(Array.from(this.#looks, ([id, { look }]) => [id, look])),
-      cuts: [...this.#cuts.keys()],
+      cuts: this.#cuts.links,
     });
   }
 
@@ -221,13 +249,13 @@ export class Run<Node, State> {
       groups,
       from: fromMs,
       to: toMs,
-      messages: messagesOf(entries, ({ text }) => JSON.parse(text!), latencyMs)
+      messages: messagesOf(entries, readingOf, latencyMs)
         .filter(({ endAt }) => endAt > fromMs)
         .map((message) => this.#disturbed(message)),
-      marks: [...marksOf(entries), ...this.#notes]
+      marks: [...marksOf(entries).filter(({ kind }) => kind !== "failed"), ...this.#notes]
         .filter(({ at }) => at >= fromMs)
         .sort((a, b) => a.at - b.at),
-      spans: spansOf(entries),
+      spans: [...spansOf(entries), ...this.#faults.spans],
       frames: this.#frames,
     };
   }

@@ -1,5 +1,5 @@
 // What a page defines. A page is a list of setups.
-import type { Host } from "@coterie/host";
+import type { Host, Random } from "@coterie/host";
 import type { Group, Look, Overview } from "../recording.ts";
 
 /** One of a page's own actions. */
@@ -33,7 +33,7 @@ export interface Context<State> {
   /** The last state of a node, even if it is down. Undefined before its first start. */
   state(id: string): State | undefined;
   /** Adds an event to the list, and makes the run ask for a new overview. `label` is written into the time diagram. */
-  note(id: string, text: string, label?: string): void;
+  note(id: string | undefined, text: string, label?: string): void;
 }
 
 /** The code of one run. */
@@ -44,6 +44,10 @@ export interface Model<Node, State> {
   describe(channel: string, message: never): Description;
   /** Called after a message was sent. */
   sent?(message: Sent): void;
+  /** Called once for each command, before the nodes perform it. */
+  prepare?(verb: string): void;
+  /** The node that performs a command in place of the chosen one. `perform` then gets this node, and the chosen `id`. */
+  performer?(verb: string): string | undefined;
   perform(verb: string, node: Node, id: string): unknown;
   /** Called when the look of a node has changed, and after each note and action. */
   overview(): Overview;
@@ -68,6 +72,17 @@ export interface Story<State> {
   play(director: Director<State>): Promise<void>;
 }
 
+/** A command and its node. Default: a random node that offers the command. */
+export type Call = readonly [verb: string, id?: string];
+
+/** What simulated clients do under random faults. */
+export interface Work<State> {
+  /** The mean time between two calls. */
+  readonly everyMs: number;
+  /** Returns undefined to wait. Default: a random command. */
+  next?(random: Random, context: Context<State>): Call | undefined;
+}
+
 export interface Setup<Node = unknown, State = unknown> {
   readonly name: string;
   /** Tells the reader what to try without a story. */
@@ -82,6 +97,8 @@ export interface Setup<Node = unknown, State = unknown> {
   /** The player leaves out the time before this, in which the nodes start. */
   readonly fromMs: number;
   readonly toMs: number;
+  /** Under random faults, the run lasts this much longer, because the nodes recover slowly. */
+  readonly recoveryMs?: number;
   /** All topics that `describe` returns. Their order selects their colours. */
   readonly topics: readonly string[];
   /** Topics of messages that are hidden at first. */
@@ -89,6 +106,8 @@ export interface Setup<Node = unknown, State = unknown> {
   /** Whether the nodes keep their state on their disks. Only then can the reader choose faults of disks. */
   readonly hasDisks?: boolean;
   readonly commands: readonly Command[];
+  /** Absent if the nodes keep each other busy. */
+  readonly work?: Work<State>;
   readonly stories: readonly Story<State>[];
   create(context: Context<State>): Model<Node, State>;
 }

@@ -32,6 +32,8 @@ export interface LeaderInspection {
   readonly hardStateIsDurable: boolean;
   /** Whether the member neither sends heartbeats nor expects any. */
   readonly isQuiet: boolean;
+  /** When the election timer expires, on the host's monotonic clock. A leader then checks its quorum. Infinity: never. */
+  readonly electionDeadline?: number;
   /** Members that know an earlier folder of this member. If there are any, this member is not part of any quorum. */
   readonly lostDiskSeenBy?: readonly NodeId[];
   /** @deprecated Use `lostDiskSeenBy`. */

@@ -143,6 +143,7 @@ export abstract class LeaderCore<
       stableIndex: persistence.stable,
       hardStateIsDurable: persistence.stateIsDurable,
       isQuiet: quiescence.quiet,
+      electionDeadline: this.s.electionDeadline,
       isUnconfirmed: identity !== null && !identity.isConfirmed,
       isRecovered: recoveredIn(members.configuration.firstMembers) > 0,
       isRestoring: Boolean(identity?.copies?.restored),
