@@ -66,10 +66,14 @@ async function node(
   });
 }
 
+/** The hash of the input from which `cached` has created `folder`, if it has. */
+export const cachedHashOf = (folder: string): string | undefined =>
+  existsSync(folder) && existsSync(`${folder}.hash`) ? readFileSync(`${folder}.hash`, "utf8") : undefined;
+
 /** Replaces `folder` with the result of `create`, unless it was created from the same input. Returns whether it did. */
 export async function cached(folder: string, hash: string, create: () => Promise<string>): Promise<boolean> {
   const stamp = `${folder}.hash`;
-  if (existsSync(folder) && existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return false;
+  if (cachedHashOf(folder) === hash) return false;
   const created = await create();
   rmSync(stamp, { force: true });
   rmSync(folder, { recursive: true, force: true });

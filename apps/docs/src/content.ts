@@ -27,7 +27,7 @@ function weightOf({ slug }: Page): number {
 }
 
 /** The title in search results and in the browser's tab. Many packages have a page "Options". */
-function fullTitleOf(page: Page): string {
+export function fullTitleOf(page: Page): string {
   const [kind, name] = ownerOf(page)?.split("/") ?? [];
   if (page.slug.startsWith("api/")) return `API of ${page.title}`;
   if (page.file.endsWith("CHANGELOG.md")) return `Changelog of ${page.title}`;

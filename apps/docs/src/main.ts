@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type BuildOptions, buildSite, cached, siteHash, withScratch } from "./build.ts";
-import { root, workFolder } from "./repository.ts";
+import { repository, root, workFolder } from "./repository.ts";
 import { serveSite } from "./serve.ts";
 
 const usage = `Usage:
@@ -17,13 +17,12 @@ If COTERIE_REPOSITORY is set to the repository's web address, links to source fi
 const stop = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => stop.abort());
 const report = (text: string): void => console.error(`docs: ${text}`);
-const repository = process.env.COTERIE_REPOSITORY?.replace(/\/$/, "") || undefined;
 const common = { repository, report, signal: stop.signal };
 
 async function serve(port: string | undefined): Promise<void> {
   if (port !== undefined && !(/^\d+$/.test(port) && Number(port) < 65_536))
     throw new Error(`--port must be a number from 0 to 65535, but is "${port}".`);
-  // The page of `npm start` serves the same folder under the same path.
+  // The page of `npm start` serves the same folder under the same path, while it is up to date.
   const folder = join(workFolder, "site");
   const options: BuildOptions = { ...common, base: "/docs/" };
   const finished = Promise.withResolvers<void>();

@@ -96,6 +96,11 @@ function resolveLinks(inline: Token, resolve: RenderOptions["resolve"]): void {
   }
 }
 
+/** Calls `resolve` for each link and picture in Markdown's own syntax. This is much faster than `render`. */
+export function visitLinks(markdown: string, resolve: RenderOptions["resolve"]): void {
+  for (const token of parser.parse(markdown, {})) resolveLinks(token, resolve);
+}
+
 // Pagefind replaces the weights of all headings in an element that has a weight, so each heading needs its own.
 rules.heading_open = (tokens, index, _, { headingWeight = 4 }: RenderOptions) => {
   const { tag, meta } = tokens[index]!;

@@ -9,6 +9,9 @@ export { groups, root };
 /** Holds everything that a build writes, except for the result of `npm run docs:build`. */
 export const workFolder: string = join(root, "apps/docs/dist");
 
+/** The repository's web address, if it is known. */
+export const repository: string | undefined = process.env.COTERIE_REPOSITORY?.replace(/\/$/, "") || undefined;
+
 /** The files that match, relative to the repository's root and with forward slashes. */
 export function filesMatching(...patterns: string[]): string[] {
   return globSync(patterns, { cwd: root })

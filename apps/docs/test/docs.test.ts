@@ -4,13 +4,15 @@ import { dirname, join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { groups, packageFolders } from "../../../tools/launch/projects.mjs";
+import { siteHash } from "../src/build.ts";
 import { checkSite } from "../src/check.ts";
 import { entryOf, excerptOf } from "../src/content.ts";
 import { createLinks } from "../src/links.ts";
 import { render } from "../src/markdown.ts";
 import { menuOf } from "../src/menu.ts";
+import { siteOnRequest } from "../src/on-request/site.ts";
 import { listPages, pageOf, writtenPages } from "../src/pages.ts";
-import { publishedPackages, read } from "../src/repository.ts";
+import { publishedPackages, read, repository } from "../src/repository.ts";
 import { serveSite } from "../src/serve.ts";
 
 const written = writtenPages();
@@ -165,4 +167,22 @@ test("the server serves the site's folder on loopback, and no other files", asyn
   t.is(await get("/"), "200 home");
   t.is(await get("/docs/a?b"), "200 a");
   for (const path of ["b/", "..%2fother", "%", "%00"]) t.is(await get(`/docs/${path}`), "404 no", path);
+});
+
+test("on request, the site has its pages and the files that they link to, and uses no outdated build", async (t) => {
+  const withBuild = (hash: string) =>
+    siteOnRequest(join(folderWith(t, { "site/changelogs/index.html": "built", "site.hash": hash }), "site"));
+  const current = withBuild(siteHash({ base: "/docs/", repository }));
+  t.is(String(await current("changelogs/index.html")), "built");
+  const outdated = withBuild("other");
+  t.regex(String(await outdated("changelogs/index.html")), /<h1>Changelogs/);
+  t.regex(String(await outdated("files/LICENSE.txt")), /MIT/);
+  for (const path of [
+    "../site.hash",
+    "files/../LICENSE.txt",
+    "files/_git/config.txt",
+    "../README.md",
+    "playground/none/worker.js",
+  ])
+    t.is(await outdated(path), undefined, path);
 });

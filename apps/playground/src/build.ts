@@ -1,6 +1,6 @@
-// Builds the playground's static files for the documentation site.
+// Builds the playground's static files for the documentation site, and for the page of `npm start`.
 import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { type CatalogEntry, catalog } from "./catalog.ts";
 
@@ -33,8 +33,8 @@ const disposeSymbols = ["dispose", "asyncDispose"]
 /** Uses the theme that the reader has chosen on the other pages of the site. */
 const theme = `try{document.documentElement.dataset.theme=localStorage.getItem("starlight-theme")??""}catch{}`;
 
-/** All addresses are relative, so the page works under any base path. */
-function pageOf({ name, title, about, package: pack }: CatalogEntry): string {
+/** The addresses are relative, so the page works under any base path. */
+function pageOf({ name, title, about, package: pack }: CatalogEntry, home: string): string {
   const link = (one: CatalogEntry): string =>
     `<a href="../${one.name}/"${one.name === name ? ' aria-current="page"' : ""}>${one.title}</a>`;
   return `<!doctype html>
@@ -51,7 +51,7 @@ function pageOf({ name, title, about, package: pack }: CatalogEntry): string {
 </head>
 <body>
 <header class="site">
-<a class="home" href="../../">Coterie</a>
+<a class="home" href="${home}">Coterie</a>
 <nav aria-label="Playground">${catalog.map(link).join("")}</nav>
 </header>
 <main>
@@ -65,15 +65,24 @@ function pageOf({ name, title, about, package: pack }: CatalogEntry): string {
 `;
 }
 
-/** Writes one folder for each page into `folder`, which must be a folder at the top of the site. */
-export async function buildPlayground(folder: string): Promise<void> {
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, "player.js"), await bundle("playground-page.ts"));
-  writeFileSync(join(folder, "player.css"), await bundle("player/player.css"));
+/** The function that builds each file, by its path. Each page has a folder, and its header links to `home`. */
+export function playgroundFiles(home = "../../"): ReadonlyMap<string, () => Promise<string>> {
+  const files = new Map([
+    ["player.js", () => bundle("playground-page.ts")],
+    ["player.css", () => bundle("player/player.css")],
+  ]);
   for (const entry of catalog) {
     const contents = `import { setups } from "./pages/${entry.name}.ts"; import { serve } from "./run/record.ts"; serve(setups);`;
-    mkdirSync(join(folder, entry.name), { recursive: true });
-    writeFileSync(join(folder, entry.name, "index.html"), pageOf(entry));
-    writeFileSync(join(folder, entry.name, "worker.js"), disposeSymbols + (await bundle({ contents })));
+    files.set(`${entry.name}/index.html`, async () => pageOf(entry, home));
+    files.set(`${entry.name}/worker.js`, async () => disposeSymbols + (await bundle({ contents })));
+  }
+  return files;
+}
+
+/** Writes all files into `folder`, which must be a folder at the top of the site. */
+export async function buildPlayground(folder: string): Promise<void> {
+  for (const [path, create] of playgroundFiles()) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), await create());
   }
 }

@@ -6,9 +6,13 @@ import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import fastify from "fastify";
 import { Command } from "../../src/gen/store.ts";
+import { createBareServer } from "../../src/http/bare.ts";
 import { createServer } from "../../src/http/server.ts";
 import { describe } from "../../src/lab/node/reports.ts";
-import { docsRoute, withLocalLinks } from "../../src/lab/page-server/docs.ts";
+import { CloneSite } from "../../src/lab/page-server/clone-site.ts";
+import { docsRoute } from "../../src/lab/page-server/docs.ts";
+import { withLocalLinks } from "../../src/lab/page-server/installed-docs.ts";
+import { introduction } from "../../src/lab/page-server/introduction.ts";
 import { nodePage } from "../../src/lab/page-server/node-page.ts";
 import { LocalStore } from "../local-store.ts";
 
@@ -23,7 +27,9 @@ test("browsers get the page, and programs a 404", async (t) => {
   const [, map = ""] = /<script type="importmap">(.*?)<\/script>/s.exec(page.body)!;
   const hash = createHash("sha256").update(map).digest("base64");
   t.true(String(page.headers["content-security-policy"]).includes(`script-src 'self' 'sha256-${hash}';`));
-  const linked = [...page.body.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, url]) => `/${url}`);
+  const linked = [...page.body.matchAll(/<(?:link|script|img) [^>]*(?:src|href)="([^"]+)"/g)].map(
+    ([, url]) => `/${url}`,
+  );
   for (const url of [...linked, ...Object.values<string>(JSON.parse(map).imports)]) {
     const file = await server.inject({ url });
     t.deepEqual([file.statusCode, file.headers["x-content-type-options"]], [200, "nosniff"], url);
@@ -94,9 +100,10 @@ test("a report names small commands, and does not decode large ones", (t) => {
 });
 
 test("the packages' documentation is served, but no other files", async (t) => {
-  const server = serve();
+  const server = createBareServer();
+  docsRoute(server, undefined);
   const page = await server.inject({ url: "/docs/raft/INTERNALS.md" });
-  t.regex(page.body, /<h1>.*@coterie\/raft.*<\/h1>/);
+  t.regex(page.body, /<h1 id="[a-z-]+">.*@coterie\/raft.*<\/h1>/);
   t.regex(String(page.headers["content-security-policy"]), /^default-src 'none';/);
   for (const path of [
     "raft/package.json",
@@ -107,22 +114,25 @@ test("the packages' documentation is served, but no other files", async (t) => {
     t.is((await server.inject({ url: `/docs/${path}` })).statusCode, 404, path);
 });
 
-test("/docs/ lists the packages with working links, until the documentation site has been built", async (t) => {
-  const site = temporaryFolder(t);
-  const server = fastify();
-  docsRoute(server, site);
-  for (const url of ["/docs/", "/docs/store/README.md"]) {
-    const { body } = await server.inject({ url });
-    const links = [...body.matchAll(/<a href="(?!https?:|\/")(.+?)"/g)].map(([, href]) => href!);
-    t.true(links.length > 2, url);
-    for (const href of links) {
-      const { pathname } = new URL(href, `http://here${url}`);
-      t.is((await server.inject({ url: pathname })).statusCode, 200, href);
-    }
-  }
-  await writeFile(join(site, "index.html"), "the site");
-  t.is((await server.inject({ url: "/docs/" })).body, "the site");
-  t.is((await server.inject({ url: "/docs/raft/README.md" })).statusCode, 200);
+test("an installation links only to its manuals, and says where the playground is", async (t) => {
+  const server = createBareServer();
+  docsRoute(server, undefined);
+  const links = new Set(introduction(false).match(/(?<=href=")[^"]+/g));
+  t.true(links.size > 8);
+  for (const link of links) t.is((await server.inject({ url: `/${link}` })).statusCode, 200, link);
+  t.regex((await server.inject({ url: "/playground" })).json().error.message, /npm start in a clone/);
+});
+
+test("a request learns why the site's thread has failed, and the next one starts it again", async (t) => {
+  const program = join(temporaryFolder(t), "worker.cjs");
+  await using site = new CloneSite(program);
+  await writeFile(program, 'throw new Error("no bundler")');
+  await t.throwsAsync(site.read("a"), { message: /no bundler/ });
+  await writeFile(
+    program,
+    'const port = require("node:worker_threads").parentPort; port.on("message", (path) => port.postMessage({ path, body: path }))',
+  );
+  t.deepEqual(await Promise.all(["a", "b", "a"].map((path) => site.read(path))), ["a", "b", "a"]);
 });
 
 test("links between packages work across groups, and packages that the demo does not import are listed", async (t) => {
@@ -134,7 +144,7 @@ test("links between packages work across groups, and packages that the demo does
     "[a](../../zab/README.md#b) [b](../../queue) [c](../../../../docs/formats.md)",
   );
   const server = fastify();
-  docsRoute(server, join(import.meta.dirname, "no-site"));
+  docsRoute(server, undefined);
   t.regex(
     (await server.inject({ url: "/docs/" })).body,
     /href="bft\/README.md".*href="zookeeper\/README.md"/s,

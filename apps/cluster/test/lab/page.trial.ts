@@ -1,11 +1,15 @@
+import { readFileSync } from "node:fs";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { chromium as browsers, type Page } from "playwright-core";
+import { createBareServer } from "../../src/http/bare.ts";
 import { start } from "../../src/lab/commands/start.ts";
+import { docsRoute } from "../../src/lab/page-server/docs.ts";
 import { consensus } from "../consensus.ts";
+import { crawl } from "./crawl.ts";
 
-const inBrowser = chromium === undefined ? test.skip : test;
+const inBrowser = chromium === undefined ? test.skip : test.serial;
 if (chromium === undefined)
   console.error(
     "\n*** NO BROWSER FOUND: the cluster's page is NOT tested. Install chromium, or name one in CHROMIUM. ***\n",
@@ -47,9 +51,8 @@ async function leader(page: Page, other: string, answering: number): Promise<str
   return new RegExp(pattern).exec((await summary.textContent())!.trim())![1]!;
 }
 
-inBrowser("the page injects faults by its buttons, and no written key is lost", async (t) => {
-  t.timeout(240_000);
-  const url = await cluster(t);
+/** A page in a new browser, and the errors that it has reported so far. */
+async function browse(t: ExecutionContext): Promise<{ page: Page; errors: readonly string[] }> {
   const browser = await browsers.launch({ executablePath: chromium!, args: [...chromiumFlags] });
   t.teardown(() => browser.close());
   // Animations are slow in a browser without a graphics card.
@@ -59,6 +62,62 @@ inBrowser("the page injects faults by its buttons, and no written key is lost", 
   const errors: string[] = [];
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
   page.on("pageerror", (error) => errors.push(error.message));
+  return { page, errors };
+}
+
+inBrowser("the page leads to each protocol of the README, and no link is dead", async (t) => {
+  t.timeout(300_000);
+  const { page, errors } = await browse(t);
+  await page.goto(await cluster(t));
+  const home = page.url();
+  await leader(page, "none", 3);
+  t.is(await page.locator("h1").innerText(), "Coterie");
+  const sections = await page.locator("section[id]").all();
+  t.true(sections.length >= 10);
+  for (const section of sections)
+    t.regex(await section.locator(".packages").innerText(), /@coterie\/\w+\s+Playground\s+Manual/);
+  const links = await page
+    .locator("main a")
+    .evaluateAll((all) => all.map((a) => (a as HTMLAnchorElement).href));
+  const { paths, dead } = await crawl(home, ...links, `${home}playground`, `${home}playground/chord`);
+  t.deepEqual(dead, []);
+  t.true(paths.includes("/docs/guides/compose/") && paths.some((path) => path.endsWith(".png")));
+
+  const readme = readFileSync(new URL("../../../../README.md", import.meta.url), "utf8");
+  const names = /## Protocols\n.*?\n## /s.exec(readme)![0].match(/(?<=^\| \[)@coterie\/\w+/gm)!;
+  t.true(names.length >= 8);
+  const link = (name: string) => page.locator(".protocols").getByRole("link", { name });
+  for (const [index, name] of names.entries()) {
+    await page.setViewportSize({ width: index % 2 ? 1280 : 360, height: 740 });
+    if (name === "@coterie/transport") await link(`Manual of ${name}`).click();
+    else {
+      await link(`Playground of ${name}`).click();
+      // The player draws once its worker has run the protocol.
+      await page.locator("#player svg").first().waitFor();
+      await page.getByRole("link", { name }).click();
+    }
+    await page.getByRole("heading", { name, level: 1 }).waitFor();
+    t.true(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), name);
+    await page.goto(home);
+  }
+  t.deepEqual(errors, []);
+});
+
+test("the manuals of an installation have no dead links, anchors or pictures", async (t) => {
+  t.timeout(120_000);
+  const server = createBareServer();
+  t.teardown(() => server.close());
+  docsRoute(server, undefined);
+  for (const path of ["/", "/page/icon.svg", "/page/style.css"]) server.get(path, () => "");
+  const { paths, dead } = await crawl(`${await server.listen({ host: "127.0.0.1", port: 0 })}/docs/`);
+  t.deepEqual(dead, []);
+  t.true(paths.length > 100);
+});
+
+inBrowser("the page injects faults by its buttons, and no written key is lost", async (t) => {
+  t.timeout(240_000);
+  const url = await cluster(t);
+  const { page, errors } = await browse(t);
   const press = (name: string): Promise<void> => page.getByRole("button", { name, exact: true }).click();
 
   await page.goto(url);

@@ -4,6 +4,8 @@ import { readdir, readFile } from "node:fs/promises";
 import * as module from "node:module";
 import { basename, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isClone } from "./clone-site.ts";
+import { introduction } from "./introduction.ts";
 import { fileOf, libraries } from "./libraries.ts";
 import { packageUrls } from "./modules.ts";
 
@@ -56,6 +58,7 @@ async function load(): Promise<Page> {
   const map = JSON.stringify({ imports: { ...Object.fromEntries(imports), ...packageUrls } });
   const html = (await readFile(join(folder, "index.html"), "utf8"))
     .replace(/(?<=<script type="importmap">).*?(?=<\/script>)/s, () => map)
+    .replace("<!-- introduction -->", () => introduction(isClone))
     .replace(/(src="[^"]*)\.ts"/, `$1${moduleExtension}"`);
   const policy = [
     "default-src 'none'",

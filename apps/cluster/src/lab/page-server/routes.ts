@@ -2,6 +2,7 @@ import { Problem } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import type { PageContext } from "../../http/server.ts";
 import { loadPage } from "./assets.ts";
+import { CloneSite, isClone } from "./clone-site.ts";
 import { docsRoute } from "./docs.ts";
 import { modulesRoute } from "./modules.ts";
 
@@ -37,7 +38,7 @@ export function pageRoutes(
       .send(html.body);
   });
 
-  docsRoute(server);
+  docsRoute(server, isClone ? new CloneSite() : undefined);
   modulesRoute(server);
   server.get<{ Params: { "*": string } }>("/page/*", async ({ params }, reply) => {
     const file = (await loadPage()).files.get(params["*"]);

@@ -11,6 +11,7 @@ import { load } from "./load.ts";
 import { logs } from "./logs.ts";
 import { map } from "./map.ts";
 import { members } from "./members.ts";
+import { packagesOf, type SectionId } from "./packages.ts";
 import { pads } from "./pads.ts";
 import { placement } from "./placement.ts";
 import { replay } from "./replay.ts";
@@ -53,7 +54,7 @@ function trouble({ lab }: View): TemplateResult | typeof nothing {
 /** A section of the page. */
 interface Part {
   /** One word, which is also used as the section's anchor. */
-  readonly id: string;
+  readonly id: SectionId;
   readonly title: string;
   readonly about: TemplateResult | typeof nothing;
   readonly body: TemplateResult;
@@ -71,6 +72,7 @@ function overview(seen: View): TemplateResult {
         </span>
       </div>
       <p class="about">${about.members(seen)}</p>
+      ${packagesOf("members", seen)}
       ${members(seen, reached)}
       <p class="words quiet">${about.words(seen)}</p>
     </div>
@@ -81,7 +83,7 @@ function overview(seen: View): TemplateResult {
 function partsOf(seen: View): readonly Part[] {
   const { lab } = seen;
   const hasAnswer = seen.nodes.some(({ report }) => report !== undefined);
-  const part = (id: string, title: string, words: Part["about"], body: TemplateResult): Part => ({
+  const part = (id: SectionId, title: string, words: Part["about"], body: TemplateResult): Part => ({
     id,
     title,
     about: words,
@@ -107,15 +109,14 @@ function partsOf(seen: View): readonly Part[] {
 
 function page(seen: View): TemplateResult {
   const parts = partsOf(seen);
-  return html`<header>
-      <h1>${seen.cluster}</h1>
+  return html`<div class="live">
+      <h2>Live cluster “${seen.cluster}”</h2>
       <p class="summary" role="status">${summary(seen)}</p>
       <p class="trouble" role="alert">${trouble(seen)}</p>
       <nav aria-label="Parts of this page">
         ${["members", ...parts.map(({ id }) => id)].map((id) => html`<a href="#${id}">${id}</a>`)}
-        <a class="documentation" href="docs/">Documentation</a>
       </nav>
-    </header>
+    </div>
     <main class=${isSilent() ? "outdated" : ""}>
       ${seen.lab ? story(seen) : nothing}
       ${overview(seen)}
@@ -123,7 +124,8 @@ function page(seen: View): TemplateResult {
         ({ id, title, about: words, body }) =>
           html`<section id=${id}>
             <h2>${title}</h2>
-            ${words === nothing ? nothing : html`<p class="about">${words}</p>`} ${body}
+            ${words === nothing ? nothing : html`<p class="about">${words}</p>`}
+            ${packagesOf(id, seen)} ${body}
           </section>`,
       )}
     </main>`;
@@ -131,12 +133,11 @@ function page(seen: View): TemplateResult {
 
 function draw(): void {
   if (view === undefined) return;
-  document.title = `${view.cluster} · Coterie`;
+  document.title = `Coterie · ${view.cluster}`;
   render(page(view), place);
 }
 
-const stream = new EventSource("live");
-stream.onmessage = ({ data }: MessageEvent<string>) => {
+function receive({ data }: MessageEvent<string>): void {
   const seen = JSON.parse(data) as View;
   const before = view === undefined ? lastOf(seen) : lastOf(view);
   isBusy = lastOf(seen) > before;
@@ -145,6 +146,14 @@ stream.onmessage = ({ data }: MessageEvent<string>) => {
   heardAt = performance.now();
   draw();
   void lookAgain();
-};
+}
+
+// A browser keeps a page that the reader has left, for its Back button. A few open streams would use up its connections.
+addEventListener("pageshow", () => {
+  const stream = new EventSource("live");
+  stream.onmessage = receive;
+  heardAt = performance.now();
+  addEventListener("pagehide", () => stream.close(), { once: true });
+});
 onActed(draw);
 setInterval(draw, 1_000);
