@@ -148,12 +148,15 @@ function receive({ data }: MessageEvent<string>): void {
   void lookAgain();
 }
 
-// A browser keeps a page that the reader has left, for its Back button. A few open streams would use up its connections.
-addEventListener("pageshow", () => {
+/** A browser keeps a page that the reader has left, for its Back button. A few open streams would use up its connections. */
+function listenUntilLeft(): void {
   const stream = new EventSource("live");
   stream.onmessage = receive;
   heardAt = performance.now();
   addEventListener("pagehide", () => stream.close(), { once: true });
-});
+}
+
+listenUntilLeft();
+addEventListener("pageshow", ({ persisted }) => persisted && listenUntilLeft());
 onActed(draw);
 setInterval(draw, 1_000);

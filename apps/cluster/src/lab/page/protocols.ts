@@ -27,12 +27,18 @@ export interface PackageLink {
 }
 
 /** The links to a package's page in the playground, and to its manual. */
-export function linksOf(name: string, hasPlayground: boolean): readonly PackageLink[] {
+export function linksOf(
+  name: string,
+  hasPlayground: boolean,
+  page: string | undefined = protocols.find((one) => one.name === name)?.playground,
+): readonly PackageLink[] {
   const link = (text: string, path: string): PackageLink => ({
     text,
     label: `${text} of @coterie/${name}`,
     href: `docs/${path}`,
   });
-  const page = hasPlayground && protocols.find((one) => one.name === name)?.playground;
-  return [...(page ? [link("Playground", `playground/${page}/`)] : []), link("Manual", `${name}/README.md`)];
+  return [
+    ...(hasPlayground && page ? [link("Playground", `playground/${page}/`)] : []),
+    link("Manual", `${name}/README.md`),
+  ];
 }
