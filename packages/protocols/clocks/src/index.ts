@@ -1,4 +1,5 @@
 /** Logical clocks: causal order of events, and which events replicas have seen. */
+export { type CrdtVersion, compare } from "./compare.ts";
 export { causalContext, mutableCausalContext } from "./context/causal-context.ts";
 export { decodeCausalContext, encodeCausalContext } from "./context/codec.ts";
 export type { Intervals } from "./context/intervals.ts";
@@ -35,7 +36,7 @@ export {
   matrixStamp,
 } from "./matrix/matrix-clock.ts";
 export { createStabilityTracker, type Laggard, type StabilityTracker } from "./matrix/stability.ts";
-export { type Comparable, compare, type Ordering } from "./ordering.ts";
+export type { Comparable, Ordering } from "./ordering.ts";
 export type { Dot, ReplicaId } from "./replica.ts";
 export * from "./vector/codec.ts";
 export { keepHighest, type Pruned, type PrunePolicy, prune, retired } from "./vector/prune.ts";

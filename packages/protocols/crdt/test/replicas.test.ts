@@ -9,3 +9,4 @@ import "./undo-options.cases.ts";
 import "./epochs.cases.ts";
 import "./undo-conflicts.cases.ts";
 import "./views.cases.ts";
+import "./versions.cases.ts";

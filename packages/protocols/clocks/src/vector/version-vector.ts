@@ -1,3 +1,4 @@
+import { type Counts, isCounts } from "../counts.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { type Inspect, type InspectOptions, inspectSymbol } from "../inspecting.ts";
 import type { Comparable, Ordering } from "../ordering.ts";
@@ -257,20 +258,20 @@ class MutableVector extends Vector implements MutableVersionVector {
 const empty: VersionVector = new ImmutableVector(noCells);
 
 /**
- * Creates a version vector: empty, from `{ id: counter }` (the result of `toJSON`), or from dots. Ignores entries of 0. Throws
- * `InvalidArgumentError` for invalid ids or counters, and for duplicate ids.
+ * Creates a version vector: empty, from `{ id: counter }` (the result of `toJSON`), from dots, or from a Map such as the
+ * `version()` of a CRDT text. Ignores entries of 0. Throws `InvalidArgumentError` for invalid ids or counters, and for duplicate ids.
  */
-export function versionVector(entries?: Readonly<Record<ReplicaId, number>> | Iterable<Dot>): VersionVector {
+export function versionVector(
+  entries?: Readonly<Record<ReplicaId, number>> | Counts | Iterable<Dot>,
+): VersionVector {
   if (entries === undefined) return empty;
   if (entries === null || typeof entries !== "object")
     throw new InvalidArgumentError(`A version vector is created from { id: counter }, not ${show(entries)}.`);
-  const dots = (Symbol.iterator in entries ? [...(entries as Iterable<Dot>)] : dotsOf(entries)).filter(
-    (dot) => {
-      assertReplicaId(dot?.id);
-      assertCounter(dot.counter, 0);
-      return dot.counter > 0;
-    },
-  );
+  const dots = dotsOf(entries).filter((dot) => {
+    assertReplicaId(dot?.id);
+    assertCounter(dot.counter, 0);
+    return dot.counter > 0;
+  });
   dots.sort((a, b) => (a.id < b.id ? -1 : 1));
   const duplicate = dots.find(({ id }, i) => id === dots[i + 1]?.id);
   if (duplicate !== undefined)
@@ -280,13 +281,15 @@ export function versionVector(entries?: Readonly<Record<ReplicaId, number>> | It
   return fromCells({ roster, counters: copy(Float64Array.from(dots, ({ counter }) => counter)) });
 }
 
-function dotsOf(record: Readonly<Record<ReplicaId, number>>): Dot[] {
-  return Object.entries(record).map(([id, counter]) => ({ id, counter }));
+function dotsOf(entries: Readonly<Record<ReplicaId, number>> | Counts | Iterable<Dot>): Dot[] {
+  if (isCounts(entries)) return Array.from(entries, ([id, counter]) => ({ id, counter }));
+  if (Symbol.iterator in entries) return [...(entries as Iterable<Dot>)];
+  return Object.entries(entries).map(([id, counter]) => ({ id, counter }));
 }
 
 /** Creates a mutable version vector from the same arguments as `versionVector`. */
 export function mutableVersionVector(
-  entries?: Readonly<Record<ReplicaId, number>> | Iterable<Dot>,
+  entries?: Readonly<Record<ReplicaId, number>> | Counts | Iterable<Dot>,
 ): MutableVersionVector {
   return versionVector(entries).toMutable();
 }
