@@ -183,7 +183,11 @@ function arrange(outline: TreeView, at: number, n: number): void {
   if (at % 7 === 0 || node === parent) return;
   // Concurrent moves can make a cycle together; one of them then has no effect.
   try {
-    outline.move(node, outline.has(parent) ? parent : "");
+    outline.move(
+      node,
+      outline.has(parent) ? parent : "",
+      ([undefined, "first", "last", { index: 1 }] as const)[n % 4],
+    );
   } catch {}
 }
 

@@ -147,5 +147,6 @@ export {
   type TextOptions,
   type TextStep,
 } from "./text/text.ts";
+export type { TreePlace } from "./tree/chosen-place.ts";
 export { type MovableTree, type MovableTreeType, movableTree } from "./tree/movable-tree.ts";
 export { type Move, type MoveLog, treeRoot } from "./tree/move-log.ts";

@@ -138,6 +138,7 @@ laws(
       ? movableTree.bottom()
       : movableTree.move(s, id, letter(n), n % 2 ? letter(n >> 2) : treeRoot),
   (s, id, n) => (movableTree.has(s, letter(n)) ? movableTree.remove(s, id, letter(n)) : movableTree.bottom()),
+  (s, id, n) => movableTree.move(s, id, letter(n), treeRoot, n % 3 ? "first" : "last"),
   (s, _, n) => movableTree.forget(s, n % 8),
 );
 laws(

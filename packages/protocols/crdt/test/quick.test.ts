@@ -22,6 +22,7 @@ import "./meaning.cases.ts";
 import "./mixed-updates.cases.ts";
 import "./movable-list.cases.ts";
 import "./movable-tree.cases.ts";
+import "./tree-order.cases.ts";
 import "./older-programs.cases.ts";
 import "./open-edits.cases.ts";
 import "./refusals.cases.ts";

@@ -40,7 +40,8 @@ function reset(writing: Writing, entry: Entry): void {
   if (leaf === undefined) {
     const part = entry.part as SequencePart | undefined;
     if (part !== undefined && part.length > 0) writing.edit(entry, () => part.clear());
-  } else if (!isBottom(entry)) removeEvents(writing, entry, leaf.value(entry), () => true);
+  } else if (!isBottom(entry))
+    removeEvents(writing, entry, leaf.saved?.(entry) ?? leaf.value(entry), () => true);
 }
 
 /** Removes events of a lattice; undo restores the value. */

@@ -3,7 +3,8 @@ import { InvalidArgumentError } from "../errors.ts";
 import { apply, type Causal, type CausalType, causal, replace } from "../kernel/causal.ts";
 import { nextDot } from "../kernel/context.ts";
 import { stampAfter } from "../registers/lww-register.ts";
-import { type Move, MoveLog, treeRoot } from "./move-log.ts";
+import { positionAt, type TreePlace } from "./chosen-place.ts";
+import { type Destination, type Move, MoveLog, treeRoot } from "./move-log.ts";
 import { moves } from "./moves.ts";
 
 /** All moves that are kept, and the resulting tree. */
@@ -14,9 +15,19 @@ export interface MovableTreeType extends CausalType<MoveLog> {
    * Creates a node under a parent, or moves the node there with its subtree; returns the delta. The root is "". If the parent
    * does not exist, the node is hidden until the parent is created. The time of the move is later than all moves that this
    * replica has seen, and at least `time` (default 0, at most 2^52 - 2^32). Throws InvalidArgumentError if the parent is the
-   * node itself or below it.
+   * node itself or below it, or if the place does not exist.
+   *
+   * To choose a place among the siblings, pass it before the time. A number is always a time: write an index as `{ index }`.
+   * Without a place, the node goes last if a child of the parent has a chosen place. Otherwise, the children are sorted by name.
    */
-  move(state: MovableTree, replica: string, node: string, parent: string, time?: number): MovableTree;
+  move(
+    state: MovableTree,
+    replica: string,
+    node: string,
+    parent: string,
+    placeOrTime?: TreePlace | number,
+    time?: number,
+  ): MovableTree;
   /**
    * Removes a node with its subtree. If a concurrent move is later, the moved node survives, whether it is the removed node or
    * a descendant that was moved elsewhere. If the node does not exist, nothing changes and the delta is empty. Throws
@@ -40,7 +51,7 @@ export interface MovableTreeType extends CausalType<MoveLog> {
   /** Whether a node is connected to the root. */
   has(state: MovableTree, node: string): boolean;
   parentOf(state: MovableTree, node: string): string | undefined;
-  /** The children of a node, sorted by name. */
+  /** The children of a node in their chosen order, or else sorted by name. */
   children(state: MovableTree, node: string): string[];
 }
 
@@ -55,19 +66,16 @@ export const movableTree: MovableTreeType = {
   // The 2 is the version of the encoding. Version 1 had no dots.
   ...causal("movable-tree-2", moves),
   dots: moves,
-  move(state, replica, node, parent, time = 0) {
-    checkName(parent);
-    if (state.store.places.isBelow(parent, node))
-      throw new InvalidArgumentError(
-        `${JSON.stringify(node)} cannot be moved below itself: move ${JSON.stringify(parent)} out of it first.`,
-      );
-    return put(state, replica, node, parent, time);
+  move(state, replica, node, parent, placeOrTime, time = 0) {
+    return typeof placeOrTime === "number"
+      ? moveTo(state, replica, node, parent, undefined, placeOrTime)
+      : moveTo(state, replica, node, parent, placeOrTime, time);
   },
   remove(state, replica, node, time = 0) {
     checkNode(node);
     if (state.store.places.parentOf(node) === undefined)
       return replace(state, state.store, [], new MoveLog());
-    return put(state, replica, node, undefined, time);
+    return put(state, replica, node, { parent: undefined }, time);
   },
   forget(state, upTo) {
     if (!Number.isSafeInteger(upTo) || upTo < 0)
@@ -78,23 +86,59 @@ export const movableTree: MovableTreeType = {
   },
   time: (state) => state.store.time,
   moves: (state) =>
-    [...state.store].map(({ id, counter, time, node, parent }) => ({ id, counter, time, node, parent })),
+    [...state.store].map(({ id, counter, time, node, parent, position }) => ({
+      id,
+      counter,
+      time,
+      node,
+      parent,
+      ...(position && { position }),
+    })),
   has: (state, node) => state.store.places.isBelow(node, treeRoot),
   parentOf: (state, node) => state.store.places.parentOf(node),
   children: (state, node) => state.store.places.children(node),
 };
 
-function put(
+/** `movableTree.move` with separate parameters for the place and the time. */
+export function moveTo(
   state: MovableTree,
   replica: string,
   node: string,
-  parent: string | undefined,
+  parent: string,
+  place: TreePlace | undefined,
+  time: number,
+): MovableTree {
+  const { places } = state.store;
+  checkName(parent);
+  if (places.isBelow(parent, node))
+    throw new InvalidArgumentError(
+      `${JSON.stringify(node)} cannot be moved below itself: move ${JSON.stringify(parent)} out of it first.`,
+    );
+  const chosen = place === undefined && places.isOrdered(parent) ? "last" : place;
+  const position =
+    chosen === undefined
+      ? undefined
+      : positionAt(places, node, parent, chosen, nextDot(state.context, replica));
+  return put(state, replica, node, { parent, position }, time);
+}
+
+/** Adds a move; returns the delta. */
+export function put(
+  state: MovableTree,
+  replica: string,
+  node: string,
+  { parent, position }: Destination,
   earliest: number,
 ): MovableTree {
   checkNode(node);
   const { time } = stampAfter({ time: state.store.time, replica }, replica, earliest);
   const dot = nextDot(state.context, replica);
-  return apply(moves, state, new MoveLog([{ ...dot, time, node, parent }]), [dot]);
+  return apply(
+    moves,
+    state,
+    new MoveLog([{ id: dot.id, counter: dot.counter, time, node, parent, position }]),
+    [dot],
+  );
 }
 
 function checkNode(node: string): void {

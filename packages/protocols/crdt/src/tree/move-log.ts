@@ -2,6 +2,7 @@ import type { Dot } from "@coterie/clocks";
 import { firstIndex } from "../collections.ts";
 import { compareDots } from "../kernel/dots.ts";
 import { Places } from "./places.ts";
+import type { Position } from "./position.ts";
 
 /** The root, which always exists. */
 export const treeRoot = "";
@@ -15,11 +16,16 @@ export interface Move extends Dot {
   readonly time: number;
   readonly node: string;
   readonly parent: string | undefined;
+  /** The node's sort key among its siblings, if the writer chose a place. Treat it as opaque. */
+  readonly position?: Position | undefined;
 }
 
+/** Where a move puts its node. */
+export type Destination = Pick<Move, "parent" | "position">;
+
 interface Applied extends Move {
-  /** The node's previous parent, for undoing the move. */
-  readonly before: { readonly parent: string | undefined } | undefined;
+  /** Where the node was, for undoing the move. */
+  readonly before: Destination | undefined;
   /** False if the move would have created a cycle. Such a move has no effect. */
   readonly done: boolean;
 }
@@ -93,12 +99,14 @@ export class MoveLog implements Iterable<Move> {
     return firstIndex(0, end, (at) => compareMoves(this.#moves[at]!, move) >= 0);
   }
 
-  #append({ id, counter, time, node, parent }: Move): void {
+  #append({ id, counter, time, node, parent, position }: Move): void {
     const { places } = this;
-    const before = places.has(node) ? { parent: places.parentOf(node) } : undefined;
+    const before = places.has(node)
+      ? { parent: places.parentOf(node), position: places.positionOf(node) }
+      : undefined;
     const done = parent === undefined || !places.isBelow(parent, node);
-    if (done) places.put(node, parent);
-    this.#moves.push({ id, counter, time, node, parent, before, done });
+    if (done) places.put(node, parent, position);
+    this.#moves.push({ id, counter, time, node, parent, position, before, done });
   }
 
   /** Undoes all moves from an index on; returns them in order. */
@@ -107,7 +115,7 @@ export class MoveLog implements Iterable<Move> {
     for (const { node, before, done } of later.toReversed()) {
       if (!done) continue;
       if (before === undefined) this.places.delete(node);
-      else this.places.put(node, before.parent);
+      else this.places.put(node, before.parent, before.position);
     }
     return later;
   }

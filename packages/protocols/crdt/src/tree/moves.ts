@@ -5,6 +5,12 @@ import type { DotStore } from "../kernel/causal.ts";
 import { areIn, readDot, readSorted, writeDot } from "../kernel/dots.ts";
 import { TIME_MAX } from "../registers/lww-register.ts";
 import { compareMoves, type Move, MoveLog, treeRoot } from "./move-log.ts";
+import { readPosition, writePosition } from "./position.ts";
+
+/** The kinds of moves. Releases without positions refuse the last kind, so they never show a different order. */
+const REMOVED = 0;
+const UNDER_PARENT = 1;
+const AT_POSITION = 2;
 
 /**
  * Moves with their dots, and the resulting tree: a DotFun in the order of the moves. If the dot of a move is in the context but
@@ -41,8 +47,9 @@ function writeMove(writer: Writer, move: Move): void {
   writeDot(writer, move);
   writer.uint(move.time);
   writer.text(move.node);
-  writer.byte(move.parent === undefined ? 0 : 1);
+  writer.byte(move.parent === undefined ? REMOVED : move.position === undefined ? UNDER_PARENT : AT_POSITION);
   if (move.parent !== undefined) writer.text(move.parent);
+  if (move.position !== undefined) writePosition(writer, move.position, move.id);
 }
 
 function readMove(reader: Reader): Move {
@@ -51,7 +58,9 @@ function readMove(reader: Reader): Move {
   if (time > TIME_MAX) throw new CorruptBytesError("a time is out of range");
   const node = reader.text();
   if (node === treeRoot) throw new CorruptBytesError("the root cannot be moved");
-  const hasParent = reader.byte();
-  if (hasParent > 1) throw new CorruptBytesError("a parent flag is invalid");
-  return { ...dot, time, node, parent: hasParent === 1 ? reader.text() : undefined };
+  const kind = reader.byte();
+  if (kind > AT_POSITION) throw new CorruptBytesError("a parent flag is invalid");
+  const parent = kind === REMOVED ? undefined : reader.text();
+  const position = kind === AT_POSITION ? readPosition(reader, dot.id) : undefined;
+  return { id: dot.id, counter: dot.counter, time, node, parent, position };
 }

@@ -1,9 +1,15 @@
 import { getOrCreate } from "../collections.ts";
+import type { Position } from "./position.ts";
+import { type Sibling, SiblingOrder } from "./sibling-order.ts";
 
 /** Parents and children of nodes. The parent of a removed node is undefined. */
 export class Places {
   readonly #parents = new Map<string, string | undefined>();
   readonly #children = new Map<string, Set<string>>();
+  /** Only for nodes with a chosen place. */
+  #positions: Map<string, Position> | undefined;
+  /** Only for parents under which a place was chosen. */
+  #orders: Map<string, SiblingOrder> | undefined;
 
   has(node: string): boolean {
     return this.#parents.has(node);
@@ -13,8 +19,39 @@ export class Places {
     return this.#parents.get(node);
   }
 
+  positionOf(node: string): Position | undefined {
+    return this.#positions?.get(node);
+  }
+
   children(node: string): string[] {
-    return [...(this.#children.get(node) ?? [])].sort();
+    return this.#orders?.get(node)?.nodes() ?? [...(this.#children.get(node) ?? [])].sort();
+  }
+
+  /** Whether any node has a chosen place. */
+  hasPositions(): boolean {
+    return (this.#positions?.size ?? 0) > 0;
+  }
+
+  /** Whether a child of the parent has a chosen place. */
+  isOrdered(parent: string): boolean {
+    return (this.#orders?.get(parent)?.placed ?? 0) > 0;
+  }
+
+  /** A node with its sort key. */
+  sibling(node: string): Sibling {
+    const position = this.positionOf(node);
+    return { node, name: position?.name ?? node, steps: position?.steps ?? [] };
+  }
+
+  orderOf(parent: string): SiblingOrder {
+    const children = this.#children.get(parent);
+    if (children === undefined) return new SiblingOrder();
+    this.#orders ??= new Map();
+    return getOrCreate(this.#orders, parent, () => {
+      const order = new SiblingOrder();
+      for (const child of children) order.add(this.sibling(child));
+      return order;
+    });
   }
 
   /** Whether `node` is `ancestor` or below it. O(depth). */
@@ -24,11 +61,18 @@ export class Places {
     return false;
   }
 
-  put(node: string, parent: string | undefined): void {
+  put(node: string, parent: string | undefined, position?: Position): void {
     this.delete(node);
     this.#parents.set(node, parent);
     if (parent === undefined) return;
-    getOrCreate(this.#children, parent, () => new Set()).add(node);
+    const siblings = getOrCreate(this.#children, parent, () => new Set<string>());
+    if (position !== undefined) {
+      this.#positions ??= new Map();
+      this.#positions.set(node, position);
+    }
+    const order = position === undefined ? this.#orders?.get(parent) : this.orderOf(parent);
+    order?.add(this.sibling(node));
+    siblings.add(node);
   }
 
   delete(node: string): void {
@@ -37,6 +81,10 @@ export class Places {
     if (parent === undefined) return;
     const siblings = this.#children.get(parent)!;
     siblings.delete(node);
-    if (siblings.size === 0) this.#children.delete(parent);
+    this.#orders?.get(parent)?.delete(this.sibling(node));
+    this.#positions?.delete(node);
+    if (siblings.size > 0) return;
+    this.#children.delete(parent);
+    this.#orders?.delete(parent);
   }
 }

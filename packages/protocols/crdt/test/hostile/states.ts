@@ -134,6 +134,8 @@ export const states: readonly Target[] = [
     movableTree.move(s, "a", "x", "");
     movableTree.move(s, "b", "y", "x");
     movableTree.remove(s, "a", "y");
+    for (const [at, id] of [..."aab"].entries())
+      movableTree.move(s, id, `${at}`, "", { index: at === 0 ? 0 : 1 });
   }),
   stateTarget(trees, (s) => trees.update(s, "k", (tree) => movableTree.move(tree, "a", "x", ""))),
 ].flat();

@@ -2,7 +2,7 @@ import { describe } from "../../arguments.ts";
 import { checkRights } from "../../counters/bounded-counter.ts";
 import { checkedValue, fingerprint } from "../../diff/fingerprint.ts";
 import { CrdtError, InvalidArgumentError } from "../../errors.ts";
-import { boolean, type Codec, INTEGER_MAX, integer, type Key, text } from "../../kernel/codec.ts";
+import { boolean, type Codec, INTEGER_MAX, integer, type Key } from "../../kernel/codec.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeKey } from "../../kernel/normalize.ts";
 import type { BoundedCounterView } from "../leaves/bounded.ts";
@@ -11,13 +11,12 @@ import type { ExtremeView } from "../leaves/extreme.ts";
 import type { FlagView } from "../leaves/flag.ts";
 import type { RegisterView, SiblingsWriter } from "../leaves/registers.ts";
 import type { SetView } from "../leaves/sets.ts";
-import type { TreeView } from "../leaves/tree.ts";
 import { viewOf } from "../views.ts";
 import type { Target } from "../writing.ts";
 import type { Write } from "./assignment.ts";
-import { arrayOf, objectOf } from "./plan.ts";
 import { checkedValues } from "./plan-lists.ts";
 import { planListOf, planRecord } from "./plan-records.ts";
+import { planTree } from "./plan-tree.ts";
 
 /** Plans everything that needs lattices: flags, counters, registers, sets, trees, records and lists of nested values. */
 export function planLattice(target: Target): Write {
@@ -132,33 +131,4 @@ function planSet(target: Target): Write<SetView<Key>> {
     for (const one of removed) set.delete(one);
     for (const one of added) set.add(one);
   };
-}
-
-function planTree(target: Target): Write<TreeView> {
-  const [before, after] = [parentsOf(current(target)), parentsOf(target.value)];
-  if (before.size === after.size && [...after].every(([node, parent]) => before.get(node) === parent))
-    return undefined;
-  return (tree) => {
-    // Parents are placed before their children, so no move creates a cycle.
-    for (const [node, parent] of after)
-      if (parent !== undefined && tree.parentOf(node) !== parent) tree.move(node, parent);
-    // A node that was removed earlier returns with its former children, so these are looked up after the moves.
-    for (const node of after.keys())
-      for (const child of tree.children(node)) if (!after.has(child)) tree.remove(child);
-  };
-}
-
-/** The parent of each node, from the root down. */
-function parentsOf(root: unknown): Map<string, string | undefined> {
-  const parents = new Map<string, string | undefined>();
-  const open: [unknown, string | undefined][] = [[root, undefined]];
-  for (const [one, parent] of open) {
-    const node = checkedValue(text, objectOf(one).node) as string;
-    if (parent === undefined && node !== "")
-      throw new InvalidArgumentError('The name of the root must be "".');
-    if (parents.has(node)) throw new InvalidArgumentError(`The tree contains ${describe(node)} twice.`);
-    parents.set(node, parent);
-    for (const child of arrayOf(objectOf(one).children)) open.push([child, node]);
-  }
-  return parents;
 }

@@ -28,6 +28,8 @@ export interface Leaf<View, Value> {
   value(state: unknown): Value;
   /** Whether a state with content appears empty to readers. If this method is missing, all content is visible. */
   isEmpty?(state: unknown): boolean;
+  /** The value to keep for `restore`, if that needs more than readers see. */
+  saved?(state: unknown): Value;
   /** Restores a value that a reset removed, without overwriting later writes by other replicas. */
   restore(view: View, value: Value, cell?: Cell<Causal<unknown>>): void;
   /** Discards data that is no longer needed once the writers of all later changes have seen `operations` operations. */

@@ -1,21 +1,32 @@
 import { InvalidArgumentError } from "../../errors.ts";
 import { apply } from "../../kernel/causal.ts";
-import { type MovableTree, movableTree } from "../../tree/movable-tree.ts";
-import { MoveLog, treeRoot } from "../../tree/move-log.ts";
+import type { TreePlace } from "../../tree/chosen-place.ts";
+import { type MovableTree, movableTree, moveTo, put } from "../../tree/movable-tree.ts";
+import { type Destination, MoveLog, treeRoot } from "../../tree/move-log.ts";
+import { comparePositions, type Position } from "../../tree/position.ts";
 import type { Cell, Leaf } from "./leaf.ts";
 
 /** A node with its subtree. The root's name is "". */
 export interface TreeNode {
   readonly node: string;
   readonly children: readonly TreeNode[];
+  /** True on the root if some siblings in the tree are not sorted by name. It tells `assign` to keep their order. */
+  readonly ordered?: boolean;
+}
+
+/** A tree as undo keeps it after a reset. Earlier undo steps rely on the same positions. */
+interface SavedTree extends TreeNode {
+  readonly positions?: ReadonlyMap<string, Position | undefined>;
 }
 
 export interface TreeView {
   /**
    * Creates a node under a parent, or moves it there. If the parent does not exist yet, the node is hidden until the parent is
-   * created. Throws InvalidArgumentError if the move would create a cycle.
+   * created. Throws InvalidArgumentError if the move would create a cycle, or if the place does not exist.
+   *
+   * Without a place, the node goes last if a child of the parent has a chosen place. Otherwise, the children are sorted by name.
    */
-  move(node: string, parent?: string): void;
+  move(node: string, parent?: string, place?: TreePlace): void;
   /** Removes a node with its subtree, if it exists. */
   remove(node: string): void;
   has(node: string): boolean;
@@ -36,48 +47,42 @@ export const treeLeaf: Leaf<TreeView, TreeNode> = {
     }
     const root: Growing = { node: treeRoot, children: [] };
     const open = [root];
+    let ordered = false;
     for (let at = open.pop(); at !== undefined; at = open.pop())
       for (const node of movableTree.children(state, at.node)) {
         const child = { node, children: [] };
+        ordered ||= node < (at.children.at(-1)?.node ?? node);
         at.children.push(child);
         open.push(child);
       }
-    return root;
+    return ordered ? { ...root, ordered } : root;
+  },
+  saved(state: MovableTree): SavedTree {
+    const { store } = state;
+    const positions = new Map([...store].map(({ node }) => [node, store.places.positionOf(node)]));
+    return { ...treeLeaf.value(state), positions };
   },
   isEmpty: (state: MovableTree) => movableTree.children(state, treeRoot).length === 0,
-  restore(view, value, { state, replica }: Cell<MovableTree>) {
+  restore(view, value: SavedTree, cell: Cell<MovableTree>) {
+    const { state, replica } = cell;
     const movers = new Map([...state.store].map(({ node, id }) => [node, id]));
     const open = [value];
     for (let at = open.pop(); at !== undefined; at = open.pop())
       for (const { node, children } of at.children) {
         const isFree = view.parentOf(node) === undefined && (movers.get(node) ?? replica) === replica;
         // Another replica may have moved the parent below the node. To avoid a cycle, the node is then restored under the root.
-        if (isFree) view.move(node, state.store.places.isBelow(at.node, node) ? treeRoot : at.node);
+        const parent = state.store.places.isBelow(at.node, node) ? treeRoot : at.node;
+        if (isFree) send(cell, node, { parent, position: value.positions?.get(node) });
         open.push({ node, children });
       }
   },
   view(cell: Cell<MovableTree>) {
-    const { replica } = cell;
-    const put = (node: string, parent: string | undefined): void => {
-      const before = movableTree.parentOf(cell.state, node);
-      const time = cell.operations + 1;
-      cell.change(
-        (state) =>
-          parent === undefined
-            ? movableTree.remove(state, replica, node, time)
-            : movableTree.move(state, replica, node, parent, time),
-        () => {
-          const stands = movableTree.parentOf(cell.state, node) === parent;
-          const fits = before === undefined || !cell.state.store.places.isBelow(before, node);
-          if (stands && fits) put(node, before);
-        },
-      );
-    };
     return {
-      move: (node, parent = treeRoot) => put(node, parent),
+      move: (node, parent = treeRoot, place = undefined) =>
+        change(cell, node, (state, time) => moveTo(state, cell.replica, node, parent, place, time)),
       remove(node) {
         if (node === treeRoot) throw new InvalidArgumentError("The root cannot be moved or removed.");
-        if (movableTree.parentOf(cell.state, node) !== undefined) put(node, undefined);
+        if (movableTree.parentOf(cell.state, node) !== undefined) send(cell, node, { parent: undefined });
       },
       has: (node) => movableTree.has(cell.state, node),
       parentOf: (node) => movableTree.parentOf(cell.state, node),
@@ -88,3 +93,39 @@ export const treeLeaf: Leaf<TreeView, TreeNode> = {
     apply(movableTree.dots, state, new MoveLog(), state.store.idle(upTo));
   },
 };
+
+function send(cell: Cell<MovableTree>, node: string, to: Destination): void {
+  change(cell, node, (state, time) => put(state, cell.replica, node, to, time));
+}
+
+/** Makes one move. Undo returns the node to where it was, unless the node has moved on since. */
+function change(
+  cell: Cell<MovableTree>,
+  node: string,
+  move: (state: MovableTree, time: number) => MovableTree,
+): void {
+  const before = locate(cell.state, node);
+  let after = before;
+  cell.change(
+    (state) => {
+      const delta = move(state, cell.operations + 1);
+      after = locate(state, node);
+      return delta;
+    },
+    () => {
+      const fits = before.parent === undefined || !cell.state.store.places.isBelow(before.parent, node);
+      if (fits && isSame(locate(cell.state, node), after)) send(cell, node, before);
+    },
+  );
+}
+
+function locate({ store: { places } }: MovableTree, node: string): Destination {
+  return { parent: places.parentOf(node), position: places.positionOf(node) };
+}
+
+function isSame(a: Destination, b: Destination): boolean {
+  if (a.parent !== b.parent) return false;
+  return a.position && b.position
+    ? comparePositions(a.position, b.position) === 0
+    : a.position === b.position;
+}
