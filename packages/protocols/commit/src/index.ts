@@ -12,10 +12,12 @@ export type { CoordinatorOptions, TransactionOptions } from "./options.ts";
 export { type KeyValueSession, keyValueSession } from "./participants/key-values/key-value-session.ts";
 export { type KeyValuesOptions, keyValues, openKeyValues } from "./participants/key-values/key-values.ts";
 export type { KeyValues } from "./participants/key-values/store.ts";
+export { asMysqlPool } from "./participants/mysql/as-mysql-pool.ts";
 export { type MysqlOptions, mysql } from "./participants/mysql/mysql.ts";
 export type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./participants/mysql/mysql-pool.ts";
 export { type MysqlResult, type MysqlSession, mysqlSession } from "./participants/mysql/mysql-session.ts";
 export type * from "./participants/participant.ts";
+export { asPgPool } from "./participants/postgres/as-pg-pool.ts";
 export { type PostgresOptions, postgres } from "./participants/postgres/postgres.ts";
 export type { PostgresClient, PostgresPool, PostgresResult } from "./participants/postgres/postgres-pool.ts";
 export {

@@ -17,7 +17,9 @@ export function isBlank(text: string): boolean {
 export function checkQuery(operation: unknown): PostgresOperation {
   const { text, values } = (operation ?? {}) as Partial<PostgresOperation>;
   if (typeof text !== "string")
-    throw new OptionError("A database session expects query(text, values), with the SQL text as a string.");
+    throw new OptionError(
+      "A database session expects query(text, values), with the SQL text as a string. For Drizzle, Kysely or Knex, wrap the session in asPgPool or asMysqlPool. These do not work with SQLite.",
+    );
   if (ending.test(text))
     throw new OptionError(
       "A query must not end the transaction. Return from the work function to commit, or throw to abort.",

@@ -15,9 +15,14 @@ export interface MysqlSession {
   ): Promise<MysqlResult<Row>>;
 }
 
+/** Lets `asMysqlPool` send its own operations through a session. */
+export const mysqlPerforms: WeakMap<MysqlSession, Perform> = new WeakMap();
+
 /** Creates a session. To reach a database on another node, pass `{ node, name, session: mysqlSession }` to `tx.on`. */
 export function mysqlSession(perform: Perform): MysqlSession {
-  return {
+  const session: MysqlSession = {
     query: <Row>(text: string, values?: unknown) => perform({ text, values }) as Promise<MysqlResult<Row>>,
   };
+  mysqlPerforms.set(session, perform);
+  return session;
 }

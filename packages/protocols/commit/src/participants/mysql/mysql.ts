@@ -3,11 +3,13 @@ import { getOrCreate } from "../../core/maps.ts";
 import { originOf, type TransactionId } from "../../core/transaction-id.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
+import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
+import { mysqlOptionsOf, plainMysqlResult } from "./as-mysql-pool.ts";
 import type { MysqlCallbackPool, MysqlPool } from "./mysql-pool.ts";
-import { type MysqlResult, type MysqlSession, mysqlSession } from "./mysql-session.ts";
+import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { XaBranch } from "./xa-branch.ts";
 import { XaServer } from "./xa-server.ts";
 import { databasePrefixOf, namesOf, prefixOf } from "./xid.ts";
@@ -92,13 +94,24 @@ class Mysql implements Participant<MysqlSession> {
     return found;
   }
 
-  async perform(id: TransactionId, operation: unknown): Promise<MysqlResult<unknown>> {
+  async perform(id: TransactionId, operation: unknown): Promise<unknown> {
+    if (isDriverOperation(operation))
+      return serveDriverQuery(operation, async (query) =>
+        plainMysqlResult(await this.#query(id, query, mysqlOptionsOf(query.options))),
+      );
+    const [result] = await this.#query(id, operation);
+    if (Array.isArray(result)) return { rows: result, rowCount: result.length };
+    const { affectedRows, insertId } = result as { affectedRows: number; insertId: number | string };
+    return { rows: [], rowCount: affectedRows, insertId };
+  }
+
+  #query(id: TransactionId, operation: unknown, options?: DriverOptions): Promise<unknown[]> {
     const { text, values } = checkQuery(operation);
     if (/^\s*XA\s/i.test(text))
       throw new OptionError("A query must not be an XA statement. The participant sends these itself.");
     this.#schedule!.began();
     const begin = (): XaBranch => new XaBranch(this.#pool, namesOf(this.#prefix, id), text);
-    return getOrCreate(this.#branches, id, begin).query(text, values);
+    return getOrCreate(this.#branches, id, begin).query(text, values, options);
   }
 
   async prepare(id: TransactionId): Promise<"yes" | "read-only"> {

@@ -1,6 +1,6 @@
 import { ignore } from "../database-server.ts";
+import type { DriverOptions } from "../driver-query.ts";
 import { errorNumberOf, type MysqlConnection, type MysqlPool, run } from "./mysql-pool.ts";
-import type { MysqlResult } from "./mysql-session.ts";
 import type { Names } from "./xid.ts";
 
 /** One XA transaction, with the connection that it holds from its first query until it has ended. */
@@ -67,13 +67,15 @@ export class XaBranch {
     return this.#use((connection) => run(connection, sql));
   }
 
-  async query(sql: string, values: unknown): Promise<MysqlResult<unknown>> {
+  async query(
+    sql: string,
+    values: unknown,
+    options?: DriverOptions,
+  ): Promise<[result: unknown, fields: unknown]> {
     try {
-      const [result] = await this.#use((connection) => connection.query({ sql }, values));
+      const result = await this.#use((connection) => connection.query({ ...options, sql }, values));
       if (writing.test(sql)) this.#countersAtStart = undefined;
-      if (Array.isArray(result)) return { rows: result, rowCount: result.length };
-      const { affectedRows, insertId } = result as { affectedRows: number; insertId: number | string };
-      return { rows: [], rowCount: affectedRows, insertId };
+      return result;
     } catch (error) {
       this.failure ??= error;
       throw error;

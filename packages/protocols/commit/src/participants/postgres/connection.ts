@@ -1,5 +1,6 @@
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { ignore } from "../database-server.ts";
+import type { DriverOptions } from "../driver-query.ts";
 import type { PostgresClient, PostgresPool, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";
 
@@ -60,11 +61,13 @@ export class Connection {
     return this.#busy > 0;
   }
 
-  async query(text: string, values?: readonly unknown[]): Promise<PostgresResult> {
+  async query(text: string, values?: readonly unknown[], options?: DriverOptions): Promise<PostgresResult> {
     this.#busy++;
     try {
       const client = await this.#begun;
-      return await client.query(text, values && [...values]);
+      // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
+      const query = options === undefined ? text : ({ ...options, text } as unknown as string);
+      return await client.query(query, values && [...values]);
     } catch (error) {
       if (!isServerError(error)) this.isLost = true;
       throw error;

@@ -19,10 +19,15 @@ export interface PostgresOperation {
   readonly values?: readonly unknown[] | undefined;
 }
 
+/** Lets `asPgPool` send its own operations through a session. */
+export const postgresPerforms: WeakMap<PostgresSession, Perform> = new WeakMap();
+
 /** Creates a session. To reach a database on another node, pass `{ node, name, session: postgresSession }` to `tx.on`. */
 export function postgresSession(perform: Perform): PostgresSession {
-  return {
+  const session: PostgresSession = {
     query: <Row>(text: string, values?: readonly unknown[]) =>
       perform({ text, values } satisfies PostgresOperation) as Promise<QueryResult<Row>>,
   };
+  postgresPerforms.set(session, perform);
+  return session;
 }

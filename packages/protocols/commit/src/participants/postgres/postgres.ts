@@ -4,12 +4,14 @@ import type { TransactionId } from "../../core/transaction-id.ts";
 import { LostError } from "../../errors.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
+import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
+import { pgOptionsOf, plainPgResult } from "./as-pg-pool.ts";
 import { Connection } from "./connection.ts";
 import { guardClients, type PostgresPool, type PostgresResult } from "./postgres-pool.ts";
-import { type PostgresSession, postgresSession, type QueryResult } from "./postgres-session.ts";
+import { type PostgresSession, postgresSession } from "./postgres-session.ts";
 import { type Mark, Server } from "./server.ts";
 import { warningsAbout } from "./settings.ts";
 import { calledNames, checkStatements } from "./statements.ts";
@@ -98,17 +100,25 @@ class Postgres implements Participant<PostgresSession> {
     });
   }
 
-  async perform(id: TransactionId, operation: unknown): Promise<QueryResult<unknown>> {
+  async perform(id: TransactionId, operation: unknown): Promise<unknown> {
+    if (isDriverOperation(operation))
+      return serveDriverQuery(operation, async (query, isRemote) =>
+        plainPgResult(await this.#query(id, query, pgOptionsOf(query.options)), isRemote),
+      );
+    const { rows, rowCount } = (await this.#query(id, operation)).at(-1)!;
+    return { rows, rowCount };
+  }
+
+  async #query(id: TransactionId, operation: unknown, options?: DriverOptions): Promise<PostgresResult[]> {
     const { text, values } = checkQuery(operation);
     checkStatements(text);
     this.#schedule!.began();
     const connection = getOrCreate(this.#connections, id, () => new Connection(this.#pool, id));
     // For a text with several statements, `pg` returns a list of results.
-    const results = [await connection.query(text, values)].flat();
+    const results = [await connection.query(text, values, options)].flat();
     connection.mayNotify ||= results.some(({ command }) => notifying.has(command));
     for (const name of calledNames(text)) connection.called.add(name);
-    const { rows, rowCount } = results.at(-1)!;
-    return { rows, rowCount };
+    return results;
   }
 
   /** Sends a query that may take a long time. Rejects if there is no result and the server is not working on the query. */

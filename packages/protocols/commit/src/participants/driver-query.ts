@@ -1,0 +1,73 @@
+// Carries the queries of libraries such as Drizzle to a participant, and the driver's complete results back.
+import { OptionError } from "@coterie/host";
+import { values } from "@coterie/state-machine";
+import type { Perform } from "./participant.ts";
+import type { PostgresOperation } from "./postgres/postgres-session.ts";
+
+export type DriverOptions = Readonly<Record<string, unknown>>;
+export type Callback = (error: unknown, ...results: unknown[]) => void;
+
+/** Field names are part of the wire format. */
+export interface DriverQuery extends PostgresOperation {
+  /** The driver's options for this query. */
+  readonly options?: DriverOptions;
+}
+
+/** Has no `text`, so that an earlier release rejects it instead of ignoring the options. */
+interface DriverOperation {
+  /** A string if the query comes from another node. */
+  readonly driverQuery: DriverQuery | string | { readonly refusal: string };
+}
+
+export const noStreams =
+  "A transaction cannot stream rows. Await the query, and use LIMIT to read in batches.";
+export const abandoned =
+  "The library has abandoned a running query, so the transaction cannot commit. To limit its time, set timeoutMs on coordinator.transaction.";
+const nested =
+  "The library must not start its own transaction inside coordinator.transaction. Run the statements without calling its transaction method.";
+const beginning = /^\s*(?:BEGIN\b(?!\s+NOT\s+ATOMIC\b)|START\s+TRANSACTION\b)/i;
+
+// JSON would change dates and buffers, and cannot represent a bigint.
+const pack = (value: unknown): string => Buffer.from(values().encode(value)).toString("base64");
+const unpack = (text: string): unknown => values().decode(Buffer.from(text, "base64"));
+
+/** Fails an operation, so that the transaction aborts even if the library or the user catches the returned error. */
+export function refuse(perform: Perform, refusal: string): OptionError {
+  perform({ driverQuery: { refusal } } satisfies DriverOperation).catch(() => {});
+  return new OptionError(refusal);
+}
+
+/** Knex ignores an error that is thrown while it opens a stream, and would wait for rows forever. */
+export function failingStream(error: Error): unknown {
+  const { Readable } = process.getBuiltinModule("node:stream");
+  return new Readable().destroy(error);
+}
+
+/** Sends a query to its participant. A participant on another node gets the result of `portable`. */
+export async function sendDriverQuery(
+  perform: Perform,
+  query: DriverQuery,
+  portable: () => DriverQuery = () => query,
+): Promise<unknown> {
+  if (beginning.test(query.text)) throw refuse(perform, nested);
+  // Not enumerable, because an operation with a visible function is not replayed after a conflict.
+  const operation = Object.defineProperty({ driverQuery: query }, "toJSON", {
+    value: (): DriverOperation => ({ driverQuery: pack(portable()) }),
+  });
+  const result = await perform(operation);
+  return typeof result === "string" ? unpack(result) : result;
+}
+
+export function isDriverOperation(operation: unknown): operation is DriverOperation {
+  return Boolean((operation as DriverOperation | undefined)?.driverQuery);
+}
+
+/** The participant's side of `sendDriverQuery` and `refuse`. */
+export async function serveDriverQuery(
+  { driverQuery }: DriverOperation,
+  run: (query: DriverQuery, isRemote: boolean) => Promise<unknown>,
+): Promise<unknown> {
+  if (typeof driverQuery === "string") return pack(await run(unpack(driverQuery) as DriverQuery, true));
+  if ("refusal" in driverQuery) throw new OptionError(driverQuery.refusal);
+  return run(driverQuery, false);
+}
