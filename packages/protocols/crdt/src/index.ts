@@ -81,6 +81,7 @@ export { type DotSet, dotSet } from "./kernel/dot-set.ts";
 export { copy, decode, encode, type Lattice, mergeEncoded } from "./kernel/lattice.ts";
 export { brokenLaws } from "./kernel/laws.ts";
 export { type MessageCodec, stateCodec } from "./kernel/state-codec.ts";
+export { type StateVersion, versionOf } from "./kernel/state-version.ts";
 export type { Tally } from "./kernel/tally.ts";
 export { createList, decodeList, type List, type ListOptions } from "./list/list.ts";
 export {

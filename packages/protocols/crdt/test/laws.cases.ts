@@ -1,3 +1,4 @@
+import { compare } from "@coterie/clocks";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -25,6 +26,7 @@ import {
   text,
   treeRoot,
   twoPhaseSet,
+  versionOf,
 } from "../src/index.ts";
 
 /** Changes a state as `replica`; `n` selects the change. Returns the delta. */
@@ -46,6 +48,8 @@ function laws<State>(type: Lattice<State>, ...mutators: readonly Mutator<State>[
           else {
             const before = copy(type, states[who]!);
             const delta = mutators[what % mutators.length]!(states[who]!, `r${who}`, n);
+            const order = compare(versionOf(type, before), versionOf(type, states[who]!));
+            t.is(order, type.equals(before, states[who]!) ? "equal" : "before");
             type.merge(before, delta);
             t.true(type.equals(before, states[who]!), "a mutator's delta says all that it did");
             deltas.push(delta);

@@ -15,9 +15,10 @@ import {
   number,
   orSet,
   pnCounter,
+  type StateVersion,
   text,
+  versionOf,
 } from "../src/index.ts";
-import { type StateVersion, versionOf } from "../src/kernel/state-version.ts";
 import { everything, fill } from "./worlds/everything.ts";
 
 const histories = fc.array(fc.record({ who: fc.nat(2), n: fc.nat(59), receives: fc.boolean() }), {

@@ -1,7 +1,6 @@
 // What the compiler accepts as arguments of `compare`. This code does not run.
 import { compare, versionVector } from "@coterie/clocks";
-import type { DocumentVersion, Version } from "../src/index.ts";
-import type { StateVersion } from "../src/kernel/state-version.ts";
+import type { DocumentVersion, StateVersion, Version } from "../src/index.ts";
 
 declare const text: Version;
 declare const document: DocumentVersion;
