@@ -340,13 +340,13 @@ inBrowser(
     await page.waitForURL(/faults=disks/);
     const { recording, digest } = await record(await setupsOf("raft"), parseLink(new URL(page.url()).hash));
     const fault = recording.spans.find(
-      ({ kind, node, text }) => kind === "fault" && node && text.includes("disk"),
+      ({ label }) => label === "torn write",
     )!;
     await seek(page, fault.from);
     const node = button(page, new RegExp(`^${fault.node},.*${fault.label}`));
     t.is(await node.locator(".node-fault text").textContent(), fault.label!);
     await page.getByLabel("Current faults").getByText(fault.text).waitFor();
-    t.regex((await page.locator(".events .fault").first().textContent())!, /disk/);
+    t.regex((await page.locator(".events .fault").first().textContent())!, /torn/);
 
     await node.click();
     await button(page, /^(Crash|Restart)$/).click();

@@ -44,7 +44,7 @@ function drawNode(sight: Sight, id: string): TemplateResult {
     : own.map((mark) => `${sight.timeOf(mark.at)}  ${mark.text}`).join("\n");
   return html`<h2>Node ${id} <span class="quiet">${outage ?? look?.role}</span></h2>
     ${timer ? html`<p class="quiet">Its ${timer.name} expires in ${(timer.leftMs / 1_000).toFixed(1)} s.</p>` : nothing}
-    <h3>${look ? (outage ? "Its state before the crash" : "Its state") : "Its last events"}</h3>
+    <h3>${look ? (outage === "down" ? "Its state before the crash" : "Its state") : "Its last events"}</h3>
     <pre tabindex="0">${text || "None so far."}</pre>`;
 }
 
