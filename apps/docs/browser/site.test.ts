@@ -74,7 +74,7 @@ test("each entry point has an API page, to which its package's page links", asyn
   await page.goto(`${home}start/overview/`);
   await menu.getByText("Playground", { exact: true }).click();
   await menu.getByRole("link", { name: "2PC and 3PC" }).click();
-  await page.getByRole("button", { name: "Continue" }).waitFor();
+  await page.getByRole("button", { name: "Pause" }).waitFor();
 
   await page.setViewportSize({ width: 360, height: 740 });
   for (const path of ["", "benchmarks/", "packages/console/", "api/store/"]) {

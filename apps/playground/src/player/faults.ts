@@ -15,7 +15,7 @@ export function faultControl({ faults, faultLevels, setFaults }: Controls): Temp
   </label>`;
 }
 
-/** The list keeps its height while faults come and go, so that the rest of the page stays in place. */
+/** The list keeps its room while it is empty, so that the page does not jump at each fault. */
 export function faultList(sight: Sight): TemplateResult | typeof nothing {
   if (!sight.recording.spans.some(({ kind }) => kind === "fault")) return nothing;
   return html`<ul class="faults" aria-label="Current faults">${faultsOf(sight).map(({ text }) => html`<li>${text}</li>`)}</ul>`;
