@@ -299,6 +299,7 @@ const delivery: Setup<Member, Chat> = {
     { verb: "post", label: "Post" },
     { verb: "resend", label: "Send missing posts again", isJoint: true },
   ],
+  work: { everyMs: 2_000 },
   stories: [overtaken],
   create: createChat,
 };

@@ -133,7 +133,7 @@ function create({ note, state, isUp }: Context<View>): Model<Membership, View> {
       const text =
         suspects.length > 0 ? `suspects ${suspects.join(" ")}` : `counts ${node.alive().length} alive`;
       const tone = suspects.length > 0 ? "warn" : undefined;
-      return { tone, isHollow: true, role, note: text, state: view };
+      return { tone, role, note: text, state: view };
     },
     describe: (_, packet: Packet) => describe(packet, shortName),
     perform() {},

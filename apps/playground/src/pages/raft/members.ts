@@ -71,10 +71,10 @@ function create(context: Context<State>): Model<Node, State> {
       const change = changes[verb];
       if (change === undefined) return await group.perform(verb, node, id);
       if (node.inspect().role !== "leader")
-        return context.note(id, "finds no leader that could change the members");
-      context.note(id, `asks the leader to let it ${change.label.toLowerCase()}`, verb);
+        return context.note(undefined, "There is no leader that could change the members");
+      context.note(undefined, `An operator asks the leader to let ${id} ${change.label.toLowerCase()}`);
       await change.run(node, id);
-      context.note(id, change.done);
+      context.note(id, change.done, verb);
     },
     overview() {
       const { verdict, panels } = group.overview();
