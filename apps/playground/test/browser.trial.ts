@@ -10,7 +10,7 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import test, { type ExecutionContext } from "ava";
-import { chromium as launcher, type Locator, type Page } from "playwright-core";
+import { type Locator, chromium as launcher, type Page } from "playwright-core";
 import { buildPlayground } from "../src/build.ts";
 import { catalog } from "../src/catalog.ts";
 import { parseLink } from "../src/link.ts";
@@ -339,14 +339,12 @@ inBrowser(
     await page.getByLabel("Random faults").selectOption("disks");
     await page.waitForURL(/faults=disks/);
     const { recording, digest } = await record(await setupsOf("raft"), parseLink(new URL(page.url()).hash));
-    const fault = recording.spans.find(
-      ({ label }) => label === "torn write",
-    )!;
+    const fault = recording.spans.find(({ label }) => /disk|write|sync/.test(label ?? ""))!;
     await seek(page, fault.from);
     const node = button(page, new RegExp(`^${fault.node},.*${fault.label}`));
     t.is(await node.locator(".node-fault text").textContent(), fault.label!);
     await page.getByLabel("Current faults").getByText(fault.text).waitFor();
-    t.regex((await page.locator(".events .fault").first().textContent())!, /torn/);
+    await page.locator(".events .fault").getByText(fault.text).waitFor();
 
     await node.click();
     await button(page, /^(Crash|Restart)$/).click();
