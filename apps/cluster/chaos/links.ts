@@ -4,7 +4,7 @@ import type { Pair } from "../src/lab/supervisor/supervisor.ts";
 
 export type { Pair };
 
-/** A proxy for the connections from one node to another. Each node sends its messages on its own connections. */
+/** A proxy for the connections from one node to another. If only this one is cut, the node turns to the other's connections once a dial fails. */
 class Link {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();

@@ -5,6 +5,10 @@
 const listed: Readonly<Record<string, readonly string[]>> = {
   // Ubuntu has no package firefox-esr.
   "apps/notes": ["what is typed in Firefox is kept while the server is down, and through a reload"],
+  // The tests do not run as root.
+  "packages/foundation/transport": [
+    "a call from a network namespace that refuses or drops incoming connections is answered",
+  ],
   // The published proofs are not part of the repository.
   "packages/services/ledger": [
     "all 98 published inclusion proofs are verified correctly (MERKLE_VECTORS)",

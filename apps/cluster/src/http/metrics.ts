@@ -16,6 +16,7 @@ import type { ReplicatedStore } from "../node/replicated-store.ts";
 const transportGauges: readonly string[] = [
   "transport_peers",
   "transport_links",
+  "transport_reversed_links",
   "transport_outbox_bytes",
   "transport_outbox_records",
   "transport_round_trip_min_seconds",

@@ -45,7 +45,7 @@ export { callGroup, type FirstGroupAnswers, type GroupAnswers, type GroupCallOpt
 export { type ExportedObject, exportObject, followReference, type Reference } from "./rpc/reference.ts";
 export * from "./rpc/service.ts";
 export type { KeyPair, SecurityOptions, SharedKeys } from "./zmq/keys.ts";
-export type { LinkChange } from "./zmq/link.ts";
+export type { LinkChange } from "./zmq/link-changes.ts";
 export type { CertificateOptions, ZmqTransportOptions } from "./zmq/options.ts";
 export type { Refusal } from "./zmq/refusal-events.ts";
 export { whyGuessable } from "./zmq/secret-flaws.ts";

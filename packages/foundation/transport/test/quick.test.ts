@@ -16,6 +16,7 @@ import "./link/narrow.cases.ts";
 import "./link/outgoing.cases.ts";
 import "./link/peer-location.cases.ts";
 import "./link/pieces.cases.ts";
+import "./link/reversed.cases.ts";
 import "./link/sending.cases.ts";
 import "./link/unused.cases.ts";
 import "./link/window.cases.ts";

@@ -2,6 +2,7 @@
 // they use real time.
 import "./foreign-sockets.cases.ts";
 import "./greeting.cases.ts";
+import "./nat.cases.ts";
 import "./net-sockets.cases.ts";
 import "./options.cases.ts";
 import "./restart.cases.ts";

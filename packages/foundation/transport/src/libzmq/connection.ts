@@ -1,6 +1,7 @@
 import { lookup } from "node:dns/promises";
 import type { Dealer, Event } from "zeromq";
 import { readLinkFrame } from "../wire/link-frame.ts";
+import { reversedMagic } from "../wire/reversed.ts";
 import { type Connection, type ConnectionUser, handshakeFailures } from "../zmq/sockets.ts";
 import { endpointOf, hasName } from "../zmtp/endpoint.ts";
 import { giveUpOn, observe } from "./observe.ts";
@@ -121,6 +122,7 @@ export class LibzmqConnection implements Connection {
       } catch {
         break;
       }
+      if (parts[0]?.[0] === reversedMagic && !this.#closed) user.carried?.(parts[0], parts.slice(1));
       const message = readLinkFrame(parts[0]);
       if (message !== undefined && !this.#closed) user.received(message);
     }

@@ -1,4 +1,5 @@
 import { type Context, Dealer } from "zeromq";
+import { frameBytesMax } from "../outbox.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import { answerBytesMax, type DealerOptions } from "../zmq/sockets.ts";
 
@@ -7,6 +8,9 @@ import { answerBytesMax, type DealerOptions } from "../zmq/sockets.ts";
  * lists the network interfaces when a connection breaks, and aborts the process if there is no free file descriptor for that.
  */
 const neverMs = 1_000_000_000;
+
+/** More than a window's frames and questions, and the answers to the other direction. libzmq frees half of it at a time. */
+export const queuedMessagesMax = 16_384;
 
 /** The longest keepalive time that the kernel accepts, in seconds. */
 const keepaliveMax = 32_767;
@@ -34,7 +38,7 @@ export function kernelTimers({ heartbeatTimeoutMs }: ZmqSettings, graceMs: numbe
 export function openDealer(
   context: Context,
   settings: ZmqSettings,
-  { routingId, serverKey, connectMs = settings.connectTimeoutMs, stalledMs = 0 }: DealerOptions,
+  { routingId, serverKey, connectMs = settings.connectTimeoutMs, stalledMs = 0, isCarrier }: DealerOptions,
 ): Dealer {
   const { security } = settings;
   return new Dealer({
@@ -46,9 +50,9 @@ export function openDealer(
     ipv6: true,
     sendTimeout: -1,
     // Never reached, because the window of the link allows fewer messages in flight.
-    sendHighWaterMark: 4_096,
-    receiveHighWaterMark: 1_000,
-    maxMessageSize: answerBytesMax,
+    sendHighWaterMark: queuedMessagesMax,
+    receiveHighWaterMark: isCarrier ? queuedMessagesMax : 1_000,
+    maxMessageSize: Math.max(answerBytesMax, isCarrier ? frameBytesMax(settings.limits) * 2 : 0),
     reconnectInterval: neverMs,
     connectTimeout: Math.ceil(connectMs),
     // The link limits the handshake.

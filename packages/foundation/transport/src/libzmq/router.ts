@@ -4,7 +4,7 @@ import { AddressInUseError, InvalidAddressError, InvalidOptionError } from "../e
 import { frameBytesMax } from "../outbox.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { Reports } from "../zmq/sockets.ts";
-import { kernelTimers } from "./dealer.ts";
+import { kernelTimers, queuedMessagesMax } from "./dealer.ts";
 import { giveUpOn, observe } from "./observe.ts";
 import { UnreportedHandshakes } from "./unreported-handshakes.ts";
 import { answerZap, zapDomain } from "./zap.ts";
@@ -70,6 +70,7 @@ function openRouter(context: Context, settings: ZmqSettings): Router {
       handover: true,
       mandatory: true,
       sendTimeout: 0,
+      sendHighWaterMark: queuedMessagesMax,
       // No limit, so that reading never stops: libzmq 4.3.5 aborts the process when it finds a peer's heartbeat on a
       // connection that broke while reading was stopped. Each link limits its own bytes in flight.
       receiveHighWaterMark: 0,

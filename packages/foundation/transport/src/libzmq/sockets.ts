@@ -42,12 +42,12 @@ export async function openLibzmqSockets(settings: ZmqSettings, reports: Reports)
     kind: "libzmq",
     address: router.lastEndpoint ?? settings.listen,
     read: (receiver) => void read(router, receiver, reports.counters),
-    async reply(route, frame) {
+    async reply(route, frame, rest) {
       try {
-        await router.send([Buffer.from(route, "latin1"), frame]);
+        await router.send([Buffer.from(route, "latin1"), frame, ...(rest ?? noParts)]);
         return true;
       } catch (error) {
-        return (error as NodeJS.ErrnoException).code !== "EHOSTUNREACH";
+        return rest === undefined && (error as NodeJS.ErrnoException).code !== "EHOSTUNREACH";
       }
     },
     connect(address, options, user) {

@@ -26,6 +26,10 @@ export interface IncomingConnection {
   judgedAt: number;
   /** Whether the peer wants reports of progress. */
   readonly wantsProgress?: boolean;
+  /** With security: the key that was known for the peer when it was admitted. */
+  readonly key?: string | undefined;
+  /** When the peer offered the connection as a carrier, in milliseconds. Undefined after its next question. */
+  offeredAt?: number | undefined;
   /** Both are created when they are first needed. */
   arrivals?: Arrivals;
   assembly?: Assembly | undefined;
@@ -81,6 +85,10 @@ export class IncomingConnections {
     const connection = this.#connections.get(route);
     if (connection !== undefined) connection.heardAt = this.now;
     return connection;
+  }
+
+  accepts(route: string, connection: IncomingConnection): boolean {
+    return this.#connections.get(route) === connection && connection.rejected === undefined;
   }
 
   /** Whether a record of this channel has arrived in part. */

@@ -38,6 +38,10 @@ export class Opening {
     return this.#patience.ms;
   }
 
+  get progressedAt(): number {
+    return this.#progressedAt;
+  }
+
   /** When the attempt is given up, unless it progresses. */
   get deadline(): number {
     const { openingMs, connectMs } = this.#settings;

@@ -1,10 +1,11 @@
 import { timingSafeEqual } from "node:crypto";
-import { isNodeId, type NodeId } from "@coterie/ports";
+import { isNodeId } from "@coterie/ports";
 import type { Hello } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
 import { type IncomingConnection, IncomingConnections, type RejectedAs } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
+import type { Dialed } from "../reverse/carried.ts";
 import { type Identity, parseIdentity } from "../wire-v1/routing-id.ts";
 import { knownKey } from "./keys.ts";
 import type { ZmqSettings } from "./options.ts";
@@ -20,7 +21,7 @@ export interface AdmissionParts {
   /** Tells the peer of a connection that another process uses its id. Resolves with false if the connection is gone. */
   warnOfRival(route: string, address: string): Promise<boolean>;
   /** Called for every admitted peer. */
-  welcome(peer: NodeId, address: string): void;
+  welcome(connection: IncomingConnection, route: string): void;
 }
 
 /** Why a connection is rejected: a category for the counters, and a text for the peer. */
@@ -48,9 +49,10 @@ export class Admission {
     route: string,
     hello: Hello,
     bytes: Uint8Array,
-    proof: readonly Uint8Array[] | "certificate",
+    proof: readonly Uint8Array[] | "certificate" | Dialed,
   ): Promise<Rejection | undefined> {
     const { from, epoch, incarnation, address, greeting } = hello;
+    const { security } = this.#parts.settings;
     const connection: IncomingConnection = {
       from,
       epoch,
@@ -60,6 +62,7 @@ export class Admission {
       lane: hello.bulk ? "bulk" : "control",
       wire: 2,
       wantsProgress: hello.progress,
+      key: security && knownKey(security, from),
       rejected: undefined,
       heardAt: 0,
       judgedAt: 0,
@@ -117,7 +120,7 @@ export class Admission {
   #admit(route: string, connection: IncomingConnection): void {
     this.incoming.admit(route, connection);
     this.#parts.refused.admit(connection.from, "here");
-    this.#parts.welcome(connection.from, connection.address);
+    this.#parts.welcome(connection, route);
   }
 
   #misdirected({ from, to }: Pick<Hello, "from" | "to">): Rejection | undefined {
@@ -133,11 +136,16 @@ export class Admission {
     route: string,
     { from }: Hello,
     bytes: Uint8Array,
-    given: readonly Uint8Array[],
+    given: readonly Uint8Array[] | Dialed,
   ): Rejection | undefined {
     const { proofs, settings } = this.#parts;
-    if (proofs === undefined) return undefined;
     const key = settings.security && knownKey(settings.security, from);
+    // A reversed connection has the identity that its peer proved when this node dialed it.
+    if ("peer" in given)
+      return given.peer === from && given.key === key
+        ? undefined
+        : { as: "unproven", reason: `this connection has not proven that it leads to "${from}"` };
+    if (proofs === undefined) return undefined;
     if (key === undefined) return { as: "unproven", reason: `no public key of "${from}" is known here` };
     try {
       for (const wanted of proofs.all(key, route, bytes))

@@ -32,6 +32,7 @@ export function createHello(
   connection: number,
   { security, greeting }: ZmqSettings,
   proofs: Proofs | undefined,
+  isReversed = false,
 ): OutgoingHello {
   const serverKey = security && keyOf(security, to);
   const nonce = newNonce();
@@ -48,8 +49,9 @@ export function createHello(
     connection,
     greeting: said,
     progress: true,
+    reversible: !isReversed,
   }).finish();
   const parts = [question, Buffer.from(hello)];
-  if (serverKey !== undefined) parts.push(...proofs!.all(serverKey, routingId, hello));
+  if (serverKey !== undefined && !isReversed) parts.push(...proofs!.all(serverKey, routingId, hello));
   return { routingId, nonce, serverKey, hello: parts };
 }

@@ -1,74 +1,24 @@
-import { channel } from "node:diagnostics_channel";
 import { guarded } from "@coterie/node-kit";
-import type { Cancel, Clock, NodeId } from "@coterie/ports";
-import type { FlushQueue } from "../flush-queue.ts";
+import type { Cancel } from "@coterie/ports";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
 import type { Progress } from "../link/opening.ts";
 import { OutgoingLink, unusedMs } from "../link/outgoing.ts";
 import type { Pace } from "../link/pace.ts";
-import type { PeerLocation } from "../link/peer-location.ts";
-import type { Counters } from "../metrics.ts";
+import { Transfers } from "../link/transfers.ts";
 import { Outbox } from "../outbox.ts";
-import type { RefusedPeers } from "../refused-peers.ts";
-import { frameBytes, frameHeaderBytes, readUint32, type SealedFrame } from "../wire/frame.ts";
-import { linkFrame, question } from "../wire/link-frame.ts";
-import type { Challenges } from "../wire-v1/challenges.ts";
-import { createHello, type LocalNode } from "./hello.ts";
-import type { LinkWarnings } from "./link-warnings.ts";
-import type { ZmqSettings } from "./options.ts";
-import type { Proofs } from "./proof.ts";
-import { type Connection, type ConnectionUser, endingMax, type Sockets } from "./sockets.ts";
+import { ReversedConnection } from "../reverse/connection.ts";
+import { Direction } from "../reverse/direction.ts";
+import { WayBack } from "../reverse/way-back.ts";
+import { frameBytes, type SealedFrame } from "../wire/frame.ts";
+import { linkFrame, linkMagic, question } from "../wire/link-frame.ts";
+import { createHello } from "./hello.ts";
+import { publishChange } from "./link-changes.ts";
+import type { LinkParts, LinkTarget } from "./link-parts.ts";
+import { type Connection, type ConnectionUser, endingMax } from "./sockets.ts";
 
-const changes = channel("coterie:transport:link");
-
-/** A message on the diagnostics channel `coterie:transport:link`, published when a link connects or breaks. */
-export interface LinkChange {
-  readonly node: NodeId;
-  readonly peer: NodeId;
-  readonly lane: "control" | "bulk";
-  readonly up: boolean;
-}
-
-/** A frame above this length counts as a transfer until the peer has acknowledged it. */
-const transferBytesMin = 4 * 1024;
-
-/** The measurements to which all links of a peer contribute. */
-export interface Traffic {
-  heardAt: number;
-  /** When a link was last closed because it could not connect. */
-  readonly givenUpAt: number;
-  roundTripMs: number | undefined;
-  deliveredBytes: number;
-}
-
-/** The peer and lane of a link. */
-export interface LinkTarget {
-  readonly peer: NodeId;
-  readonly lane: "control" | "bulk";
-  readonly location: PeerLocation;
-  readonly traffic: Traffic;
-}
-
-/** The objects that all links of a transport share. */
-export interface LinkParts {
-  readonly self: LocalNode;
-  readonly sockets: Sockets;
-  readonly settings: ZmqSettings;
-  readonly clock: Clock;
-  readonly flushQueue: FlushQueue;
-  readonly counters: Counters;
-  readonly refused: RefusedPeers;
-  readonly warnings: LinkWarnings;
-  /** Undefined without `security`. */
-  readonly proofs: Proofs | undefined;
-  readonly challenges: Challenges | undefined;
-  nextConnection(): number;
-  /** The listeners of `onUnreachable`. */
-  readonly unreachable: Set<(peer: NodeId) => void>;
-  /** Closed connections whose sockets have not been released yet. */
-  readonly ending: Set<Connection>;
-}
+/** The time that a peer gets to replace a carrier, before a failed dial reports it as unreachable. */
+const returnMs = 1_000;
 
 /** Sends to one peer on one lane. `OutgoingLink` decides; this class has the outbox, the timer and the connection. */
 export class ZmqLink implements ConnectionUser {
@@ -76,7 +26,14 @@ export class ZmqLink implements ConnectionUser {
   readonly #target: LinkTarget;
   readonly #parts: LinkParts;
   readonly #state: OutgoingLink;
+  readonly #direction: Direction;
+  readonly wayBack: WayBack;
   #connection: Connection | undefined;
+  /** The same as `#connection`, if that is reversed. */
+  #reversed: ReversedConnection | undefined;
+  #serverKey: string | undefined;
+  /** Whether the link was opened only to show the peer that this node can reach it. */
+  isTrial = false;
   /** The address of the current connection. */
   #address = "";
   #cancel: Cancel = () => {};
@@ -84,8 +41,7 @@ export class ZmqLink implements ConnectionUser {
   #stopExpecting: () => void = () => {};
   /** Whether the link was used in this turn. */
   isScheduled = false;
-  /** For each channel with large messages in flight, how many bytes the peer will have acknowledged when they have arrived. */
-  readonly #transfers = new Map<number, number>();
+  readonly #transfers = new Transfers();
   /** Whether an attempt to connect has failed since the link became unused. */
   isStranded = false;
   /** Whether the peer has asked for unused links to be closed. */
@@ -103,6 +59,8 @@ export class ZmqLink implements ConnectionUser {
     this.#parts = parts;
     this.outbox = new Outbox(parts.settings.limits);
     this.#state = new OutgoingLink(parts.settings.link, parts.clock.wall() - parts.clock.now());
+    this.#direction = new Direction(target.peer, target.lane, target.ways, parts.carriers);
+    this.wayBack = new WayBack(target.ways, parts.carried);
     this.usedAt = parts.clock.now();
     this.#advance();
   }
@@ -130,6 +88,15 @@ export class ZmqLink implements ConnectionUser {
     return givenUpAt > heardAt && this.#state.opening.connectMs === this.#parts.settings.connectTimeoutMs;
   }
 
+  get isReversed(): boolean {
+    return this.#reversed !== undefined && this.#state.phase === "up";
+  }
+
+  /** Whether the peer can be dialed again. The link first waits until everything is acknowledged, so nothing is lost. */
+  get #isReturning(): boolean {
+    return this.isReversed && this.#target.ways.there === "dialed";
+  }
+
   get isOpening(): boolean {
     return this.#state.phase === "opening" && this.#state.opening.failures === 0;
   }
@@ -149,7 +116,7 @@ export class ZmqLink implements ConnectionUser {
     const { clock, settings } = this.#parts;
     const silentMs = window.askedAt === undefined ? 0 : clock.now() - Math.max(heardAt, window.askedAt);
     if (phase !== "up" || silentMs > settings.heartbeatTimeoutMs + this.graceMs) return false;
-    return (this.#transfers.get(channel) ?? 0) > window.deliveredBytes || this.outbox.has(channel);
+    return this.#transfers.has(channel, window) || this.outbox.has(channel);
   }
 
   // --- Sending ---------------------------------------------------------------------------------------------------
@@ -163,7 +130,7 @@ export class ZmqLink implements ConnectionUser {
   }
 
   flush(): void {
-    this.isScheduled = false;
+    this.isScheduled = this.isTrial = false;
     this.outbox.endTurn();
     this.usedAt = this.#parts.clock.now();
     if (this.isStranded) {
@@ -177,12 +144,14 @@ export class ZmqLink implements ConnectionUser {
   /** Resolves when the outbox is empty. */
   flushed(): Promise<void> {
     this.flush();
-    if (this.idle) return Promise.resolve();
-    return new Promise((resolve) => this.#flushed.push(resolve));
+    return new Promise((resolve) => {
+      this.#flushed.push(resolve);
+      this.#resolveFlushed();
+    });
   }
 
   next(): SealedFrame | undefined {
-    if (this.outbox.records === 0 || !this.#state.ready) return undefined;
+    if (this.outbox.records === 0 || !this.#state.ready || this.#isReturning) return undefined;
     const { window, pieceBytesMax } = this.#state;
     const { pieceBytes } = window;
     const bytesMax = pieceBytesMax || Number.POSITIVE_INFINITY;
@@ -195,11 +164,7 @@ export class ZmqLink implements ConnectionUser {
     if (frame === undefined) return undefined;
     const bytes = frameBytes(frame);
     window.sent(bytes, this.#parts.clock.now(), frame.filled);
-    if (frame.pieceOf !== undefined || bytes > transferBytesMin)
-      this.#transfers.set(
-        frame.pieceOf?.channel ?? readUint32(frame.bytes, frameHeaderBytes),
-        window.deliveredBytes + window.bytes,
-      );
+    this.#transfers.sent(frame, bytes, window);
     this.outbox.setInFlight(window.bytes);
     if (window.questionDue) this.#ask();
     return frame;
@@ -220,7 +185,21 @@ export class ZmqLink implements ConnectionUser {
 
   idled(): void {
     this.#connection?.listen();
+    if (this.#isReturning && this.#awaitAcknowledgement()) this.#reconnect();
+    this.#resolveFlushed();
+  }
+
+  /** Returns true if the peer has acknowledged every frame. Otherwise, it makes sure that an answer will come. */
+  #awaitAcknowledgement(): boolean {
+    const { frames, askedAt } = this.#state.window;
+    if (frames > 0 && askedAt === undefined) this.#ask();
+    return frames === 0;
+  }
+
+  #resolveFlushed(): void {
     if (this.#flushed.length === 0 || !this.idle) return;
+    // The ROUTER does not linger.
+    if (this.isReversed && !this.#awaitAcknowledgement()) return;
     const flushed = this.#flushed;
     this.#flushed = [];
     for (const resolve of flushed) resolve();
@@ -232,7 +211,8 @@ export class ZmqLink implements ConnectionUser {
   get listening(): boolean {
     const { phase, window } = this.#state;
     if (phase === "opening") return true;
-    return window.askedAt !== undefined && !(this.#connection?.sending && window.open);
+    const isAwaiting = window.askedAt !== undefined || this.wayBack.isExpected;
+    return isAwaiting && !(this.#connection?.sending && window.open);
   }
 
   received(message: LinkMessage): void {
@@ -243,6 +223,8 @@ export class ZmqLink implements ConnectionUser {
     if (isUp && (kind === LinkKind.ANSWER || kind === LinkKind.PROGRESS)) this.#acknowledged(message);
     else if (kind === LinkKind.ANSWER) this.#greeted(message);
     else if (kind === LinkKind.REFUSAL) this.#break(reason);
+    else if (kind === LinkKind.OPEN && isUp)
+      this.#parts.openLink(this.#target.peer, message.bulk ? "bulk" : "control");
     else if (kind === LinkKind.RIVAL)
       this.#parts.refused.refuse({
         peer,
@@ -250,6 +232,13 @@ export class ZmqLink implements ConnectionUser {
         reason: `another process uses the id of this node, and "${this.#target.peer}" refuses it`,
         by: "there",
       });
+  }
+
+  carried(header: Buffer, parts: readonly Buffer[]): void {
+    const now = this.#parts.clock.now();
+    // The answer to this link's question may wait behind the peer's data.
+    if (parts[0] !== undefined && parts[0][0] !== linkMagic) this.#state.heardAt = this.usedAt = now;
+    this.wayBack.receive(now, header, parts);
   }
 
   #acknowledged({ kind, receivedBytes, crowded, clockMs }: LinkMessage): void {
@@ -284,6 +273,7 @@ export class ZmqLink implements ConnectionUser {
       return this.#break("", settings.lingerMs);
     }
     this.#state.pieceBytesMax = message.pieceBytesMax;
+    if (message.reversible) this.wayBack.open({ connection: this.#connection!, peer, key: this.#serverKey });
     // A secured peer with version 1 then sends a challenge over its own link.
     if (message.wire === 0 && this.#parts.challenges !== undefined)
       this.#connection?.sendFirst(linkFrame({ kind: LinkKind.HELLO }));
@@ -313,51 +303,66 @@ export class ZmqLink implements ConnectionUser {
   broken(reason?: string): void {
     if (this.#connection === undefined) return;
     const { clock, settings, unreachable } = this.#parts;
-    const { peer, lane } = this.#target;
+    const wasReversed = this.isReversed;
     const wasUp = this.#state.phase === "up";
     const ageMs = clock.now() - this.#begunAt;
     this.#break(reason);
-    if (reason || lane !== "control" || unreachable.size === 0) return;
+    if (reason || wasReversed || this.#target.lane !== "control" || unreachable.size === 0) return;
     // A live peer may close a connection, too. The next attempt tells the difference, so it is made at once.
     if (wasUp && ageMs >= settings.link.pauseMs) {
       this.#state.retryNow();
       this.#advance();
     }
     // An attempt that has timed out says nothing, because the peer may only be busy.
-    if (wasUp || ageMs >= settings.connectTimeoutMs / 2) return;
-    for (const listener of unreachable) guarded("A listener of onUnreachable", () => listener(peer));
+    if (!wasUp && ageMs < settings.connectTimeoutMs / 2) this.#reportUnreachable();
+  }
+
+  #reportUnreachable(): void {
+    const { peer, lane } = this.#target;
+    if (lane !== "control" || this.#direction.expectsFailure) return;
+    for (const listener of this.#parts.unreachable)
+      guarded("A listener of onUnreachable", () => listener(peer));
   }
 
   #break(reason?: string, lingerMs = 0): void {
     const connection = this.#connection;
     if (connection === undefined) return;
-    const { counters, refused } = this.#parts;
+    const { counters, refused, clock } = this.#parts;
     const { peer, location } = this.#target;
     const wasUp = this.#state.phase === "up";
     counters.framesInDoubt += this.#state.window.frames;
+    const wasReversed = this.#reversed !== undefined;
+    const reverses = !wasUp && this.#direction.failed(wasReversed, this.#begunAt, reason);
+    const isFromStranger = !wasReversed && this.#direction.isFromStranger(reason);
+    if (isFromStranger) this.#state.heardAt = Number.NEGATIVE_INFINITY;
     this.#pause();
+    if (reverses) this.#state.deadline = clock.now();
+    else if (wasUp && wasReversed) this.#state.deadline = clock.now() + returnMs;
     this.#disconnect(lingerMs);
     this.#transfers.clear();
     this.outbox.restart();
-    if (reason) {
+    if (reason && !reverses && !isFromStranger) {
       counters.refusedThere++;
       refused.refuse({ peer, address: this.#address, reason, by: "there" });
     }
-    if (wasUp) this.#publish(false);
-    else location.failed(this.#address);
+    if (wasUp) publishChange(this.#parts.self.id, this.#target, false);
+    else if (!wasReversed) location.failed(this.#address);
+    if (wasReversed) this.#resolveFlushed();
     this.#advance();
+    if (isFromStranger) this.#reportUnreachable();
   }
 
   #pause(): void {
     const { clock, warnings } = this.#parts;
     const now = clock.now();
     const hasFailed = this.#state.phase === "opening";
-    if (hasFailed && this.#state.opening.failed(now))
+    if (hasFailed && this.#state.opening.failed(now) && this.#target.ways.there !== "reversed")
       warnings.report(
         this.#target.peer,
         `attempts to reach ${this.#address} keep timing out. Check that machine, the network and the name server`,
       );
-    const idleMs = hasFailed && !this.outbox.isAwaited ? now - this.usedAt : 0;
+    const idleMs =
+      hasFailed && !this.outbox.isAwaited ? now - Math.max(this.usedAt, this.wayBack.carriedAt) : 0;
     this.isStranded = idleMs >= unusedMs;
     if (this.#isStillGone) this.#state.slowDown();
     this.#state.broken(now, Math.random(), idleMs);
@@ -370,7 +375,31 @@ export class ZmqLink implements ConnectionUser {
 
   /** The peer's address may have changed. Closes a connection to the old address, and connects without a pause. */
   moved(): void {
-    if (this.#connection !== undefined && this.#address === this.#target.location.address) return;
+    this.#reversed?.check();
+    if (this.#reversed !== undefined) return;
+    if (this.#connection === undefined && this.#target.ways.there === "reversed") {
+      this.#state.deadline = Math.min(this.#state.deadline, this.#parts.clock.now() + returnMs);
+      this.#advance();
+    } else if (this.#connection === undefined || this.#address !== this.#target.location.address)
+      this.#reconnect();
+  }
+
+  /** The peer has offered a new carrier. */
+  offered(): void {
+    this.#reversed?.check();
+    if (this.#reversed !== undefined || this.#state.phase === "up") return;
+    if (this.#target.ways.there !== "reversed") return this.#advance();
+    this.#direction.reverse();
+    this.#reconnect();
+  }
+
+  /** Call this every second. */
+  tick(): void {
+    if (this.#reversed?.takeArrivals()) this.#state.heardAt = this.#parts.clock.now();
+    if (this.#state.phase === "opening") this.#reversed?.check();
+  }
+
+  #reconnect(): void {
     this.#break();
     this.#state.retryNow();
     this.#advance();
@@ -382,7 +411,7 @@ export class ZmqLink implements ConnectionUser {
     this.#closed = true;
     this.#cancel();
     this.#parts.counters.droppedLinkClosed += this.outbox.clear();
-    if (this.#state.phase === "up") this.#publish(false);
+    if (this.#state.phase === "up") publishChange(this.#parts.self.id, this.#target, false);
     this.#disconnect(this.#state.window.frames > 0 ? lingerMs : 0);
     for (const resolve of this.#flushed) resolve();
   }
@@ -396,28 +425,36 @@ export class ZmqLink implements ConnectionUser {
     if (task === "connect") this.#connect();
     else if (task === "ask") {
       this.outbox.shrink();
-      for (const [channel, end] of this.#transfers)
-        if (end <= this.#state.window.deliveredBytes) this.#transfers.delete(channel);
+      this.#transfers.forgetDelivered(this.#state.window);
       this.#ask();
     } else if (task === "break") return this.#break();
-    this.#cancel = clock.wake(this.#state.deadline, () => this.#advance());
+    const { phase, opening, deadline } = this.#state;
+    const isDialing = phase === "opening" && this.#reversed === undefined;
+    const stalledAt = isDialing ? this.#direction.stalledAt(opening.progressedAt) : Number.POSITIVE_INFINITY;
+    if (clock.now() >= stalledAt) return this.#break();
+    this.#cancel = clock.wake(Math.min(deadline, stalledAt), () => this.#advance());
   }
 
   #connect(): void {
-    const { location } = this.#target;
-    const { self, sockets, settings, proofs, challenges, ending, clock } = this.#parts;
+    const { location, peer, lane } = this.#target;
+    const { self, sockets, settings, proofs, challenges, ending, clock, carriers } = this.#parts;
     this.#address = location.address;
     this.#begunAt = clock.now();
     try {
       if (ending.size >= endingMax) throw new Error("too many connections are being closed");
-      const outgoing = createHello(self, this.#target, this.#parts.nextConnection(), settings, proofs);
+      const [number, isReversed] = [this.#parts.nextConnection(), this.#direction.begin()];
+      const outgoing = createHello(self, this.#target, number, settings, proofs, isReversed);
+      this.#serverKey = outgoing.serverKey;
       const { connectMs, failures } = this.#state.opening;
-      const options = { ...outgoing, connectMs, failures, stalledMs: this.#state.stalledMs };
-      this.#connection = sockets.connect(this.#address, options, this);
+      const options = { ...outgoing, connectMs, failures, stalledMs: this.#state.stalledMs, isCarrier: true };
+      if (isReversed)
+        this.#reversed = new ReversedConnection({ peer, lane, number, sockets, carriers }, this);
+      this.#connection = this.#reversed ?? sockets.connect(this.#address, options, this);
       this.#stopExpecting = challenges?.expect(outgoing.nonce, this) ?? this.#stopExpecting;
       this.#connection.sendFirst(outgoing.hello);
     } catch (error) {
       this.failed(error);
+      this.#direction.failed(false, this.#begunAt, undefined);
       this.#pause();
     }
   }
@@ -425,7 +462,8 @@ export class ZmqLink implements ConnectionUser {
   #disconnect(lingerMs: number): void {
     const connection = this.#connection;
     if (connection === undefined) return;
-    this.#connection = undefined;
+    this.#connection = this.#reversed = undefined;
+    this.wayBack.close();
     this.#stopExpecting();
     const { ending } = this.#parts;
     ending.add(connection);
@@ -437,9 +475,10 @@ export class ZmqLink implements ConnectionUser {
     const { clock, counters, refused } = this.#parts;
     if (this.#state.phase !== "opening") return;
     this.#state.admitted(clock.now());
+    this.#direction.succeeded(this.isReversed);
     if (++this.#ups > 1) counters.reconnects++;
     refused.admit(this.#target.peer, "there");
-    this.#publish(true);
+    publishChange(this.#parts.self.id, this.#target, true);
     this.#target.traffic.heardAt = this.usedAt = clock.now();
     this.isStranded = false;
     this.outbox.endTurn();
@@ -452,11 +491,5 @@ export class ZmqLink implements ConnectionUser {
     this.#state.window.asked(this.#parts.clock.now());
     this.#connection?.sendFirst(question);
     this.#connection?.listen();
-  }
-
-  #publish(up: boolean): void {
-    const { peer, lane } = this.#target;
-    const node = this.#parts.self.id;
-    if (changes.hasSubscribers) changes.publish({ node, peer, lane, up } satisfies LinkChange);
   }
 }

@@ -1,5 +1,5 @@
 import { release } from "@coterie/node-kit/wire";
-import type { Clock } from "@coterie/ports";
+import type { Clock, NodeId } from "@coterie/ports";
 import type { Channels } from "../channels.ts";
 import { Hello, LinkKind } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
@@ -7,8 +7,11 @@ import { Arrivals } from "../link/arrivals.ts";
 import type { IncomingConnection } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
+import type { CarriedConnections } from "../reverse/carried.ts";
+import type { Carriers } from "../reverse/carriers.ts";
 import { linkFrame, linkMagic, question, readLinkFrame } from "../wire/link-frame.ts";
 import { Assembly, pieceMagic } from "../wire/pieces.ts";
+import { reversedMagic } from "../wire/reversed.ts";
 import type { Challenges } from "../wire-v1/challenges.ts";
 import { beginsWithHello, parseIdentity } from "../wire-v1/routing-id.ts";
 import type { Admission } from "./admission.ts";
@@ -30,9 +33,15 @@ export interface ListenerParts {
   readonly foreign: ForeignSockets;
   /** For peers with version 1 of the wire format. Undefined without `security`. */
   readonly challenges: Challenges | undefined;
+  readonly carriers: Carriers;
+  readonly carried: CarriedConnections;
+  /** Sends over an incoming connection, which may be reversed. Resolves with false if it is gone. */
+  reply(route: string, frame: Buffer): Promise<boolean>;
+  /** The peer wants to know whether this node can dial it. */
+  tryLink(peer: NodeId, lane: "control" | "bulk"): void;
 }
 
-/** libzmq shows only whole messages. One of this length still arrives within the limit of silence at 0.5 Mbit/s. */
+/** libzmq and DEALERs show only whole messages. One of this length still arrives within the limit of silence at 0.5 Mbit/s. */
 const libzmqPieceBytesMax = 384 * 1024;
 
 /** Handles the messages that the ROUTER socket of this node receives from all peers. */
@@ -56,6 +65,7 @@ export class Listener {
     const connection = admission.incoming.find(route);
     if (connection === undefined || connection.rejected !== undefined)
       return this.#onUnaccepted(route, connection, frame, lent);
+    if (frame[0] === reversedMagic) return void this.#parts.carriers.receive(connection, frame, lent[0]);
     const reported = this.#count(route, connection, length, true);
     if (frame[0] === pieceMagic) this.#onPiece(connection, frame, lent);
     else if (channels.deliver(connection.from, frame, lent)) release(frame);
@@ -81,7 +91,7 @@ export class Listener {
     const now = this.#heard(from, arrivals.add(length, isComplete));
     if (!wantsProgress || !arrivals.takeReport(now)) return undefined;
     const report = linkFrame({ kind: LinkKind.PROGRESS, receivedBytes: arrivals.bytes, clockMs: now });
-    return this.#parts.sockets.reply(route, report).then(() => {});
+    return this.#parts.reply(route, report).then(() => {});
   }
 
   /** Records a sign of life, and returns its time. */
@@ -104,15 +114,28 @@ export class Listener {
   }
 
   #onQuestion(route: string, connection: IncomingConnection | undefined): Promise<boolean> {
-    const { sockets, admission, settings, clock } = this.#parts;
-    if (connection !== undefined && connection.rejected === undefined) this.#heard(connection.from, 0);
+    const { admission, settings, clock } = this.#parts;
+    if (connection !== undefined && connection.rejected === undefined) this.#confirm(route, connection);
     connection?.arrivals?.answered();
     const crowded = admission.incoming.isCrowded;
     const clockMs = connection?.wantsProgress ? clock.now() : undefined;
-    return sockets.reply(
+    return this.#parts.reply(
       route,
       linkFrame({ kind: LinkKind.ANSWER, node: settings.id, wire: 2, crowded, clockMs }),
     );
+  }
+
+  /** A question on an admitted connection shows that the link is up at the peer's end, too. */
+  #confirm(route: string, connection: IncomingConnection): void {
+    const { peers, carried, carriers } = this.#parts;
+    const { from, offeredAt } = connection;
+    const now = this.#heard(from, 0);
+    const peer = peers.get(from);
+    if (peer !== undefined) peer.ways.back = carried.get(route) === undefined ? "dialed" : "reversed";
+    if (offeredAt === undefined) return;
+    connection.offeredAt = undefined;
+    carriers.add({ route, connection, readyAt: now, roundTripMs: now - offeredAt });
+    for (const link of Object.values(peer?.links ?? {})) link.offered();
   }
 
   async #onUnaccepted(
@@ -146,6 +169,9 @@ export class Listener {
       const { from: peer, address } = connection;
       counters.refusedThere++;
       refused.refuse({ peer, address, reason: message.reason, by: "there" });
+    } else if (message?.kind === LinkKind.OPEN && connection !== undefined) {
+      if (connection.rejected === undefined)
+        this.#parts.tryLink(connection.from, message.bulk ? "bulk" : "control");
     } else if (message === undefined || challenges === undefined) counters.malformed++;
     else if (message.kind === LinkKind.HELLO) challenges.hello(route, parseIdentity(route));
     else if (message.kind === LinkKind.CHALLENGE) challenges.answer(message);
@@ -168,21 +194,25 @@ export class Listener {
       if (hello === undefined) this.#parts.foreign.report("message");
       return;
     }
-    const proof = this.#parts.sockets.isCertified?.(route) ? "certificate" : proofs;
+    const dialed = this.#parts.carried.get(route);
+    const proof = dialed ?? (this.#parts.sockets.isCertified?.(route) ? "certificate" : proofs);
     // An empty Hello only asks for the id of this node.
     const rejection = hello.from === "" ? undefined : await admission.hello(route, hello, bytes, proof);
     const { id: node } = settings;
     if (rejection === undefined) this.#heard(hello.from, 0);
+    const admitted = rejection === undefined ? admission.incoming.find(route) : undefined;
+    const reversible = admitted !== undefined && hello.reversible && dialed === undefined;
+    if (reversible) admitted.offeredAt = this.#parts.clock.now();
     const { sockets, frameBytesMax } = this.#parts;
     // A piece needs room for its header.
     const pieceBytesMax = Math.min(
       frameBytesMax >>> 1,
-      sockets.kind === "libzmq" ? libzmqPieceBytesMax : frameBytesMax,
+      sockets.kind === "libzmq" || dialed !== undefined ? libzmqPieceBytesMax : frameBytesMax,
     );
-    await this.#parts.sockets.reply(
+    await this.#parts.reply(
       route,
       rejection === undefined
-        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting, pieceBytesMax })
+        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting, pieceBytesMax, reversible })
         : linkFrame({ kind: LinkKind.REFUSAL, reason: rejection.reason.slice(0, 1_000) }),
     );
   }
@@ -195,7 +225,7 @@ export class Listener {
       return connection;
     }
     this.#parts.counters.unproven++;
-    await this.#parts.sockets.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
+    await this.#parts.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
     return undefined;
   }
 
@@ -204,7 +234,7 @@ export class Listener {
     const { admission } = this.#parts;
     admission.countRejected(connection);
     if (connection.wire === 1) await admission.reconsider(route, connection);
-    else await this.#parts.sockets.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
+    else await this.#parts.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
   }
 }
 

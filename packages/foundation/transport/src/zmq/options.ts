@@ -147,7 +147,7 @@ const windowFrames = 2_048;
 /** The time limit for the response to Hello. It is generous because the peer's event loop may be busy. */
 const answerMs = 3_000;
 /** Peers discard a connection that sends no question for much longer than this. */
-const askEveryMsMax = 10_000;
+export const askEveryMsMax = 10_000;
 
 function integer(name: string, value: number, min: number, max: number): number {
   if (!Number.isSafeInteger(value) || value < min || value > max)

@@ -2,7 +2,10 @@ import { emitWarning } from "@coterie/node-kit";
 import type { LinkStatus, NodeId } from "@coterie/ports";
 import { forgetTicks } from "../link/incoming.ts";
 import { PeerLocation } from "../link/peer-location.ts";
-import type { Traffic, ZmqLink } from "./link.ts";
+import type { AddressCheck } from "../reverse/address-check.ts";
+import type { Ways } from "../reverse/direction.ts";
+import type { ZmqLink } from "./link.ts";
+import type { Traffic } from "./link-parts.ts";
 import type { ZmqSettings } from "./options.ts";
 
 /** Lanes whose rates were measured at most this far apart have shared the network. */
@@ -14,6 +17,10 @@ export class Peer implements Traffic {
   readonly location: PeerLocation = new PeerLocation();
   /** Opened when needed. */
   readonly links: Partial<Record<"control" | "bulk", ZmqLink>> = {};
+  readonly ways: Ways = { there: "unknown", back: "unknown", refusal: undefined };
+  /** Created when a link is reversed. */
+  addressCheck: AddressCheck | undefined;
+  #incarnation: string | undefined;
   heardAt: number = Number.NEGATIVE_INFINITY;
   givenUpAt: number = Number.NEGATIVE_INFINITY;
   roundTripMs: number | undefined;
@@ -22,6 +29,20 @@ export class Peer implements Traffic {
 
   constructor(id: NodeId) {
     this.id = id;
+  }
+
+  /** A process of the peer has connected. A new one may run on another network. */
+  met(incarnation: string): void {
+    if (incarnation !== (this.#incarnation ?? incarnation)) {
+      if (this.ways.there === "dialed") this.ways.there = "unknown";
+      this.forgetAddressCheck();
+    }
+    this.#incarnation = incarnation;
+  }
+
+  forgetAddressCheck(): void {
+    this.addressCheck?.stop();
+    this.addressCheck = undefined;
   }
 
   status(now: number): LinkStatus {

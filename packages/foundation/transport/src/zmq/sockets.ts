@@ -16,8 +16,11 @@ export interface Sockets {
    * Sockets that can see an unfinished message tell `arriving` the length that it has reached.
    */
   read(receiver: RouterReceiver, arriving?: (route: string, length: number) => void): void;
-  /** Sends over a connection that a peer has made. Resolves with false if the connection is gone. */
-  reply(route: string, frame: Buffer): Promise<boolean>;
+  /**
+   * Sends over a connection that a peer has made. Resolves with false if the connection is gone. If the peer has stopped
+   * reading, a message without `rest` may be dropped. One with `rest` belongs to a reversed connection, and fails instead.
+   */
+  reply(route: string, frame: Buffer, rest?: readonly Uint8Array[]): Promise<boolean>;
   /** Whether the peer of a connection has shown a valid certificate. */
   isCertified?(route: string): boolean;
   /** The gauges of the certificates, if there are any. */
@@ -51,6 +54,8 @@ export interface DealerOptions {
   readonly failures?: number;
   /** Lengthens the kernel's time limit for unacknowledged data, which cannot change once the socket is open. */
   readonly stalledMs?: number;
+  /** Whether the DEALER accepts messages as long as the ROUTER does, for a reversed connection. */
+  readonly isCarrier?: boolean;
 }
 
 /** One DEALER socket that connects once. */
@@ -82,6 +87,8 @@ export interface ConnectionUser {
   /** Whether to wait for messages from the peer. */
   readonly listening: boolean;
   received(message: LinkMessage): void;
+  /** A message of a reversed connection has arrived. Every part has its own memory. */
+  carried?(header: Buffer, parts: readonly Buffer[]): void;
   /** The connection is still being opened. */
   progressed?(progress: Progress): void;
   /** What a slow network adds to the time limits for a reply. */
@@ -111,5 +118,5 @@ export const handshakeFailures = {
 /** How many closed connections may still hold sockets, in addition to the open connections. */
 export const endingMax = 1_024;
 
-/** The maximum length of a message that a DEALER receives. */
+/** The maximum length of a message that a DEALER receives, unless it is a carrier. */
 export const answerBytesMax = 8_192;

@@ -23,6 +23,9 @@ import { MemoryLink } from "../memory/link.ts";
 import { Counters } from "../metrics.ts";
 import { frameBytesMax } from "../outbox.ts";
 import { RefusedPeers } from "../refused-peers.ts";
+import { AddressCheck } from "../reverse/address-check.ts";
+import { CarriedConnections } from "../reverse/carried.ts";
+import { Carriers } from "../reverse/carriers.ts";
 import { linkFrame } from "../wire/link-frame.ts";
 import { Challenges } from "../wire-v1/challenges.ts";
 import type { Identity } from "../wire-v1/routing-id.ts";
@@ -30,7 +33,8 @@ import { Admission } from "./admission.ts";
 import { Discovery } from "./discover.ts";
 import { ForeignSockets } from "./foreign-sockets.ts";
 import { keyOf } from "./keys.ts";
-import { type LinkParts, ZmqLink } from "./link.ts";
+import { ZmqLink } from "./link.ts";
+import type { LinkParts } from "./link-parts.ts";
 import { LinkWarnings } from "./link-warnings.ts";
 import { Listener } from "./listener.ts";
 import { openSockets } from "./open-sockets.ts";
@@ -101,14 +105,21 @@ export class ZmqTransport implements Transport, MessageSender {
     const proofs = security && new Proofs(security);
     const challenges =
       security && new Challenges(counters, (identity, frame) => this.#challenge(identity, frame));
+    const carried: CarriedConnections = new CarriedConnections((...message) => listener.receive(...message));
+    const reply = (route: string, frame: Buffer): Promise<boolean> =>
+      carried.reply(route, frame) ? Promise.resolve(true) : sockets.reply(route, frame);
     const admission = new Admission({
       ...reports,
       settings,
       proofs,
-      warnOfRival: (route, address) => sockets.reply(route, linkFrame({ kind: LinkKind.RIVAL, address })),
-      welcome: (peer, address) => this.#learn(peer, address),
+      warnOfRival: (route, address) => reply(route, linkFrame({ kind: LinkKind.RIVAL, address })),
+      welcome: ({ from, address, incarnation }, route) => {
+        // The address that this node has dialed works, whichever one the peer announces.
+        if (carried.get(route) === undefined) this.#learn(from, address, incarnation);
+      },
     });
     this.#incoming = admission.incoming;
+    const carriers = new Carriers(admission.incoming, settings);
     const listener = new Listener({
       ...reports,
       clock,
@@ -117,6 +128,10 @@ export class ZmqTransport implements Transport, MessageSender {
       settings,
       admission,
       challenges,
+      carriers,
+      carried,
+      reply,
+      tryLink: (peer, lane) => this.#tryLink(peer, lane),
       channels: this.#channels,
       frameBytesMax: frameBytesMax(settings.limits),
     });
@@ -124,7 +139,9 @@ export class ZmqTransport implements Transport, MessageSender {
       this.#cancelTick = clock.wake(clock.now() + tickMs, tick);
       admission.incoming.tick();
       challenges?.tick();
+      carriers.tick();
       this.#closeUnused();
+      this.#checkReversed();
     };
     this.#cancelTick = clock.wake(clock.now() + tickMs, tick);
     this.#links = {
@@ -143,6 +160,12 @@ export class ZmqTransport implements Transport, MessageSender {
       warnings: new LinkWarnings(),
       proofs,
       challenges,
+      carriers,
+      carried,
+      openLink: (to, lane) => {
+        const peer = this.#peers.get(to);
+        if (peer !== undefined && !this.#closed) (peer.links[lane] ?? this.#openLink(peer, lane))?.moved();
+      },
       nextConnection: () => ++this.#connections,
       unreachable: new Set(),
       ending: new Set(),
@@ -216,9 +239,11 @@ export class ZmqTransport implements Transport, MessageSender {
   metrics(): Readonly<Record<string, number>> {
     let outboxBytes = 0;
     let outboxRecords = 0;
+    let reversedLinks = 0;
     const roundTrips: number[] = [];
     for (const link of this.#open.keys()) {
       if (link.pace?.roundTripMs !== undefined) roundTrips.push(link.pace.roundTripMs / 1_000);
+      if (link.isReversed) reversedLinks++;
       outboxBytes += link.outbox.bytes;
       outboxRecords += link.outbox.records;
     }
@@ -226,6 +251,7 @@ export class ZmqTransport implements Transport, MessageSender {
     return this.#counters.snapshot({
       peers: this.#peers.size,
       links: this.#open.size,
+      reversedLinks,
       roundTripMinSeconds: roundTrips[0] ?? 0,
       roundTripMaxSeconds: roundTrips.at(-1) ?? 0,
       outboxBytes,
@@ -248,6 +274,7 @@ export class ZmqTransport implements Transport, MessageSender {
     if (lingerMs > 0) await endsWithin(systemClock(), flushed(), { timeoutMs: lingerMs });
     const left = Math.max(0, Math.ceil(started + lingerMs - performance.now()));
     for (const link of links) link.close(left);
+    for (const { peer } of this.#open.values()) peer.forgetAddressCheck();
     this.#peers.clear();
     this.#open.clear();
     await this.#links.sockets.close(left);
@@ -269,10 +296,31 @@ export class ZmqTransport implements Transport, MessageSender {
       );
       return undefined;
     }
-    const link = new ZmqLink({ peer: peer.id, lane, location: peer.location, traffic: peer }, this.#links);
+    const { id, location, ways } = peer;
+    const link = new ZmqLink({ peer: id, lane, location, ways, traffic: peer }, this.#links);
     peer.links[lane] = link;
     this.#open.set(link, { peer, lane });
     return link;
+  }
+
+  #tryLink(to: NodeId, lane: Lane): void {
+    const peer = this.#peers.get(to);
+    if (this.#closed || peer === undefined || peer.links[lane] !== undefined) return;
+    const link = this.#openLink(peer, lane);
+    if (link !== undefined) link.isTrial = true;
+  }
+
+  /** Checks the address of each peer that has a reversed link. */
+  #checkReversed(): void {
+    for (const [link, { peer }] of this.#open) {
+      link.tick();
+      const { id, location, ways, links } = peer;
+      if (links.control?.isReversed || links.bulk?.isReversed) {
+        peer.addressCheck ??= new AddressCheck({ peer: id, location, ways }, this.#links);
+        peer.addressCheck.tick();
+      } else if (link.pace !== undefined) peer.forgetAddressCheck();
+      else peer.addressCheck?.stop();
+    }
   }
 
   /** Closes the unused links that have delivered everything, or that cannot connect and have nothing worth keeping. */
@@ -281,7 +329,10 @@ export class ZmqTransport implements Transport, MessageSender {
     const links = [...this.#open].sort(([a], [b]) => b.usedAt - a.usedAt);
     for (const [rank, [link, { peer, lane }]] of links.entries()) {
       if (link.isScheduled) continue;
-      const isSpare = now - link.usedAt >= unusedMs && (rank >= keptLinks || link.isPeerCrowded);
+      const isSurplus = rank >= keptLinks || link.isPeerCrowded;
+      if (isSurplus && now - link.usedAt >= unusedMs / 2) link.wayBack.ask();
+      if (link.wayBack.isNeeded(now, link.usedAt)) continue;
+      const isSpare = link.isTrial ? now - link.usedAt >= tickMs : isSurplus && now - link.usedAt >= unusedMs;
       if (link.isFutile) peer.givenUpAt = now;
       if (link.isFutile || (isSpare && link.isSettled)) this.#closeLink(peer, lane);
     }
@@ -303,6 +354,7 @@ export class ZmqTransport implements Transport, MessageSender {
     if (link === undefined) return;
     delete peer.links[lane];
     this.#open.delete(link);
+    peer.addressCheck?.stop();
     // An idle link may still have messages in its socket.
     link.close(link.idle ? this.#settings.lingerMs : 0);
   }
@@ -316,13 +368,13 @@ export class ZmqTransport implements Transport, MessageSender {
   }
 
   /** Adds the address that a peer has announced, so that this node can reply. */
-  #learn(peer: NodeId, address: string): void {
+  #learn(peer: NodeId, address: string, incarnation?: string): void {
     try {
       checkConnectable(address);
     } catch {
       return;
     }
-    this.#updateLocation(peer, address, "announce");
+    this.#updateLocation(peer, address, "announce", incarnation);
   }
 
   /** Adds an address that was passed to `connect` or `suggest`. */
@@ -334,12 +386,18 @@ export class ZmqTransport implements Transport, MessageSender {
     this.#updateLocation(peer, address, how);
   }
 
-  #updateLocation(id: NodeId, address: string, how: "announce" | "configure" | "suggest"): void {
+  #updateLocation(
+    id: NodeId,
+    address: string,
+    how: "announce" | "configure" | "suggest",
+    incarnation?: string,
+  ): void {
     const peer = this.#peers.admit(id, how === "announce", this.#links.clock.now());
     if (peer === undefined) {
       this.#counters.refusedPeers++;
       return;
     }
+    if (incarnation !== undefined) peer.met(incarnation);
     peer.location[how](address);
     // The peer may have moved or come back, so its links reconnect without waiting for the end of their pauses.
     for (const link of Object.values(peer.links)) link.moved();

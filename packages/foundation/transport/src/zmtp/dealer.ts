@@ -1,17 +1,19 @@
 import { connect, type Socket } from "node:net";
 import type { Cancel, Clock } from "@coterie/ports";
+import { frameBytesMax } from "../outbox.ts";
 import type { TlsDialer } from "../tls/tls-links.ts";
 import { readLinkFrame } from "../wire/link-frame.ts";
+import { reversedMagic } from "../wire/reversed.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import { answerBytesMax, type Connection, type ConnectionUser, type DealerOptions } from "../zmq/sockets.ts";
 import { endpointOf, hasName } from "./endpoint.ts";
 import type { Mechanism } from "./handshake.ts";
-import { noParts, Session, type SessionSettings } from "./session.ts";
+import { noParts, receivingSettings, Session, type SessionSettings } from "./session.ts";
 import { isLocalError, Watchdog } from "./watchdog.ts";
 
 const sessionSettings: SessionSettings = { type: "DEALER", messageBytesMax: answerBytesMax, partsMax: 16 };
 /** All DEALERs read into this buffer. A session copies what it keeps. */
-const readBuffer = Buffer.allocUnsafeSlow(4_096);
+const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 /** Frames that are waiting share one system call, up to about this many bytes. */
 const writeBytesTarget = 512 * 1024;
 /** TLS completes each write only in the next turn of the event loop. So this many bytes do not mean that the kernel is full. */
@@ -85,18 +87,22 @@ export class NetConnection implements Connection {
     const begin = (): void => {
       hasAnswered = tls !== undefined;
       if (hasAnswered) progressed();
+      const limits = this.#options.isCarrier
+        ? receivingSettings("DEALER", Math.max(answerBytesMax, frameBytesMax(settings.limits)))
+        : sessionSettings;
       session = new Session(
         socket,
         mechanism,
-        { ...sessionSettings, isEager: tls !== undefined },
+        { ...limits, isEager: tls !== undefined },
         {
           ready: () => {
             this.#phase = "open";
             this.#watchdog = new Watchdog(socket, clock, () => this.#break());
             this.send();
           },
-          message: (frame) => {
+          message: (frame, rest) => {
             this.#watchdog?.stop();
+            if (frame[0] === reversedMagic && this.#phase === "open") return user.carried?.(frame, rest);
             const message = readLinkFrame(frame);
             if (message !== undefined && this.#phase === "open") user.received(message);
           },

@@ -8,7 +8,6 @@ import type { Counters } from "../metrics.ts";
 import { frameBytesMax } from "../outbox.ts";
 import { detectProtocol } from "../tls/first-bytes.ts";
 import type { TlsLinks } from "../tls/tls-links.ts";
-import { lentBytesMin } from "../wire/lent.ts";
 import type { ForeignSockets } from "../zmq/foreign-sockets.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { RouterReceiver } from "../zmq/sockets.ts";
@@ -21,7 +20,7 @@ import {
   refusingMechanism,
 } from "./handshake.ts";
 import { PendingHandshakes } from "./pending-handshakes.ts";
-import { noParts, Session, type SessionSettings } from "./session.ts";
+import { noParts, receivingSettings, Session, type SessionSettings } from "./session.ts";
 
 export interface RouterParts {
   readonly settings: ZmqSettings;
@@ -65,13 +64,7 @@ export class NetRouter {
     this.#parts = parts;
     this.#pending = new PendingHandshakes(parts.clock, parts.settings.link.openingMs);
     const { limits, heartbeatTimeoutMs } = parts.settings;
-    // Messages that are too long but within this limit are received, counted and dropped.
-    const messageBytesMax = frameBytesMax(limits) * 2;
-    this.#sessionSettings = {
-      type: "ROUTER",
-      messageBytesMax,
-      partsMax: 16 + messageBytesMax / lentBytesMin,
-    };
+    this.#sessionSettings = receivingSettings("ROUTER", frameBytesMax(limits));
     const keepAliveInitialDelay = Math.min(Math.max(1_000, (heartbeatTimeoutMs * 2) / 3), keepaliveMsMax);
     this.#server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay }, (socket) =>
       this.#accept(socket),
@@ -100,10 +93,14 @@ export class NetRouter {
   }
 
   /** Returns false if the connection is gone. */
-  reply(route: string, frame: Buffer): boolean {
+  reply(route: string, frame: Buffer, rest?: readonly Uint8Array[]): boolean {
     const session = this.#routes.get(route);
-    if (session?.isCongested === false) session.send(frame, noParts);
-    return session !== undefined;
+    if (session === undefined) return false;
+    const { limits } = this.#parts.settings;
+    if (rest !== undefined) session.carriedBytesMax = limits.outboxBytesMax + frameBytesMax(limits);
+    if (session.isCongested) return rest === undefined;
+    session.send(frame, rest ?? noParts);
+    return true;
   }
 
   isCertified(route: string): boolean {

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { lentBytesMin } from "../wire/lent.ts";
 import {
   command,
   commandBody,
@@ -45,6 +46,12 @@ const copiedBytesMax = 2_048;
 /** If a peer leaves this many bytes unread, it gets no more replies. */
 const unreadBytesMax = 64 * 1024;
 
+/** The settings of an end that receives records. Messages that are too long but within its limit are counted and dropped. */
+export function receivingSettings(type: SocketType, frameBytesMax: number): SessionSettings {
+  const messageBytesMax = frameBytesMax * 2;
+  return { type, messageBytesMax, partsMax: 16 + messageBytesMax / lentBytesMin };
+}
+
 export const noParts: readonly Buffer[] = [];
 
 /** ZMTP 3.1 over one socket, for either end: greeting, handshake, messages and heartbeats. */
@@ -62,6 +69,8 @@ export class Session implements FrameSink {
   #parts: Buffer[] = [];
   #partsBytes = 0;
   #ended = false;
+  /** How many bytes of a reversed connection may be unread, in addition to replies. */
+  carriedBytesMax = 0;
 
   /** The caller reads the socket, and passes its bytes to `receive`. */
   constructor(socket: Socket, mechanism: Mechanism, settings: SessionSettings, user: SessionUser) {
@@ -94,7 +103,7 @@ export class Session implements FrameSink {
 
   /** Whether the peer has stopped reading, so that replies would only pile up. */
   get isCongested(): boolean {
-    return this.#socket.writableLength > unreadBytesMax;
+    return this.#socket.writableLength > unreadBytesMax + this.carriedBytesMax;
   }
 
   /** Handles the first `length` bytes of `chunk`, and keeps no reference to it. */

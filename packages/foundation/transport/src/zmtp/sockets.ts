@@ -39,7 +39,7 @@ export async function openNetSockets(
       router.arriving = arriving;
       router.receiver = receiver;
     },
-    reply: async (route, frame) => router.reply(route, frame),
+    reply: async (route, frame, rest) => router.reply(route, frame, rest),
     isCertified: (route) => router.isCertified(route),
     metrics: () => tls?.metrics() ?? {},
     connect(to, options, user) {

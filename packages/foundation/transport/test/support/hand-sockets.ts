@@ -3,6 +3,7 @@ import { Counters } from "../../src/metrics.ts";
 import { RefusedPeers } from "../../src/refused-peers.ts";
 import { readLinkFrame } from "../../src/wire/link-frame.ts";
 import { Assembly } from "../../src/wire/pieces.ts";
+import { reversedMagic } from "../../src/wire/reversed.ts";
 import { ForeignSockets } from "../../src/zmq/foreign-sockets.ts";
 import { zmqSettings } from "../../src/zmq/options.ts";
 import { RefusalEvents } from "../../src/zmq/refusal-events.ts";
@@ -93,7 +94,8 @@ class Wire {
     const parts = this.out.shift()?.map(arrived);
     if (parts) await this.router.receiver(this.route, parts[0], parts.slice(1));
     const reply = this.user.listening && !this.isClosed && this.back.shift();
-    if (reply) this.user.received(readLinkFrame(reply));
+    if (Array.isArray(reply)) this.user.carried(arrived(reply[0]), reply.slice(1).map(arrived));
+    else if (reply) this.user.received(readLinkFrame(reply));
     return Boolean(parts || reply);
   }
 }
@@ -107,15 +109,18 @@ export class HandSockets {
   shortage = undefined;
   /** Whether connections list their records in `carried`. */
   keepsTexts = true;
+  /** Connections to these addresses get no reply, as behind a firewall that drops packets. */
+  readonly dropping = new Set();
   #routers = new Map();
 
   /** Opens an address. `receiver` gets the messages that arrive there. */
   listen(address, receiver) {
     const router = { isOpen: true, receiver };
     this.#routers.set(address, router);
-    router.reply = async (route, frame) => {
+    router.reply = async (route, frame, rest) => {
       const wire = this.wires.findLast((one) => one.router === router && one.route === route);
-      wire.back.push(frame);
+      if (wire === undefined) return false;
+      wire.back.push(frame[0] === reversedMagic ? [frame, ...rest] : frame);
       return wire.isHeld || !wire.isClosed;
     };
     return router;
@@ -138,6 +143,7 @@ export class HandSockets {
         at: this.clock.now(),
       }),
     );
+    if (this.dropping.has(address)) this.wires.at(-1).hold();
     return this.wires.at(-1);
   }
 

@@ -85,6 +85,8 @@ export const gauges: Readonly<Record<string, string>> = {
   membership_queries: "Queries from this node that are still collecting responses.",
   transport_peers: "Number of known peers.",
   transport_links: "Number of open links. A peer can have more than one.",
+  transport_reversed_links:
+    "Links that use the peer's connection, because this node cannot connect to the peer's address.",
   transport_outbox_records: "Messages that are waiting to be sent.",
   transport_outbox_bytes: "Bytes that are waiting to be sent or are in transit.",
   transport_round_trip_min_seconds: "Round trip to the nearest connected peer.",
