@@ -211,7 +211,8 @@ export class RandomFaults {
     return this.#hitDisk(id, path, fault);
   }
 
-  #hitDisk(id: string, path: string, { kind, forMs }: Fault): Fate {
+  #hitDisk(id: string, path: string, fault: Fault): Fate {
+    const { kind, forMs } = fault;
     const world = this.#world;
     if (kind === "failing sync") {
       this.#failedSyncs.set(id, { process: world.incarnationOf(id), forMs });
@@ -234,7 +235,10 @@ export class RandomFaults {
     }
     // The power fails after this event, and before the sync can end.
     world.at(world.now, () => {
-      const { label, text } = fates[cutPower(world, id, path, kind === "torn write")];
+      const fate = cutPower(world, id, path, kind === "torn write");
+      // The disk keeps each sector by chance, so it may take several attempts to tear a write.
+      if (kind === "torn write" && fate !== "torn") world.at(world.now + forMs, () => this.#begin(fault));
+      const { label, text } = fates[fate];
       this.#report(forMs, `${id} loses power before it can sync a write. ${text}`, { node: id, label });
       this.#restartAfter(id, forMs);
     });
