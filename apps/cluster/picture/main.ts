@@ -32,7 +32,7 @@ const running = start({
 running.catch(started.reject);
 const browser = await browsers.launch({ executablePath: chromium, args: [...chromiumFlags] });
 try {
-  const page = await browser.newPage({ viewport: { width: 1240, height: 800 } });
+  const page = await browser.newPage({ viewport: { width: 1240, height: 1500 } });
   await page.goto(await started.promise);
   await page.getByRole("button", { name: "Start a load" }).click();
   await sleep(12_000);

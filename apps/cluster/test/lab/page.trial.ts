@@ -71,11 +71,11 @@ inBrowser("the page leads to each protocol of the README, and no link is dead", 
   await page.goto(await cluster(t));
   const home = page.url();
   await leader(page, "none", 3);
-  t.is(await page.locator("h1").innerText(), "Coterie");
+  t.is(await page.locator("h1").textContent(), "Coterie");
   const sections = await page.locator("section[id]").all();
   t.true(sections.length >= 10);
   for (const section of sections)
-    t.regex(await section.locator(".packages").innerText(), /@coterie\/\w+\s+Playground\s+Manual/);
+    t.regex((await section.locator(".packages").textContent())!, /@coterie\/\w+\s+Playground\s+Manual/);
   const links = await page
     .locator("main a")
     .evaluateAll((all) => all.map((a) => (a as HTMLAnchorElement).href));
