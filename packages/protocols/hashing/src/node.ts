@@ -40,7 +40,7 @@ export function toNode(given: string | Node, weights: Weights = usualWeights): P
   const { id, weight = 1, zone } = given;
   if (typeof weight !== "number" || !weights.includes(weight))
     throw new InvalidNodeError(
-      `The weight of node "${id}" must be ${weights.description}, not ${String(weight)}.`,
+      `The weight of node "${id}" must be ${weights.description}, not ${typeof weight === "string" ? `the string "${weight}"` : String(weight)}.`,
     );
   if (zone !== undefined) checkedName("zone", zone);
   return { id: checkedName("id", id), weight, zone };

@@ -111,6 +111,14 @@ test("ketama: owners continue clockwise, and end with servers that have no point
 test("ketama: refuses what other clients cannot do", (t) => {
   for (const weight of [0, 1.5, 2 ** 32])
     t.throws(() => new Ketama([{ id: "a", weight }]), { code: "HASHING_INVALID_NODE", message: /integer/ });
+  t.throws(() => new Ketama(["a:11211:2"]), { message: /pass \{ id: "a:11211", weight: 2 \}/ });
+  for (const ids of [
+    ["a", " b:1"],
+    ["a:11211", "a"],
+    ["a", "a:11211"],
+  ])
+    t.throws(() => new Ketama(ids), { code: "HASHING_INVALID_NODE" });
+  t.is(new Ketama(["::1:11212", "a", "a:11211"], { client: "libketama" }).nodes().length, 3);
   for (const options of [null, { seed: 1 }, { hash: {} }, { client: "toString" }])
     t.throws(() => new Ketama([], options as never), { code: "HASHING_INVALID_OPTION" });
   const placement = new Ketama(["a"]) as never;

@@ -1,4 +1,4 @@
-import { InvalidOptionError } from "../errors.ts";
+import { InvalidNodeError, InvalidOptionError } from "../errors.ts";
 import type { HashOptions, Key } from "../hash/key.ts";
 import { md5 } from "../hash/md5.ts";
 import type { Node, PlacedNode, Weights } from "../node.ts";
@@ -80,6 +80,7 @@ export class Ketama extends Strategy {
 
   override add(node: string | Node): void {
     const admitted = this.roster.admit(node, wholeWeights);
+    this.#checkId(admitted.id);
     this.roster.append(admitted);
     this.#order.add(admitted.id);
   }
@@ -101,6 +102,23 @@ export class Ketama extends Strategy {
 
   protected override describe(): string {
     return `client=${this.#client}`;
+  }
+
+  /** Refuses an id that other clients would read differently. */
+  #checkId(id: string): void {
+    if (id !== id.trim())
+      throw new InvalidNodeError(`Remove the white space around the id ${JSON.stringify(id)}.`);
+    const [, address, weight] = /^([^:]+:\d+):(\d+)$/.exec(id) ?? [];
+    if (address !== undefined)
+      throw new InvalidNodeError(
+        `The id "${id}" includes a weight: pass { id: "${address}", weight: ${weight} }.`,
+      );
+    const { name } = rules[this.#client];
+    const same = [name(id), `${id}:11211`].find(
+      (other) => this.#order.has(other) && name(other) === name(id),
+    );
+    if (same !== undefined)
+      throw new InvalidNodeError(`"${id}" and "${same}" are the same server: list it once.`);
   }
 
   #ownerOf(position: number): number {
