@@ -29,6 +29,10 @@ for (const { name: page } of catalog)
             link,
           );
           t.deepEqual(frames.at(-1)!.cuts, [], link);
+          t.false(
+            Object.values(frames.at(-1)!.looks).some(({ note }) => note === "locked"),
+            link,
+          );
           t.true(
             messages.every(({ topic }) => topics.includes(topic)),
             link,

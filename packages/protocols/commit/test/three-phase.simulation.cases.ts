@@ -110,3 +110,39 @@ test("participants that compete to lead the decision finish on slow links withou
     t.true(await world.until(() => inDoubt() === 0, 60_000), `${minMs} ms`);
   }
 });
+
+for (const [termination, restarts, roundTripsMax] of [
+  ["skeen-synchronous", false, 25],
+  ["skeen-synchronous", true, 12],
+  ["quorum", false, 12],
+  ["paxos", false, 12],
+] as const)
+  test(`${termination}: competing leaders finish on very slow links if the coordinator ${restarts ? "restarts" : "stays down"}`, async (t) => {
+    const participants = ["n2", "n3", "n4", "n5"];
+    const roundTripMs = 4_000;
+    const world = new World<Member>({
+      seed: 1,
+      nodes: 5,
+      network: { delay: { minMs: roundTripMs / 2, meanMs: 0.1 } },
+      start: (host, acceptors) =>
+        startMember(host, {
+          termination,
+          resendIntervalMs: 200,
+          ...(termination === "paxos" && { acceptors }),
+        }),
+    });
+    await world.runFor(100);
+    world.on("n1", ({ coordinator }) => {
+      void coordinator.transaction(
+        (tx) => Promise.all(participants.map((id) => tx.on(storeAt(id)).put("x", 1))),
+        { timeoutMs: 100_000 },
+      );
+    });
+    const inDoubt = () =>
+      participants.filter((id) => world.node(id)!.coordinator.inDoubt().length > 0).length;
+    t.true(await world.until(() => inDoubt() === 4, 60_000));
+    world.crash("n1");
+    if (restarts) world.start("n1");
+    t.true(await world.until(() => inDoubt() === 0, roundTripsMax * roundTripMs));
+    t.is(new Set(participants.map((id) => world.node(id)!.store.peek("x"))).size, 1);
+  });

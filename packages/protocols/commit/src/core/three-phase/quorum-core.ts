@@ -33,6 +33,8 @@ interface Lead {
   /** How often other leaders have outbid this node. Each time, it waits twice as long, so that one of them can finish. */
   readonly defeats: number;
   backoff: Backoff;
+  /** Synchronous form: the further pauses of an outbid leader, one for each timeout that the higher leader may need. */
+  pausesLeft: number;
   /** Paxos Commit: the members wait for the participants' votes, so this leader need not ask them to prepare. */
   votesArePending: boolean;
   /** Non-members that have asked for the outcome. */
@@ -117,7 +119,7 @@ export class QuorumCore {
   #lead(id: TransactionId, members: readonly NodeId[], number: number, now: number): Lead {
     const earlier = this.#leads.get(id);
     const defeats = earlier === undefined ? 0 : earlier.defeats + Number(earlier.highest > earlier.number);
-    const backoff = new Backoff(intervalOf(this.#options), now, defeats);
+    const backoff = this.#backoffOfPhase(defeats, now);
     const lead: Lead = {
       number,
       members,
@@ -127,12 +129,18 @@ export class QuorumCore {
       highest: number,
       defeats,
       backoff,
+      pausesLeft: 0,
       votesArePending: false,
       askers: earlier?.askers ?? new Set(),
     };
     this.#leads.set(id, lead);
     this.#alarm.by(backoff.at);
     return lead;
+  }
+
+  /** In the synchronous form, a phase lasts until its timeout if a member is down. So defeats must not lengthen it. */
+  #backoffOfPhase(defeats: number, now: number): Backoff {
+    return new Backoff(intervalOf(this.#options), now, this.#options.synchronous ? 0 : defeats);
   }
 
   /** Starts an election. Above 1, each member has its own leader numbers, so that no two leaders use the same number. */
@@ -173,7 +181,10 @@ export class QuorumCore {
     if (known === undefined && this.#memberships.mayHaveDiscarded(id)) return;
     if (kind?.$case === "settle") this.terminate(id, this.#options.acceptors, now, from);
     else if (kind?.$case === "vote") this.#receiveVote({ node: from, name: participant }, id, kind.value);
-    else if (kind?.$case === "elect" || kind?.$case === "attempt") this.#followLeader(from, id, kind);
+    else if (kind?.$case === "elect" || kind?.$case === "attempt") {
+      if (this.#options.synchronous) this.#noteLeader(id, kind.value.number, now);
+      this.#followLeader(from, id, kind);
+    }
   }
 
   /** Paxos Commit: the complete set of votes counts as the coordinator's first attempt. */
@@ -219,13 +230,33 @@ export class QuorumCore {
 
   // --- Leading -------------------------------------------------------------------------------------------------------
 
+  /** In the synchronous form, an outbid leader gives each higher leader the time for both of its phases. */
+  #noteLeader(id: TransactionId, number: number, now: number): void {
+    const lead = this.#leads.get(id);
+    if (lead === undefined || number <= lead.highest) return;
+    lead.highest = number;
+    if (this.#options.synchronous) this.#pause(lead, 2 * unansweredMax, now);
+  }
+
+  /** A pause lasts two intervals, like the longest timeout of a synchronous phase. */
+  #pause(lead: Lead, pausesLeft: number, now: number): void {
+    lead.pausesLeft = pausesLeft;
+    lead.backoff = new Backoff(intervalOf(this.#options), now, 1);
+    this.#alarm.by(lead.backoff.at);
+  }
+
   #receiveState(from: NodeId, id: TransactionId, standing: Standing, now: number): void {
     const lead = this.#leads.get(id);
     if (lead === undefined) return;
-    lead.highest = Math.max(lead.highest, standing.elected);
+    this.#noteLeader(id, standing.elected, now);
     if (lead.phase !== "electing" || standing.elected !== lead.number) return;
     lead.answers.set(from, standing);
-    if (!this.#options.synchronous && isMajority(lead)) this.#attempt(id, lead, now);
+    if (this.#hasEnoughAnswers(lead)) this.#attempt(id, lead, now);
+  }
+
+  #hasEnoughAnswers(lead: Lead): boolean {
+    if (!this.#options.synchronous) return isMajority(lead);
+    return lead.answers.size === lead.members.length && lead.highest === lead.number;
   }
 
   /** Continues the latest attempt in which any member took part, because a majority may have accepted it. */
@@ -234,7 +265,7 @@ export class QuorumCore {
     lead.phase = "attempting";
     lead.commit = latest.attempt > 0 && latest.commit;
     lead.answers = new Map();
-    lead.backoff = new Backoff(intervalOf(this.#options), now, lead.defeats);
+    lead.backoff = this.#backoffOfPhase(lead.defeats, now);
     this.#alarm.by(lead.backoff.at);
     this.#ask(id, lead);
   }
@@ -243,8 +274,7 @@ export class QuorumCore {
     const lead = this.#leads.get(id);
     if (lead?.phase !== "attempting" || lead.number !== number) return;
     lead.answers.set(from, nothing);
-    if (this.#options.synchronous ? lead.answers.size === lead.members.length : isMajority(lead))
-      this.#decide(id, lead, now);
+    if (this.#hasEnoughAnswers(lead)) this.#decide(id, lead, now);
   }
 
   #decide(id: TransactionId, { members, commit }: Lead, now: number): void {
@@ -299,6 +329,7 @@ export class QuorumCore {
     this.#alarm.by(this.#announceAt);
     for (const [id, lead] of [...this.#leads]) {
       if (!lead.backoff.due(now)) this.#alarm.by(lead.backoff.at);
+      else if (lead.pausesLeft > 0) this.#pause(lead, lead.pausesLeft - 1, now);
       else if (this.#options.synchronous && lead.backoff.count >= unansweredMax) {
         // Assumes that members which have not responded have crashed. This is the flaw of the synchronous form.
         if (lead.phase === "electing") this.#attempt(id, lead, now);
