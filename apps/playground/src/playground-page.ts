@@ -170,7 +170,11 @@ function drawHead(): void {
     html`${current ? run : nothing}<p class="notice" role="alert">${notice}</p>`,
     document.getElementById("head")!,
   );
-  // On a phone, these lists scroll sideways.
+  scrollToChosen();
+}
+
+/** On a phone, the lists of pages and stories scroll sideways. */
+function scrollToChosen(): void {
   for (const chosen of document.querySelectorAll<HTMLElement>(
     'nav [aria-current], .stories [aria-pressed="true"]',
   )) {
@@ -190,5 +194,7 @@ function openAddress(): void {
   });
 }
 
+// Fires before the first run is recorded, and when the reader turns the phone.
+new ResizeObserver(scrollToChosen).observe(document.querySelector("nav")!);
 addEventListener("hashchange", openAddress);
 openAddress();

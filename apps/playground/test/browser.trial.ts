@@ -298,6 +298,16 @@ inBrowser("the arc of an election timer runs out when its node asks for votes", 
   t.deepEqual([await arc.count(), await page.locator(".node-timer").count()], [0, 4]);
 });
 
+inBrowser("the top menu shows the current page after the reader turns the phone", async (t) => {
+  const page = await open(t, `${home}/${catalog.at(-1)!.name}/`, 800);
+  await page.setViewportSize({ width: 360, height: 800 });
+  await t.notThrowsAsync(
+    page.waitForFunction(
+      () => document.querySelector("nav [aria-current]")!.getBoundingClientRect().right <= 360,
+    ),
+  );
+});
+
 inBrowser("on a phone, a node's actions open at the node, and the cluster stays in sight", async (t) => {
   const page = await open(t, `${home}/raft/`, 390, { hasMotion: true });
   const menu = page.getByRole("dialog");

@@ -34,8 +34,11 @@ function buttons({ lab }: View, { id }: NodeView): TemplateResult {
   const one = (words: string, verb: string, isPossible = true): TemplateResult =>
     button(words, isPossible ? `${verb}/${id}` : undefined, `${words} ${id}`);
   const isDown = process === "down";
-  const isOff = lab!.cuts.filter(([from]) => from === id).length === Object.keys(lab!.processes).length - 1;
-  const links = isOff ? button("Heal", `heal/${id}`, `Heal the links of ${id}`) : one("Cut off", "cut");
+  const peers = Object.keys(lab!.processes).length - 1;
+  const isOff = peers > 0 && lab!.cuts.filter(([from]) => from === id).length === peers;
+  const links = isOff
+    ? button("Heal", `heal/${id}`, `Heal the links of ${id}`)
+    : one("Cut off", "cut", peers > 0);
   return html`${one("Kill", "kill", !isDown)}
   ${process === "paused" ? one("Resume", "resume") : one("Pause", "pause", process === "running")}
   ${one(isDown ? "Start" : "Restart", "restart", process !== "starting")}
