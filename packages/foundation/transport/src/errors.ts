@@ -128,7 +128,7 @@ export class ChannelInUseError extends TransportError {
   constructor(name: string, holder: string) {
     super(
       name === holder
-        ? `the channel "${name}" is already open: close it first, or choose another name. Calls, streams, topics, pushers and workers take the name in the option \`channel\``
+        ? `the channel "${name}" is already open: close it first, or choose another name. Calls, streams, topics, pushers and workers take the name in the option \`channel\`. Options are a separate argument, the second of createRpc: createRpc({ transport, clock }, { channel: "other" })`
         : `the channels "${name}" and "${holder}" have the same hash on the wire: rename one of them`,
     );
   }

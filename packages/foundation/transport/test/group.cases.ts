@@ -123,7 +123,7 @@ test("a second createRpc on a transport is told to use the option channel", (t) 
   const { caller: transport, clock } = group(t, {});
   t.throws(() => createRpc({ transport, clock }), {
     code: "ERR_CHANNEL_IN_USE",
-    message: /option `channel`/,
+    message: /option `channel`.*the second of createRpc/,
   });
   t.notThrows(() => createRpc({ transport, clock }, { channel: "second" }));
 });
