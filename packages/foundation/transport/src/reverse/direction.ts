@@ -76,6 +76,11 @@ export class Direction {
     return this.#ways.there === "reversed" && reason !== undefined && reason === this.#ways.refusal;
   }
 
+  /** A dialed connection works. This node may have dialed a restarted peer before it learned of the restart. */
+  dialAnswered(): void {
+    if (this.#ways.there === "unknown") this.#ways.there = "dialed";
+  }
+
   succeeded(wasReversed: boolean): void {
     this.#failedAt = undefined;
     this.#ways.there = wasReversed ? "reversed" : "dialed";

@@ -14,7 +14,7 @@ export class WayBack {
   /** Undefined unless the link is up, and its peer can reverse connections. */
   #dialed: Dialed | undefined;
   /** When the peer last sent anything over a reversed connection, even a heartbeat. */
-  carriedAt: number = Number.NEGATIVE_INFINITY;
+  #carriedAt = Number.NEGATIVE_INFINITY;
   #hasCarried = false;
   #hasAsked = false;
 
@@ -30,10 +30,16 @@ export class WayBack {
 
   /** Whether the link must stay open, because the peer may have no other way to this node. */
   isNeeded(now: number, usedAt: number): boolean {
-    if (now - this.carriedAt < unusedMs) return true;
+    if (now - this.#carriedAt < unusedMs) return true;
     const { back } = this.#ways;
     const mayBeOnlyWay = back === "reversed" || (back === "unknown" && this.#dialed !== undefined);
-    return mayBeOnlyWay && now - Math.max(usedAt, this.carriedAt) < keptMs;
+    return mayBeOnlyWay && now - Math.max(usedAt, this.#carriedAt) < keptMs;
+  }
+
+  /** The idle time that lengthens the link's pauses. It stops growing while the peer can only wait for this link. */
+  idleMs(now: number, usedAt: number): number {
+    const idleMs = now - Math.max(usedAt, this.#carriedAt);
+    return this.#ways.back === "reversed" && idleMs < keptMs ? Math.min(idleMs, 2 * unusedMs) : idleMs;
   }
 
   open(dialed: Dialed): void {
@@ -55,7 +61,7 @@ export class WayBack {
 
   receive(now: number, header: Buffer, parts: readonly Buffer[]): void {
     if (this.#dialed === undefined) return;
-    this.carriedAt = now;
+    this.#carriedAt = now;
     this.#hasCarried = true;
     this.#carried.receive(this.#dialed, header, parts);
   }

@@ -252,6 +252,7 @@ export class ZmqLink implements ConnectionUser {
       this.outbox.reuse(window.answered(now, peerNow));
       this.isPeerCrowded = crowded;
     }
+    if (this.#reversed === undefined) this.#direction.dialAnswered();
     traffic.heardAt = now;
     traffic.deliveredBytes += window.deliveredBytes - before;
     traffic.roundTripMs = window.pace.roundTripMs ?? traffic.roundTripMs;
@@ -361,8 +362,7 @@ export class ZmqLink implements ConnectionUser {
         this.#target.peer,
         `attempts to reach ${this.#address} keep timing out. Check that machine, the network and the name server`,
       );
-    const idleMs =
-      hasFailed && !this.outbox.isAwaited ? now - Math.max(this.usedAt, this.wayBack.carriedAt) : 0;
+    const idleMs = hasFailed && !this.outbox.isAwaited ? this.wayBack.idleMs(now, this.usedAt) : 0;
     this.isStranded = idleMs >= unusedMs;
     if (this.#isStillGone) this.#state.slowDown();
     this.#state.broken(now, Math.random(), idleMs);
@@ -395,6 +395,7 @@ export class ZmqLink implements ConnectionUser {
 
   /** Call this every second. */
   tick(): void {
+    this.wayBack.ask();
     if (this.#reversed?.takeArrivals()) this.#state.heardAt = this.#parts.clock.now();
     if (this.#state.phase === "opening") this.#reversed?.check();
   }

@@ -330,7 +330,6 @@ export class ZmqTransport implements Transport, MessageSender {
     for (const [rank, [link, { peer, lane }]] of links.entries()) {
       if (link.isScheduled) continue;
       const isSurplus = rank >= keptLinks || link.isPeerCrowded;
-      if (isSurplus && now - link.usedAt >= unusedMs / 2) link.wayBack.ask();
       if (link.wayBack.isNeeded(now, link.usedAt)) continue;
       const isSpare = link.isTrial ? now - link.usedAt >= tickMs : isSurplus && now - link.usedAt >= unusedMs;
       if (link.isFutile) peer.givenUpAt = now;

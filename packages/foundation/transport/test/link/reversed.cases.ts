@@ -115,6 +115,51 @@ test("a reversed link recovers from a reset, a restart of either node, and an ou
   t.is(a.metrics().links, 0);
 });
 
+for (const [place, lane, restMs, outageMs] of [
+  ["nowhere", "control", 2_000, 12_000],
+  ["dropping", "bulk", 2_000, 12_000],
+  ["nowhere", "control", 400_000, 3_000],
+])
+  test(`a caller at "${place}" returns after an outage that begins ${restMs} ms after its one-way message`, async (t) => {
+    const net = new HandSockets();
+    net.dropping.add(addressOf("dropping"));
+    const [a, b] = [net.node("a", { advertise: addressOf(place) }), net.node("b")];
+    a.transport.connect("b", b.address);
+    a[lane].send("b", "note");
+    await net.pass(restMs);
+    await b.close();
+    await net.pass(outageMs);
+    const restarted = net.node("b");
+    await net.pass(5_000);
+    restarted.control.send("a", "push");
+    await net.pass(1_000);
+    t.deepEqual(a.heard, ["b push"]);
+  });
+
+test("a one-way sender that can be dialed costs its peer one short connection, and gives up when the peer leaves", async (t) => {
+  const { net, a, b } = await start({ advertise: undefined });
+  await net.pass(5_000);
+  t.deepEqual([b.wires().length, b.metrics().links], [1, 0]);
+  await b.close();
+  await net.pass(12_000);
+  t.is(a.metrics().links, 0);
+});
+
+test("the end of a restarted peer is reported at once, although its own connection still seems open", async (t) => {
+  const { net, a, b, hints } = await start({ advertise: undefined });
+  await a.close();
+  const restarted = net.node("a");
+  b.control.send("a", "dialed first");
+  await net.calm();
+  restarted.control.send("b", "answer");
+  await net.pass(3_000);
+  t.deepEqual(hints, []);
+  restarted.wires()[0].hold();
+  await restarted.close();
+  await net.calm();
+  t.deepEqual(hints, ["a"]);
+});
+
 test("a caller that stops reading gets one window, and the outbox then refuses messages", async (t) => {
   const { net, a, b } = await reversed(t, {}, { outboxBytesMax: 256 * 1024 });
   const [wire] = a.wires();
