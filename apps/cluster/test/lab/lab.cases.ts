@@ -53,6 +53,7 @@ test("unknown nodes and routes are reported, and a stopped cluster serves no key
   const { ask } = await lab(t);
   t.like(await ask("POST", "/lab/kill/n9"), { status: 404, code: "UNKNOWN_NODE" });
   t.like(await ask("POST", "/lab/raise/n1"), { status: 404, code: "ROUTE_UNKNOWN" });
+  t.like(await ask("GET", "/"), { status: 200 });
   t.like(await ask("GET", "/kv/key"), { status: 503, code: "NO_NODE" });
 });
 

@@ -6,7 +6,9 @@ import { CloneSite, isClone } from "./clone-site.ts";
 import { docsRoute } from "./docs.ts";
 import { modulesRoute } from "./modules.ts";
 
-export interface PageOptions extends Pick<PageContext, "hints" | "unknownRoute"> {
+export interface PageOptions extends Pick<PageContext, "hints"> {
+  /** A node answers programs with this error. Without it, they get the page, as a link checker expects. */
+  readonly unknownRoute?: PageContext["unknownRoute"];
   /** The address to which browsers are redirected, if the page is served elsewhere. */
   readonly elsewhere?: (() => string | undefined) | undefined;
 }
@@ -23,8 +25,9 @@ export function pageRoutes(
     const { accept = "", "user-agent": program = "" } = request.headers;
     reply.header("vary", "accept, user-agent");
     if (!/\btext\/html\b/.test(accept)) {
-      if (!terminal.test(program) || accept !== "*/*") throw unknownRoute(request);
-      return reply.type("text/plain; charset=utf-8").send(hints(`${request.protocol}://${request.host}`));
+      if (terminal.test(program) && accept === "*/*")
+        return reply.type("text/plain; charset=utf-8").send(hints(`${request.protocol}://${request.host}`));
+      if (unknownRoute) throw unknownRoute(request);
     }
     const url = elsewhere();
     if (url !== undefined) return reply.header("cache-control", "no-store").redirect(url, 307);

@@ -42,8 +42,8 @@ const delayMsMax = 60_000;
 export function createLabServer(lab: Lab, token: string | undefined): FastifyInstance {
   const server = createBareServer();
   guard(server, token);
-  const unknownRoute = refuseUnknownRoutes(server, routes);
-  pageRoutes(server, { hints, unknownRoute });
+  refuseUnknownRoutes(server, routes);
+  pageRoutes(server, { hints });
   liveRoute(server, () => lab.view());
   forward(server, ["/kv/*", "/entry"], async () => (await lab.reachable()).map(({ url }) => url));
 
