@@ -25,7 +25,11 @@ export function compare(a: unknown, b: unknown): Ordering {
   throw new InvalidArgumentError(
     `compare() requires two clocks or two CRDT versions of the same kind, not ${kindOf(a)} and ${kindOf(b)}. ` +
       "Pass version() for a text, list or document, and versionOf(type, state) for other CRDTs. " +
-      "Decode bytes with decodeVersion or decodeDocumentVersion. versionVector(counts) turns counts by replica into a clock.",
+      "JSON drops the counts of a CRDT version: send it with encodeVersion or encodeDocumentVersion, " +
+      "and read the bytes with decodeVersion or decodeDocumentVersion." +
+      ([a, b].some(isClock) && [a, b].some(isCounts)
+        ? " versionVector(counts) turns the version of a text or list into a clock."
+        : ""),
   );
 }
 

@@ -203,3 +203,14 @@ test("compare: the error for a wrong argument names the call that converts it", 
     message: refusal.message,
   });
 });
+
+test("compare: errors name the encoders for JSON, and `seen` for the vector of a document", (t) => {
+  const version = createDocument(everything, { replica: "ann" }).version();
+  for (const lost of JSON.parse(JSON.stringify([version, version.seen]))) {
+    const { message } = t.throws(() => compare(lost, lost));
+    t.regex(message, /JSON.* encodeVersion or encodeDocumentVersion/);
+    t.notRegex(message, /versionVector/);
+  }
+  t.throws(() => versionVector(version as never), { message: /versionVector\(version\.seen\)/ });
+  t.is(versionVector({ seen: 2 }).get("seen"), 2);
+});

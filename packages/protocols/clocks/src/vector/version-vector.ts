@@ -284,6 +284,8 @@ export function versionVector(
 function dotsOf(entries: Readonly<Record<ReplicaId, number>> | Counts | Iterable<Dot>): Dot[] {
   if (isCounts(entries)) return Array.from(entries, ([id, counter]) => ({ id, counter }));
   if (Symbol.iterator in entries) return [...(entries as Iterable<Dot>)];
+  if (isCounts(entries.seen))
+    throw new InvalidArgumentError("For the version of a document, call versionVector(version.seen).");
   return Object.entries(entries).map(([id, counter]) => ({ id, counter }));
 }
 
