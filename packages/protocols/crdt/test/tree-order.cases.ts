@@ -16,6 +16,7 @@ import {
   type TreePlace,
   movableTree as tree,
 } from "../src/index.ts";
+import { Places } from "../src/tree/places.ts";
 import { readPosition } from "../src/tree/position.ts";
 import { writeUnorderedTrees } from "./worlds/unordered-trees.ts";
 
@@ -53,7 +54,7 @@ test("a tree orders siblings like an array, and replicas converge whatever the o
           t.is(order(state), before);
         } else if (state.store.places.isBelow(parent, node)) continue;
         else if (what === "plain") deltas.push(tree.move(state, id, node, parent));
-        else {
+        else if (tree.has(state, parent)) {
           const others = tree.children(state, parent).filter((one) => one !== node);
           const index = n % (others.length + 1);
           deltas.push(tree.move(state, id, node, parent, placeOf(what, others, index)));
@@ -219,4 +220,107 @@ test("trees of earlier releases keep their bytes and their order, and accept pla
   tree.move(state, "new", "x", "", { index: 2 }, 99);
   root.tree.move("x", "", { index: 2 });
   t.deepEqual([order(state), root.tree.children().join(""), tree.time(state)], ["Zaxbcé", "Zaxbcé", 99]);
+});
+
+test("an update with many late moves replays the log once", (t) => {
+  const [a, b] = [create("a"), create("b")];
+  a.trackUndo();
+  a.onChange(() => {});
+  for (let n = 0; n < 200; n++) {
+    a.root.trees.at("t").move(`a${n}`, "", "last");
+    b.root.trees.at("t").move(`b${n}`, "", "last");
+  }
+  const update = b.updateSince(a.version());
+  const { put } = Places.prototype;
+  let puts = 0;
+  Places.prototype.put = function (...move) {
+    puts++;
+    put.apply(this, move);
+  };
+  try {
+    a.apply(update);
+    t.is(a.root.trees.at("t").children().length, 400);
+  } finally {
+    Places.prototype.put = put;
+  }
+  t.true(puts > 400 && puts < 2000, `${puts} moves were applied`);
+  b.apply(a.encode());
+  t.deepEqual(a.value(), b.value());
+});
+
+test("JSON keeps a tree ordered even if its names are sorted", (t) => {
+  const [source, empty, unordered] = [create("a"), create("b"), create("c")];
+  for (const node of "123") {
+    source.root.trees.at("t").move(node, "", "last");
+    unordered.root.trees.at("t").move(node);
+  }
+  for (const document of [empty, unordered]) {
+    document.assign(JSON.parse(JSON.stringify(source.value())));
+    const value = JSON.parse(JSON.stringify(document.value()));
+    value.trees.t.children.reverse();
+    document.assign(value);
+    t.is(document.root.trees.at("t").children().join(""), "321");
+  }
+});
+
+test("a place needs a parent that is in the tree", (t) => {
+  const view = create("a").root.trees.at("t");
+  view.move("early", "last");
+  for (const node of ["z", "gone"]) view.move(node, "", "last");
+  view.remove("gone");
+  for (const parent of ["typo", "gone", "early"])
+    t.throws(() => view.move("z", parent, "last"), { message: /is not in the tree/ });
+  t.throws(() => view.move("z", "first"), { message: /pass the parent/ });
+  t.throws(() => view.move("z", { index: 0 } as never), { message: /not an object. Pass the parent/ });
+  t.true(view.has("z"));
+  view.move("last");
+  view.move("z", "last");
+  t.deepEqual(view.children("last"), ["early", "z"]);
+});
+
+test("undo keeps new nodes under which another replica has put a child", (t) => {
+  const [a, b] = [create("a"), create("b")];
+  const view = a.root.trees.at("t");
+  view.move("old");
+  const undo = a.trackUndo();
+  a.transact(() => {
+    view.move("part");
+    for (const node of ["heading", "unused"]) view.move(node, "part");
+  });
+  b.apply(a.takeUpdate()!);
+  b.root.trees.at("t").move("old", "heading");
+  a.apply(b.takeUpdate()!);
+  undo.undo();
+  t.deepEqual([view.has("old"), view.has("unused")], [true, false]);
+  view.remove("part");
+  undo.undo();
+  t.true(view.has("old"));
+  undo.redo();
+  t.false(view.has("part"));
+});
+
+test("restore returns a tree to the order by name, and undo brings its places back", (t) => {
+  const document = create("a");
+  const view = document.root.trees.at("t");
+  for (const node of "xyz") view.move(node);
+  const [version, unordered] = [document.version(), document.value()];
+  const undo = document.trackUndo();
+  for (const place of ["last", "first"] as const) {
+    view.move("z", "", place);
+    const ordered = document.value();
+    restore(document, { content: document, version });
+    t.deepEqual(document.value(), unordered);
+    undo.undo();
+    t.deepEqual(document.value(), ordered);
+  }
+});
+
+test("assign fills the trees of new list items", (t) => {
+  const document = createDocument(schema.map({ trees: schema.listOf(schema.movableTree()) }), {
+    replica: "a",
+  });
+  const plain = { node: "", children: [{ node: "x", children: [] }] };
+  const value = { trees: [plain, { ...plain, ordered: true }] };
+  document.assign(value);
+  t.deepEqual(document.value(), value);
 });

@@ -85,7 +85,7 @@ function opened<State>(type: Lattice<State>, bytes: Uint8Array): Reader {
   checkType(type);
   const reader = openSealed(bytes, STATE, FORMAT, "they do not hold a state");
   const name = reader.text();
-  if (name !== type.name) throw new CorruptBytesError(`they hold a ${name}, not a ${type.name}`);
+  if (name !== type.name) throw new CorruptBytesError(`they hold the type ${name}, not ${type.name}`);
   return reader;
 }
 

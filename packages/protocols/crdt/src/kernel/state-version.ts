@@ -22,7 +22,7 @@ export function versionOf<State>(type: Lattice<State>, state: State): StateVersi
     compare(other: StateVersion): Ordering {
       if (other?.type !== type.name)
         throw new InvalidArgumentError(
-          `compare() requires versionOf(type, state) of a ${type.name} on both sides.`,
+          `compare() requires versionOf(type, state) with the type ${type.name} on both sides.`,
         );
       const [joined, theirs] = [decode(type, bytes), decode(type, other.bytes)];
       type.merge(joined, theirs);

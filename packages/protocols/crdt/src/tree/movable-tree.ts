@@ -15,7 +15,7 @@ export interface MovableTreeType extends CausalType<MoveLog> {
    * Creates a node under a parent, or moves the node there with its subtree; returns the delta. The root is "". If the parent
    * does not exist, the node is hidden until the parent is created. The time of the move is later than all moves that this
    * replica has seen, and at least `time` (default 0, at most 2^52 - 2^32). Throws InvalidArgumentError if the parent is the
-   * node itself or below it, or if the place does not exist.
+   * node itself or below it, or if you pass a place and the place or the parent does not exist.
    *
    * To choose a place among the siblings, pass it before the time. A number is always a time: write an index as `{ index }`.
    * Without a place, the node goes last if a child of the parent has a chosen place. Otherwise, the children are sorted by name.
@@ -60,7 +60,7 @@ export interface MovableTreeType extends CausalType<MoveLog> {
  * for replicated trees", 2021). Use it for folders, outlines and scene graphs. All replicas apply all moves in the order of
  * their Lamport timestamps. To insert a late move, the later moves are undone and applied again.
  *
- * A move costs O(depth). The cost of merging is proportional to the number of moves that must be undone and applied again.
+ * A move costs O(depth). Late moves are inserted together at the next read, which pays for the moves that it applies again.
  */
 export const movableTree: MovableTreeType = {
   // The 2 is the version of the encoding. Version 1 had no dots.
@@ -109,11 +109,16 @@ export function moveTo(
   time: number,
 ): MovableTree {
   const { places } = state.store;
+  if (typeof parent === "object" && parent !== null)
+    throw new InvalidArgumentError(
+      `The name of a node must be well-formed text, not ${describe(parent)}. Pass the parent before the place. The root is "".`,
+    );
   checkName(parent);
   if (places.isBelow(parent, node))
     throw new InvalidArgumentError(
       `${JSON.stringify(node)} cannot be moved below itself: move ${JSON.stringify(parent)} out of it first.`,
     );
+  checkParent(state, parent, place);
   const chosen = place === undefined && places.isOrdered(parent) ? "last" : place;
   const position =
     chosen === undefined
@@ -139,6 +144,19 @@ export function put(
     new MoveLog([{ id: dot.id, counter: dot.counter, time, node, parent, position }]),
     [dot],
   );
+}
+
+/** A move without a place may come before the creation of its parent. */
+function checkParent(state: MovableTree, parent: string, place: TreePlace | undefined): void {
+  const { places } = state.store;
+  if (place !== undefined && !places.isBelow(parent, treeRoot))
+    throw new InvalidArgumentError(
+      `The parent ${describe(parent)} is not in the tree. Create it before you choose a place under it. The root is "".`,
+    );
+  if ((parent === "first" || parent === "last") && places.hasPositions() && !places.has(parent))
+    throw new InvalidArgumentError(
+      `The tree has no node "${parent}". If you mean the place, pass the parent before it. The root is "".`,
+    );
 }
 
 function checkNode(node: string): void {

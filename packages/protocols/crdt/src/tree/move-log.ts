@@ -32,16 +32,24 @@ interface Applied extends Move {
 
 /** Moves in the order of their times, and the resulting tree. */
 export class MoveLog implements Iterable<Move> {
-  readonly places: Places = new Places();
+  readonly #places: Places = new Places();
   readonly #moves: Applied[] = [];
+  /** Moves that belong before the last of `#moves`. They wait for the next read, so that many of them share one replay. */
+  #late: Move[] | undefined;
 
   /** `moves` must be sorted. */
   constructor(moves: Iterable<Move> = []) {
     for (const move of moves) this.#append(move);
   }
 
+  /** The resulting tree. Read this property again after a merge. */
+  get places(): Places {
+    this.#settle();
+    return this.#places;
+  }
+
   get size(): number {
-    return this.#moves.length;
+    return this.#moves.length + (this.#late?.length ?? 0);
   }
 
   /** The time of the latest move; 0 if there are no moves. */
@@ -50,25 +58,30 @@ export class MoveLog implements Iterable<Move> {
   }
 
   [Symbol.iterator](): Iterator<Move> {
+    this.#settle();
     return this.#moves[Symbol.iterator]();
   }
 
   has(move: Move): boolean {
+    this.#settle();
     const found = this.#moves[this.#indexOf(move)];
     return found !== undefined && compareMoves(found, move) === 0;
   }
 
-  /** Inserts sorted moves into the order. Later moves are undone and applied again. */
+  /** Inserts sorted moves into the order. */
   insert(moves: readonly Move[]): void {
-    const first = moves[0];
-    if (first === undefined) return;
-    const later = this.#revert(this.#indexOf(first));
-    for (const move of later.length === 0 ? moves : [...later, ...moves].sort(compareMoves))
-      this.#append(move);
+    const last = this.#moves.at(-1);
+    for (const move of moves)
+      if (last === undefined || compareMoves(last, move) < 0) this.#append(move);
+      else {
+        this.#late ??= [];
+        this.#late.push(move);
+      }
   }
 
   /** Removes moves as if they had never been made. */
   drop(isGone: (move: Move) => boolean): void {
+    this.#settle();
     const first = this.#moves.findIndex(isGone);
     if (first < 0) return;
     for (const move of this.#revert(first)) if (!isGone(move)) this.#append(move);
@@ -80,15 +93,25 @@ export class MoveLog implements Iterable<Move> {
    * cycle.
    */
   idle(upTo: number): Move[] {
+    this.#settle();
     const end = this.#moves.findIndex(({ time }) => time > upTo);
     const later = end < 0 ? [] : this.#revert(end);
     const last = new Map<string, Move>();
     for (const move of this.#moves) if (move.done) last.set(move.node, move);
     const idle = this.#moves.filter(
-      (move) => last.get(move.node) !== move || !this.places.isBelow(move.node, treeRoot),
+      (move) => last.get(move.node) !== move || !this.#places.isBelow(move.node, treeRoot),
     );
     for (const move of later) this.#append(move);
     return idle;
+  }
+
+  /** Applies the late moves. The moves after them are undone and applied again. */
+  #settle(): void {
+    if (this.#late === undefined) return;
+    const late = this.#late.sort(compareMoves);
+    this.#late = undefined;
+    const later = this.#revert(this.#indexOf(late[0]!));
+    for (const move of [...later, ...late].sort(compareMoves)) this.#append(move);
   }
 
   /** The index of a move, or the index at which it belongs. */
@@ -100,7 +123,7 @@ export class MoveLog implements Iterable<Move> {
   }
 
   #append({ id, counter, time, node, parent, position }: Move): void {
-    const { places } = this;
+    const places = this.#places;
     const before = places.has(node)
       ? { parent: places.parentOf(node), position: places.positionOf(node) }
       : undefined;
@@ -114,8 +137,8 @@ export class MoveLog implements Iterable<Move> {
     const later = this.#moves.splice(index);
     for (const { node, before, done } of later.toReversed()) {
       if (!done) continue;
-      if (before === undefined) this.places.delete(node);
-      else this.places.put(node, before.parent, before.position);
+      if (before === undefined) this.#places.delete(node);
+      else this.#places.put(node, before.parent, before.position);
     }
     return later;
   }

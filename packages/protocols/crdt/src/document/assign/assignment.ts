@@ -13,6 +13,6 @@ export interface Assignment {
   /** The rest of the path to `value`. Everything beside this path stays as it is. */
   readonly rest: ValuePath;
   readonly value: unknown;
-  /** Whether flags, counters, registers, sets and trees that cannot take their value stay as they are. */
+  /** Set by `restore`: flags, counters, registers, sets and trees that cannot take their value stay as they are. */
   readonly skipsRefused?: boolean;
 }

@@ -10,7 +10,7 @@ import type { Cell, Leaf } from "./leaf.ts";
 export interface TreeNode {
   readonly node: string;
   readonly children: readonly TreeNode[];
-  /** True on the root if some siblings in the tree are not sorted by name. It tells `assign` to keep their order. */
+  /** True on the root if a node has a chosen place. It tells `assign` to keep the order of siblings. */
   readonly ordered?: boolean;
 }
 
@@ -22,7 +22,8 @@ interface SavedTree extends TreeNode {
 export interface TreeView {
   /**
    * Creates a node under a parent, or moves it there. If the parent does not exist yet, the node is hidden until the parent is
-   * created. Throws InvalidArgumentError if the move would create a cycle, or if the place does not exist.
+   * created. Throws InvalidArgumentError if the move would create a cycle, or if you pass a place and the place or the parent
+   * does not exist.
    *
    * Without a place, the node goes last if a child of the parent has a chosen place. Otherwise, the children are sorted by name.
    */
@@ -51,7 +52,7 @@ export const treeLeaf: Leaf<TreeView, TreeNode> = {
     for (let at = open.pop(); at !== undefined; at = open.pop())
       for (const node of movableTree.children(state, at.node)) {
         const child = { node, children: [] };
-        ordered ||= node < (at.children.at(-1)?.node ?? node);
+        ordered ||= state.store.places.positionOf(node) !== undefined;
         at.children.push(child);
         open.push(child);
       }
@@ -94,17 +95,22 @@ export const treeLeaf: Leaf<TreeView, TreeNode> = {
   },
 };
 
-function send(cell: Cell<MovableTree>, node: string, to: Destination): void {
+/** Moves a node to an exact destination. */
+export function send(cell: Cell<MovableTree>, node: string, to: Destination): void {
   change(cell, node, (state, time) => put(state, cell.replica, node, to, time));
 }
 
-/** Makes one move. Undo returns the node to where it was, unless the node has moved on since. */
+/**
+ * Makes one move. Undo returns the node to where it was, unless the node has moved on since. Undo does not remove a node that
+ * has gained children, because that would hide them.
+ */
 function change(
   cell: Cell<MovableTree>,
   node: string,
   move: (state: MovableTree, time: number) => MovableTree,
 ): void {
   const before = locate(cell.state, node);
+  const children = before.parent === undefined ? movableTree.children(cell.state, node) : [];
   let after = before;
   cell.change(
     (state) => {
@@ -113,10 +119,17 @@ function change(
       return delta;
     },
     () => {
-      const fits = before.parent === undefined || !cell.state.store.places.isBelow(before.parent, node);
+      const fits =
+        before.parent === undefined
+          ? !hasOtherChildren(cell.state, node, new Set(children))
+          : !cell.state.store.places.isBelow(before.parent, node);
       if (fits && isSame(locate(cell.state, node), after)) send(cell, node, before);
     },
   );
+}
+
+function hasOtherChildren(state: MovableTree, node: string, known: ReadonlySet<string>): boolean {
+  return movableTree.children(state, node).some((child) => !known.has(child));
 }
 
 function locate({ store: { places } }: MovableTree, node: string): Destination {
