@@ -54,6 +54,40 @@ test("operations that are not awaited finish before the vote, and the work's res
   t.deepEqual([valueAt(world, "n2"), valueAt(world, "n3")], [1, 2]);
 });
 
+async function microtasks(count: number): Promise<void> {
+  for (let passed = 0; passed < count; passed++) await undefined;
+}
+
+test("an operation that fails around the work's return either aborts the transaction or never runs", async (t) => {
+  const world = await cluster(1);
+  const statuses = new Set<string>();
+  for (let delay = 0; delay < 16; delay++) {
+    let code: unknown;
+    const { status } = await run(world, async (tx) => {
+      const store = tx.on(storeAt("n2"));
+      await store.put("x", delay);
+      microtasks(delay)
+        .then(() => store.put("x", undefined))
+        .catch((error) => (code = error.code));
+    });
+    t.is(status, code === "COMMIT_ENDED" ? "committed" : "aborted", `after ${delay} microtasks`);
+    statuses.add(status);
+  }
+  t.is(statuses.size, 2);
+});
+
+test("a chain of operations that is not awaited finishes before the vote", async (t) => {
+  const world = await cluster(1);
+  await run(world, (tx) => {
+    void tx
+      .on(storeAt("n2"))
+      .put("x", 1)
+      .then(() => microtasks(50))
+      .then(() => tx.on(storeAt("n3")).put("x", 2));
+  });
+  t.deepEqual([valueAt(world, "n2"), valueAt(world, "n3")], [1, 2]);
+});
+
 test("an aborted transaction leaves no changes and no locks, whatever the reason", async (t) => {
   const world = await cluster(2);
   const error = new Error("enough");

@@ -183,6 +183,21 @@ for (const [name, open] of Object.entries(libraries)) {
         }
       });
 
+      onServers(`${title}: statements that are not awaited join, or abort everything`, async (t) => {
+        for (const options of [{}, { attemptsMax: 1 }])
+          for (const last of [5, -999]) {
+            const outcome = await run(async (tx) => {
+              await on(tx, dialect === "pg" ? "mysql2" : "pg").add(1, 10);
+              const db = on(tx, dialect);
+              db.add(1, 5)
+                .then(() => db.add(2, last))
+                .catch(() => {});
+            }, options);
+            t.regex(outcome.error?.message ?? outcome.status, last > 0 ? /^committed$/ : /constraint/i);
+          }
+        t.deepEqual(await totals(), [120, 120]);
+      });
+
       onServers(`${title}: a statement after the end fails`, async (t) => {
         const { result: db } = await run((tx) => move(tx).then(() => on(tx, dialect)));
         const error = await t.throwsAsync(db.add(1, 5));
@@ -208,6 +223,35 @@ for (const dialect of dialects)
     t.regex(outcome.error.message, /abandoned/);
     t.deepEqual(await totals(), [100, 100]);
   });
+
+onServers("a connection that stays checked out aborts, also behind a gateway and in a replay", async (t) => {
+  await rows("pg", "CREATE SEQUENCE attempt");
+  const conflictOnce =
+    "DO $$ BEGIN IF nextval('attempt') = 1 THEN RAISE serialization_failure; END IF; END $$";
+  for (const work of [
+    (tx) => poolOf(tx, "mysql2", "local").getConnection(() => {}),
+    (tx) => asPgPool(tx.on(via("remote", { name: "west", session: postgresSession }))).connect(),
+    async (tx) => (await poolOf(tx, "pg", "local").connect()).query(conflictOnce),
+  ])
+    t.regex((await run(work)).error.message, /still in use/);
+});
+
+onServers("concurrent queries reach pg one at a time, in their order", async (t) => {
+  let [running, most] = [0, 0];
+  pools.pg.once("acquire", (client) => {
+    const query = client.query.bind(client);
+    client.query = (...args) => {
+      most = Math.max(most, ++running);
+      return query(...args).finally(() => running--);
+    };
+    t.teardown(() => delete client.query);
+  });
+  const append = "UPDATE account SET money = money * 10 + $1 WHERE id = 1 RETURNING money";
+  const { result } = await run((tx) =>
+    Promise.all([1, 2, 3].map((digit) => poolOf(tx, "pg", "local").query(append, [digit]))),
+  );
+  t.deepEqual([most, result[2].rows], [1, [{ money: 50_123 }]]);
+});
 
 onServers("a PostgreSQL cursor or stream is refused", async (t) => {
   const outcome = await run(async (tx) => {

@@ -231,18 +231,21 @@ export class CoordinatorNode implements Coordinator {
     } catch (error) {
       thrown = { error };
     }
-    if (thrown === undefined) await running.settled();
-    const { failure } = running;
-    if (failure !== undefined)
-      coordinator.giveUp(
-        id,
-        isConflict(failure.error) ? "conflict" : "refused",
-        failure.error,
-        this.#operations.siteOf(failure.target),
-      );
-    else if (thrown !== undefined) coordinator.giveUp(id, "thrown", thrown.error);
-    else coordinator.commit(id, this.#host.clock.now(), terminateAt, resolveEarly);
-    this.#driver.touch();
+    const conclude = (): void => {
+      const { failure } = running;
+      if (failure !== undefined)
+        coordinator.giveUp(
+          id,
+          isConflict(failure.error) ? "conflict" : "refused",
+          failure.error,
+          this.#operations.siteOf(failure.target),
+        );
+      else if (thrown !== undefined) coordinator.giveUp(id, "thrown", thrown.error);
+      else coordinator.commit(id, this.#host.clock.now(), terminateAt, resolveEarly);
+      this.#driver.touch();
+    };
+    if (thrown === undefined) await running.whenIdle(this.#host.clock, conclude);
+    else conclude();
     return result;
   }
 

@@ -1,5 +1,6 @@
 import type { TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError } from "../errors.ts";
+import { withBeforeVote } from "../participants/before-vote.ts";
 import type { Target } from "../participants/participant.ts";
 import { fingerprint } from "./fingerprint.ts";
 import {
@@ -51,6 +52,7 @@ export class ReplayedWork<Result> {
 
   /** The work function of each attempt. */
   async run(attempt: RunningTransaction): Promise<Result> {
+    attempt.lastChecks = this.#latest?.lastChecks;
     this.#latest = attempt;
     this.#live = undefined;
     const interrupted = new Promise<never>((_, reject) => {
@@ -80,10 +82,20 @@ export class ReplayedWork<Result> {
       get signal() {
         return signal();
       },
-      on: (target) => sessionOf(target, (operation) => this.#perform(target, operation)),
+      on: (target) =>
+        sessionOf(
+          target,
+          withBeforeVote(
+            (operation) => this.#perform(target, operation),
+            (check) => this.#latest!.beforeVote(check),
+          ),
+        ),
     };
     try {
-      return await this.#work(transaction);
+      const result = await this.#work(transaction);
+      // The attempt cannot see operations that still wait for their replay.
+      if (this.#live === undefined) this.#latest!.lastChecks ??= [];
+      return result;
     } catch (error) {
       this.canReplay = false;
       throw error;

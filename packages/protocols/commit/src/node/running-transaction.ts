@@ -1,6 +1,7 @@
-import { OptionError } from "@coterie/host";
+import { type Clock, OptionError } from "@coterie/host";
 import type { TransactionId } from "../core/transaction-id.ts";
 import { EndedError } from "../errors.ts";
+import { withBeforeVote } from "../participants/before-vote.ts";
 import type { Perform, Target } from "../participants/participant.ts";
 
 /** The argument of the work function. */
@@ -35,6 +36,10 @@ export class RunningTransaction implements Transaction {
   #controller: AbortController | undefined;
   #ended = false;
   readonly #pending: Set<Promise<unknown>> = new Set();
+  /** An operation has started since the last wait for a turn of the event loop began. */
+  #wasActive = false;
+  /** Set if operations may follow the work function's return. See `BeforeVote`. */
+  lastChecks: (() => void)[] | undefined;
   /** The first failed operation. The transaction can then only be aborted. */
   failure: { readonly target: Target<unknown>; readonly error: unknown } | undefined;
 
@@ -50,12 +55,24 @@ export class RunningTransaction implements Transaction {
   }
 
   on<Session>(target: Target<Session>): Session {
-    return sessionOf(target, (operation) => this.perform(target, operation));
+    return sessionOf(
+      target,
+      withBeforeVote(
+        (operation) => this.perform(target, operation),
+        (check) => this.beforeVote(check),
+      ),
+    );
+  }
+
+  beforeVote(check: () => void): void {
+    this.lastChecks ??= [];
+    this.lastChecks.push(check);
   }
 
   perform(target: Target<unknown>, operation: unknown): Promise<unknown> {
     const result = this.#ended ? Promise.reject(new EndedError(this.id)) : this.#operate(target, operation);
     this.#pending.add(result);
+    this.#wasActive = true;
     // The work function may ignore the returned promise; `settled` waits for it and `failure` keeps its error.
     result.then(
       () => void this.#pending.delete(result),
@@ -70,6 +87,24 @@ export class RunningTransaction implements Transaction {
   /** Resolves once all operations have ended, including those that the work function did not await. */
   async settled(): Promise<void> {
     while (this.#pending.size > 0) await Promise.allSettled(this.#pending);
+  }
+
+  /**
+   * Calls `conclude` once no operation is running or about to start. It is a callback because another operation could start
+   * before the caller of a promise continues.
+   */
+  async whenIdle(clock: Clock, conclude: () => void): Promise<void> {
+    // Code that waits for one of these operations may start another.
+    if (this.#pending.size > 0) this.lastChecks ??= [];
+    while (this.lastChecks !== undefined) {
+      await this.settled();
+      if (this.failure !== undefined || this.#ended) break;
+      this.#wasActive = this.#pending.size > 0;
+      await new Promise<void>((resolve) => clock.wake(clock.now(), resolve));
+      if (!this.#wasActive) for (const check of this.lastChecks) check();
+      if (!this.#wasActive) break;
+    }
+    conclude();
   }
 
   end(): void {

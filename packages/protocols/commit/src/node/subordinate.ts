@@ -4,6 +4,7 @@ import { originOf, type TransactionId } from "../core/transaction-id.ts";
 import type { CoordinatorCore } from "../core/two-phase/coordinator-core.ts";
 import { EndedError } from "../errors.ts";
 import type { Commit } from "../gen/commit.ts";
+import { beforeVoteOf, withBeforeVote } from "../participants/before-vote.ts";
 import type { Participant, Perform, Promised, Target } from "../participants/participant.ts";
 
 /** The name under which a coordinator takes part in another coordinator's transaction. Invalid for other participants. */
@@ -26,7 +27,12 @@ export function via<Session>(node: NodeId, target: Target<Session>): Target<Sess
     node,
     name: subordinateName,
     session: (perform: Perform) =>
-      target.session((operation) => perform({ target: behind, operation } satisfies ForwardedOperation)),
+      target.session(
+        withBeforeVote(
+          (operation) => perform({ target: behind, operation } satisfies ForwardedOperation),
+          beforeVoteOf(perform),
+        ),
+      ),
   };
 }
 

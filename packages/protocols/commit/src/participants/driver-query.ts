@@ -1,6 +1,7 @@
 // Carries the queries of libraries such as Drizzle to a participant, and the driver's complete results back.
 import { OptionError } from "@coterie/host";
 import { values } from "@coterie/state-machine";
+import { beforeVoteOf } from "./before-vote.ts";
 import type { Perform } from "./participant.ts";
 import type { PostgresOperation } from "./postgres/postgres-session.ts";
 
@@ -25,6 +26,8 @@ export const abandoned =
   "The library has abandoned a running query, so the transaction cannot commit. To limit its time, set timeoutMs on coordinator.transaction.";
 const nested =
   "The library must not start its own transaction inside coordinator.transaction. Run the statements without calling its transaction method.";
+const unreleased =
+  "The work function has returned while a connection is still in use. Await every statement, and release every connection.";
 const beginning = /^\s*(?:BEGIN\b(?!\s+NOT\s+ATOMIC\b)|START\s+TRANSACTION\b)/i;
 
 // JSON would change dates and buffers, and cannot represent a bigint.
@@ -35,6 +38,29 @@ const unpack = (text: string): unknown => values().decode(Buffer.from(text, "bas
 export function refuse(perform: Perform, refusal: string): OptionError {
   perform({ driverQuery: { refusal } } satisfies DriverOperation).catch(() => {});
   return new OptionError(refusal);
+}
+
+/**
+ * Counts the connections that a library has taken from a pool. A library needs several microtasks to pass a statement on, so
+ * the transaction waits for those. A connection that is still in use afterwards aborts it, since more statements may follow.
+ */
+export class Checkouts {
+  #count = 0;
+
+  constructor(perform: Perform) {
+    beforeVoteOf(perform)?.(() => {
+      if (this.#count > 0) refuse(perform, unreleased);
+    });
+  }
+
+  take<Connection>(connection: Connection): Connection {
+    this.#count++;
+    return connection;
+  }
+
+  release(): void {
+    this.#count = Math.max(0, this.#count - 1);
+  }
 }
 
 /** Knex ignores an error that is thrown while it opens a stream, and would wait for rows forever. */

@@ -2,6 +2,7 @@ import { OptionError } from "@coterie/host";
 import {
   abandoned,
   type Callback,
+  Checkouts,
   type DriverOptions,
   failingStream,
   noStreams,
@@ -42,10 +43,15 @@ export function asMysqlPool<Pool extends object = MysqlCallbackPool>(session: My
       callback,
     );
   };
-  const connection = { query, release: () => {}, destroy: () => void refuse(perform, abandoned) };
+  const checkouts = new Checkouts(perform);
+  const connection = {
+    query,
+    release: () => checkouts.release(),
+    destroy: () => void refuse(perform, abandoned),
+  };
   return {
     query,
-    getConnection: (callback: Callback) => callback(null, connection),
+    getConnection: (callback: Callback) => callback(null, checkouts.take(connection)),
     end: (callback?: Callback) => callback?.(null),
     promise: () => ({
       query: (first: string | Config, values?: unknown[]) => send(perform, first, values),

@@ -2,6 +2,7 @@ import { OptionError } from "@coterie/host";
 import {
   abandoned,
   type Callback,
+  Checkouts,
   type DriverOptions,
   failingStream,
   noStreams,
@@ -45,11 +46,13 @@ export function asPgPool<Pool extends object = PostgresPool>(session: PostgresSe
     const result = send(perform, rest[0] ? { ...config, values: rest[0] as unknown[] } : config);
     return callback === undefined ? result : void result.then((value) => callback(null, value), callback);
   };
+  const checkouts = new Checkouts(perform);
   const release = (destroy?: unknown): void => {
+    checkouts.release();
     if (destroy) refuse(perform, abandoned);
   };
   const client = { query, release };
-  return { query, connect: async () => client, end: async () => {} } as unknown as Pool;
+  return { query, connect: async () => checkouts.take(client), end: async () => {} } as unknown as Pool;
 }
 
 /** A query's own parsers cannot be sent to another node, so the participant returns text, and they run here. */

@@ -15,6 +15,8 @@ export class Connection {
   #released = false;
   /** Number of queries whose result is still pending. */
   #busy = 0;
+  /** Resolves when the latest query has ended. Queries wait here, because `pg` has deprecated its own queue. */
+  #lastQuery: Promise<void> | undefined;
   /** The connection does not respond, so the result of its last query is unknown. */
   isLost = false;
   /** A statement such as NOTIFY or CALL has run. PostgreSQL does not show whether a notification is pending. */
@@ -62,17 +64,26 @@ export class Connection {
   }
 
   async query(text: string, values?: readonly unknown[], options?: DriverOptions): Promise<PostgresResult> {
+    const before = this.isBusy ? this.#lastQuery : undefined;
+    const ended = Promise.withResolvers<void>();
+    this.#lastQuery = ended.promise;
     this.#busy++;
     try {
+      const copied = values && [...values];
       const client = await this.#begun;
+      if (before !== undefined) {
+        await before;
+        if (this.#released) throw new Error("The transaction has ended.");
+      }
       // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
       const query = options === undefined ? text : ({ ...options, text } as unknown as string);
-      return await client.query(query, values && [...values]);
+      return await client.query(query, copied);
     } catch (error) {
       if (!isServerError(error)) this.isLost = true;
       throw error;
     } finally {
       this.#busy--;
+      ended.resolve();
     }
   }
 
