@@ -1,4 +1,5 @@
 // Carries the queries of libraries such as Drizzle to a participant, and the driver's complete results back.
+import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 import { OptionError } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { beforeVoteOf } from "./before-vote.ts";
@@ -31,8 +32,8 @@ const unreleased =
 const beginning = /^\s*(?:BEGIN\b(?!\s+NOT\s+ATOMIC\b)|START\s+TRANSACTION\b)/i;
 
 // JSON would change dates and buffers, and cannot represent a bigint.
-const pack = (value: unknown): string => Buffer.from(values().encode(value)).toString("base64");
-const unpack = (text: string): unknown => values().decode(Buffer.from(text, "base64"));
+const pack = (value: unknown): string => base64Encode(values().encode(value));
+const unpack = (text: string): unknown => values().decode(base64Decode(text));
 
 /** Fails an operation, so that the transaction aborts even if the library or the user catches the returned error. */
 export function refuse(perform: Perform, refusal: string): OptionError {
@@ -65,8 +66,9 @@ export class Checkouts {
 
 /** Knex ignores an error that is thrown while it opens a stream, and would wait for rows forever. */
 export function failingStream(error: Error): unknown {
-  const { Readable } = process.getBuiltinModule("node:stream");
-  return new Readable().destroy(error);
+  const streams = globalThis.process?.getBuiltinModule?.("node:stream");
+  if (streams === undefined) throw error;
+  return new streams.Readable().destroy(error);
 }
 
 /** Sends a query to its participant. A participant on another node gets the result of `portable`. */
