@@ -58,6 +58,7 @@ function pageOf({ name, title, about, package: pack }: CatalogEntry, home: strin
 <div class="title"><h1>${title}</h1><p>${about} This page runs <a href="../../packages/${pack}/">@coterie/${pack}</a> in the simulator.</p></div>
 <noscript>The playground needs JavaScript.</noscript>
 <div id="head"></div>
+<p id="computing" role="status" hidden>The simulator is computing the run…</p>
 <div id="player"></div>
 </main>
 </body>

@@ -16,10 +16,15 @@ worker.addEventListener("error", ({ message }) => {
   for (const answer of waiting.splice(0)) answer({ problem: broken });
 });
 
+/** While the worker computes, the old run stands still and the page says so. */
 async function record(link: Link): Promise<Recorded> {
   if (broken) throw new Error(broken);
+  const status = document.getElementById("computing")!;
+  player?.playback.pause();
+  status.hidden = false;
   worker.postMessage(link);
   const reply = await new Promise<Reply>((resolve) => waiting.push(resolve));
+  status.hidden = true;
   if ("problem" in reply) throw new Error(reply.problem);
   return reply.recorded;
 }
@@ -111,7 +116,6 @@ function act(verb: string, ...args: string[]): void {
     if (at >= recording.to) throw new Error("The run has ended. Go back in time to change it.");
     if (actions.length > actionsMax)
       throw new Error(`A run can have at most ${actionsMax} actions. Go back in time to change it.`);
-    playback.pause();
     const before = {
       ...(story ? { story } : { setup, seed, faults, actions: current!.actions }),
       at: playback.at,
@@ -130,7 +134,6 @@ function undo(): void {
   change(async () => {
     const before = undoable.at(-1);
     if (before === undefined) return;
-    player!.playback.pause();
     current = await record(before);
     undoable.pop();
     player!.update(showOf(current), before.at);
@@ -173,14 +176,12 @@ function drawHead(): void {
   scrollToChosen();
 }
 
-/** On a phone, the lists of pages and stories scroll sideways. */
+/** On a phone, the list of stories scrolls sideways. */
 function scrollToChosen(): void {
-  for (const chosen of document.querySelectorAll<HTMLElement>(
-    'nav [aria-current], .stories [aria-pressed="true"]',
-  )) {
-    const list = chosen.parentElement!;
-    list.scrollLeft = chosen.offsetLeft - list.offsetLeft - (list.clientWidth - chosen.offsetWidth) / 2;
-  }
+  const chosen = document.querySelector<HTMLElement>('.stories [aria-pressed="true"]');
+  if (chosen === null) return;
+  const list = chosen.parentElement!;
+  list.scrollLeft = chosen.offsetLeft - list.offsetLeft - (list.clientWidth - chosen.offsetWidth) / 2;
 }
 
 function openAddress(): void {
@@ -194,7 +195,7 @@ function openAddress(): void {
   });
 }
 
-// Fires before the first run is recorded, and when the reader turns the phone.
+// Fires when the reader turns the phone.
 new ResizeObserver(scrollToChosen).observe(document.querySelector("nav")!);
 addEventListener("hashchange", openAddress);
 openAddress();

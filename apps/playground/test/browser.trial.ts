@@ -298,14 +298,40 @@ inBrowser("the arc of an election timer runs out when its node asks for votes", 
   t.deepEqual([await arc.count(), await page.locator(".node-timer").count()], [0, 4]);
 });
 
-inBrowser("the top menu shows the current page after the reader turns the phone", async (t) => {
-  const page = await open(t, `${home}/${catalog.at(-1)!.name}/`, 800);
-  await page.setViewportSize({ width: 360, height: 800 });
-  await t.notThrowsAsync(
-    page.waitForFunction(
-      () => document.querySelector("nav [aria-current]")!.getBoundingClientRect().right <= 360,
-    ),
-  );
+inBrowser("on a phone, the top menu shows all pages, and a tap near a small node chooses it", async (t) => {
+  const page = await open(t, `${home}/gossip/`, 360);
+  t.true(await page.locator("nav").evaluate((nav) => nav.scrollWidth <= nav.clientWidth));
+  t.deepEqual(await hiddenNodes(page), []);
+  const node = page.locator(".node").first();
+  const { x, y, width, height } = (await node.boundingBox())!;
+  await page.touchscreen.tap(x + width / 2, y + height / 2 + 24);
+  await page.getByRole("dialog").waitFor();
+  t.is(await node.getAttribute("aria-expanded"), "true");
+});
+
+inBrowser("a new level of faults stops the old run, says so, and soon replaces Raft's leader", async (t) => {
+  const page = await open(t, `${home}/raft/`, 1_280, { hasMotion: true });
+  for (const level of ["network", "crashes"]) {
+    await button(page, "Pause").waitFor();
+    // Reads the page before the worker can answer.
+    const meanwhile = await page
+      .getByLabel("Random faults")
+      .evaluate(async (select: HTMLSelectElement, value) => {
+        select.value = value;
+        select.dispatchEvent(new Event("change"));
+        await Promise.resolve();
+        return [
+          document.getElementById("computing")!.hidden,
+          /\bPause\b/.test(document.querySelector(".dock")!.innerHTML),
+        ];
+      }, level);
+    t.deepEqual(meanwhile, [false, false]);
+    await page.waitForURL(new RegExp(`faults=${level}`));
+    t.true(await page.locator("#computing").isHidden());
+    await seek(page, 34_000);
+    t.regex((await page.locator(".node.leads").allTextContents()).join(), /term [2-9]/);
+    if (await button(page, "Play").isVisible()) await button(page, "Play").click();
+  }
 });
 
 inBrowser("on a phone, a node's actions open at the node, and the cluster stays in sight", async (t) => {

@@ -186,7 +186,7 @@ const failure: Story<State> = {
   title: "A server fails and returns",
   async play(d) {
     d.say(
-      "The router computes the owner of a key from the list of servers alone. With one point for each server, the ring is uneven. Now s3 will crash.",
+      "The router computes the owner of a key from the list of servers alone. With one point for each server, the ring is uneven. We crash s3, and the router needs a moment to notice.",
     );
     await d.wait(500);
     await d.act("crash", "s3");
@@ -207,7 +207,7 @@ const points: Story<State> = {
   title: "More points even out the ring",
   async play(d) {
     d.say(
-      "Now each server has 32 points on the ring, called virtual nodes. The shares are much closer to 20 %. Again, s3 will crash.",
+      "Now each server has 32 points on the ring, called virtual nodes. The shares are much closer to 20 %. Again, we crash s3.",
     );
     await d.wait(500);
     await d.act("crash", "s3");

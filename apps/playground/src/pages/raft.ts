@@ -98,6 +98,7 @@ const raft: Setup<Node, State> = {
   hint: "Try to make Raft discard an entry. Play until there is a leader. Open it, cut all its links, and write to it at once. Play on, and heal its links when the others have a new leader.",
   // With this seed, the first election has a single candidate.
   seed: 13,
+  leaderOutageMs: 10_000,
   groups: [{ nodes }],
   work: { everyMs: 3_500, next: (random) => [pick(random, ["write", "write", "read"])] },
   stories,

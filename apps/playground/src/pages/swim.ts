@@ -94,8 +94,7 @@ function create({ note, state, isUp }: Context<View>): Model<Membership, View> {
   function cellOf(id: string, other: string): Cell {
     const member = state(id)![other];
     if (!isUp(id) || member === undefined) return "";
-    const tone = tones[member.state];
-    return { text: tone ? member.state : member.shownAs, tone };
+    return { text: member.state, tone: tones[member.state] };
   }
 
   return {
@@ -132,8 +131,12 @@ function create({ note, state, isUp }: Context<View>): Model<Membership, View> {
       const suspects = nodes.filter((other) => view[other]?.state === "suspect");
       const text =
         suspects.length > 0 ? `suspects ${suspects.join(" ")}` : `counts ${node.alive().length} alive`;
-      const tone = suspects.length > 0 ? "warn" : undefined;
-      return { tone, role, note: text, state: view };
+      return { role, note: text, state: view };
+    },
+    toneOf(id) {
+      const beliefs = nodes.filter(isUp).map((other) => state(other)![id]?.state);
+      if (beliefs.includes("suspect")) return tones.suspect;
+      return beliefs.filter((one) => one === "failed").length > beliefs.length / 2 ? tones.failed : undefined;
     },
     describe: (_, packet: Packet) => describe(packet, shortName),
     perform() {},
@@ -144,7 +147,7 @@ function create({ note, state, isUp }: Context<View>): Model<Membership, View> {
           kind: "table",
           title: "What each node believes",
           about:
-            "#2 means alive, in the member's second incarnation. Only the member itself raises its incarnation: to refute a suspicion, after a restart, or to report how slow its links are.",
+            "A running node is yellow while another suspects it, and red if most have marked it as failed. #2 in a node means its second incarnation. Only the member itself raises its incarnation: to refute a suspicion, after a restart, or to report how slow its links are.",
           head: ["list of", ...nodes],
           rows: nodes.map((id) => [id, ...nodes.map((other) => cellOf(id, other))]),
         },

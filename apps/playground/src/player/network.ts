@@ -12,6 +12,24 @@ import { isChosen, outageOf, type Sight, timerName, timerOf, titleOf } from "./s
 const linkedMax = 8;
 /** A lost message stays visible for this long. */
 const fadeMs = 350;
+/** With more nodes on a page, each is smaller than a finger. */
+const tappableMax = 16;
+const fingerPx = 32;
+
+/** Gives a tap to the nearest node, even if it has hit one of the messages around that node. */
+const tapNearest = {
+  capture: true,
+  handleEvent(event: MouseEvent): void {
+    if (!matchMedia("(pointer: coarse)").matches || (event.target as Element).closest(".node")) return;
+    const [nearest] = Array.from((event.currentTarget as Element).querySelectorAll(".halo"), (halo) => {
+      const { x, y, width, height } = halo.getBoundingClientRect();
+      return { halo, px: Math.hypot(x + width / 2 - event.clientX, y + height / 2 - event.clientY) };
+    }).sort((a, b) => a.px - b.px);
+    if (nearest!.px > fingerPx) return;
+    event.stopPropagation();
+    nearest!.halo.dispatchEvent(new MouseEvent("click", { bubbles: true }));
+  },
+};
 
 function nodeOf(sight: Sight, id: string, share: number | undefined): StageNode {
   const { tone = "", isHollow, role, note } = sight.frame.looks[id] ?? {};
@@ -80,7 +98,7 @@ function flightsOf(sight: Sight, nodes: readonly string[]): Flight[] {
 
 function drawGroup(sight: Sight, { title, nodes, shares }: Group): TemplateResult {
   const { frame } = sight;
-  return html`<figure class="${nodes.length === 3 ? "triangle" : ""} ${sight.controls ? "" : "saved"}">
+  return html`<figure class="${nodes.length === 3 ? "triangle" : ""} ${sight.controls ? "" : "saved"}" @click=${sight.recording.groups.flatMap((group) => group.nodes).length > tappableMax ? tapNearest : nothing}>
     ${title ? html`<figcaption>${title}</figcaption>` : nothing}
     ${stage({
       title: title ?? "The nodes",

@@ -69,6 +69,23 @@ export class RandomFaults {
     if (level === "disks") this.#world.onStep((step) => this.#beforeStep(step));
   }
 
+  /** Cuts off or crashes the first leader, after it has had a moment to lead. */
+  planLeaderOutage(level: FaultLevel, leads: (id: string) => boolean): void {
+    const world = this.#world;
+    const forMs = this.#setup.leaderOutageMs;
+    if (forMs === undefined) return;
+    const look = (before?: string): void => {
+      if (world.now >= calmFrom(this.#setup)) return;
+      const leader = world.ids.find((id) => leads(id) && this.#isFree(id));
+      if (leader === undefined || leader !== before) world.at(world.now + 2_000, () => look(leader));
+      else {
+        const nodes = [leader, ...world.ids.filter((id) => id !== leader)];
+        this.#begin({ kind: level === "network" ? "isolation" : "crash", nodes, forMs });
+      }
+    };
+    look();
+  }
+
   #planGroup(level: FaultLevel, nodes: readonly string[], random: Random): void {
     const { fromMs, toMs } = this.#setup;
     const gapMs = (toMs - fromMs) / 18;

@@ -78,6 +78,7 @@ export class Run<Node, State> {
     this.#faults = new RandomFaults(this.#world, setup, this.#cuts);
     if (level === "none") return;
     this.#faults.plan(level, seed);
+    this.#faults.planLeaderOutage(level, (id) => this.#looks.get(id)?.look.tone === "lead");
     planClients(this.#world, setup, context, (verb, args) => this.#command(verb, args));
   }
 
@@ -220,7 +221,12 @@ export class Run<Node, State> {
         ? { ok: false, text: `${failure.node} has failed: ${failure.error}` }
         : overview.verdict,
       at: this.now,
-      looks: Object.fromEntries(Array.from(this.#looks, ([id, { look }]) => [id, look])),
+      looks: Object.fromEntries(
+        Array.from(this.#looks, ([id, { look }]) => [
+          id,
+          this.#model.toneOf ? { ...look, tone: this.#model.toneOf(id) } : look,
+        ]),
+      ),
       cuts: this.#cuts.links,
     });
   }

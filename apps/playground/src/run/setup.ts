@@ -41,6 +41,8 @@ export interface Model<Node, State> {
   start(host: Host): Node | Promise<Node>;
   /** Called after each event of a node. */
   observe(node: Node, id: string): Look<State>;
+  /** The colour of a node, if it depends on the other nodes. Called with each overview. */
+  toneOf?(id: string): Look["tone"];
   describe(channel: string, message: never): Description;
   /** Called after a message was sent. */
   sent?(message: Sent): void;
@@ -89,6 +91,8 @@ export interface Setup<Node = unknown, State = unknown> {
   readonly hint: string;
   /** The seed of the stories, and of free play unless the link has one. Default: 1. */
   readonly seed?: number;
+  /** Random faults take the first leader away for this long, so that the reader sees an election early. */
+  readonly leaderOutageMs?: number;
   readonly groups: readonly Group[];
   /** The network is slow, so that the reader can follow the messages in real time. */
   readonly latencyMs: number;

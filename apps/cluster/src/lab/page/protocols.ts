@@ -12,7 +12,7 @@ export const protocols: readonly Protocol[] = [
   { name: "raft", title: "Raft", purpose: "replicates a log", playground: "raft" },
   { name: "paxos", title: "Paxos", purpose: "agrees on a value", playground: "paxos" },
   { name: "commit", title: "2PC and 3PC", purpose: "commit atomically", playground: "commit" },
-  { name: "gossip", title: "Gossip", purpose: "finds the live nodes", playground: "gossip" },
+  { name: "gossip", title: "Gossip", purpose: "spreads updates", playground: "gossip" },
   { name: "clocks", title: "Vector clocks", purpose: "order events", playground: "clocks" },
   { name: "crdt", title: "CRDTs", purpose: "merge concurrent edits", playground: "crdts" },
   { name: "hashing", title: "Hashing", purpose: "assigns keys to nodes", playground: "hashing" },

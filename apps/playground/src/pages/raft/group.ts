@@ -43,6 +43,24 @@ function commandOf(data: Uint8Array): string {
 const whatOf = ({ kind, data }: Entry): string =>
   kind === 0 ? commandOf(data) : kind === 1 ? "no-op" : "config";
 
+/** Names a change of members in a few letters. */
+function changeOf(before: State, after: Pick<State, "voters" | "oldVoters" | "learners">): string {
+  if (after.oldVoters.length > 0) return "joint";
+  const voters = before.oldVoters.length > 0 ? before.oldVoters : before.voters;
+  const [were, are] = [
+    [...voters, ...before.learners],
+    [...after.voters, ...after.learners],
+  ];
+  const name = (verb: string, ids: readonly string[], except: readonly string[]): string[] =>
+    ids.filter((id) => !except.includes(id)).map((id) => `${verb} ${id}`);
+  return (
+    name("add", are, were)[0] ??
+    name("drop", were, are)[0] ??
+    name("voter", after.voters, voters)[0] ??
+    "config"
+  );
+}
+
 function describe(channel: string, { term, body }: { term: number; body: OneOf }): Description {
   const { $case: type, value } = body;
   if (channel.startsWith("placement/")) return { topic: "probes", what: "measures the link" };
@@ -89,7 +107,12 @@ function logsOf(nodes: readonly string[], { state }: Context<State>): Panel {
       const title = `Entry ${index}, term ${entry?.term}, ${isCommitted ? "committed" : "not committed"}`;
       return entry && { term: entry.term, isCommitted, text: entry.what, title };
     });
-    return { id, squares };
+    if (first === 0 || log.length > first) return { id, squares };
+    return {
+      id,
+      squares,
+      note: log.length > 0 ? `behind: its log ends at entry ${log.length}` : "no entries yet",
+    };
   });
   const about =
     "Each term has its own color. An entry is dashed until the node knows that it is committed. A new leader appends a no-op: an empty entry that lets it commit the earlier ones.";
@@ -168,12 +191,20 @@ export function createGroup(
         members,
         electionDeadline = Infinity,
       } = node.inspect();
+      const { voters, outgoing: oldVoters, learners } = members;
+      const before = context.state(id);
       const entries = Array.from({ length: log.lastIndex }, (_, i) => {
         const [entry, term] = [log.entry(i + 1), log.term(i + 1) ?? 0];
-        if (entry) texts.set(`${i} ${term}`, whatOf(entry));
+        // The leader has each entry first, and follows a change of members at once.
+        if (entry && !texts.has(`${i} ${term}`)) {
+          const isChange = before !== undefined && members.index === i + 1;
+          texts.set(
+            `${i} ${term}`,
+            isChange ? changeOf(before, { voters, oldVoters, learners }) : whatOf(entry),
+          );
+        }
         return { term, what: texts.get(`${i} ${term}`) ?? "" };
       });
-      const { voters, outgoing: oldVoters, learners } = members;
       const state = {
         role,
         term,

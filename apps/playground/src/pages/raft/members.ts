@@ -54,7 +54,7 @@ const membersOf = ({ state }: Context<State>): Panel => ({
   kind: "table",
   title: "The members that each node knows",
   about:
-    'A change of members is an entry in the log, "config". A node follows it as soon as it has the entry.',
+    'A change of members is an entry in the log: "add" for a new learner, "voter" for its promotion, and "drop" for a removal. A node follows it as soon as it has the entry.',
   head: ["node", "voters", "learners", "majority"],
   rows: nodes.map((id) => {
     const { voters, oldVoters, learners } = state(id)!;

@@ -12,6 +12,8 @@ export interface LogRow {
   readonly id: string;
   /** One for each column; undefined where the log has no entry. */
   readonly squares: readonly (Square | undefined)[];
+  /** Shown in place of the squares. */
+  readonly note?: string;
 }
 
 /** The number of colours for terms, so that consecutive terms have different colours. */
@@ -28,7 +30,7 @@ export function logTable(caption: string, rows: readonly LogRow[]): TemplateResu
   return html`<table class="logs">
     <caption>${caption}</caption>
     <tbody>
-      ${rows.map(({ id, squares }) => html`<tr><th scope="row">${id}</th>${squares.map(drawSquare)}</tr>`)}
+      ${rows.map(({ id, squares, note }) => html`<tr><th scope="row">${id}</th>${note ? html`<td class="none" colspan=${squares.length}>${note}</td>` : squares.map(drawSquare)}</tr>`)}
     </tbody>
   </table>`;
 }
