@@ -78,7 +78,8 @@ export class Run<Node, State> {
     this.#faults = new RandomFaults(this.#world, setup, this.#cuts);
     if (level === "none") return;
     this.#faults.plan(level, seed);
-    this.#faults.planLeaderOutage(level, (id) => this.#looks.get(id)?.look.tone === "lead");
+    if (seed === setup.seed)
+      this.#faults.planLeaderOutage(level, (id) => this.#looks.get(id)?.look.tone === "lead");
     planClients(this.#world, setup, context, (verb, args) => this.#command(verb, args));
   }
 

@@ -91,7 +91,7 @@ export interface Setup<Node = unknown, State = unknown> {
   readonly hint: string;
   /** The seed of the stories, and of free play unless the link has one. Default: 1. */
   readonly seed?: number;
-  /** Random faults take the first leader away for this long, so that the reader sees an election early. */
+  /** With `seed` and random faults, the first leader fails for this long, so that the reader sees an election early. */
   readonly leaderOutageMs?: number;
   readonly groups: readonly Group[];
   /** The network is slow, so that the reader can follow the messages in real time. */
