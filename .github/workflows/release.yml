@@ -5,6 +5,8 @@ name: Release
 on:
   push:
     branches: [main]
+  # The owner starts a run after `npm run release:first`, because npm lets an unused trusted publisher expire after 48 hours.
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -13,6 +15,7 @@ concurrency: release
 
 jobs:
   plan:
+    if: github.ref == 'refs/heads/main'
     runs-on: ubuntu-latest
     timeout-minutes: 15
     outputs:
@@ -46,7 +49,7 @@ jobs:
 
   checks:
     needs: plan
-    # The owner sets this variable after the first publication, which a workflow cannot do.
+    # The owner sets this variable once npm trusts this workflow.
     if: needs.plan.outputs.mode == 'publish' && vars.PUBLISH_TO_NPM == 'true'
     uses: ./.github/workflows/ci.yml
 

@@ -23,7 +23,7 @@ interface PublishPlan {
   }[][];
 }
 
-async function checkWorkspace(packages: readonly Package[]): Promise<void> {
+export async function checkWorkspace(packages: readonly Package[]): Promise<void> {
   if ((await waitingChangesets(workspace)).length > 0)
     throw new Error("changesets are waiting: run `npm run release:version` and commit the result");
   for (const { manifest } of packages)
@@ -33,7 +33,7 @@ async function checkWorkspace(packages: readonly Package[]): Promise<void> {
     throw new Error("the working tree has uncommitted changes: commit or remove them");
 }
 
-async function targetRegistry(): Promise<string> {
+export async function targetRegistry(): Promise<string> {
   const registry = (await run("pnpm", ["config", "get", "registry"], { cwd: workspace })).trim();
   // `npm run release:publish --registry URL` sets this variable, but pnpm does not read it.
   const wanted = process.env.npm_config_registry;
@@ -78,7 +78,7 @@ export async function repositoryOfRelease(): Promise<Repository> {
   return repository;
 }
 
-export async function publish(packages: readonly Package[], repository: Repository): Promise<void> {
+async function publish(packages: readonly Package[], repository: Repository): Promise<void> {
   await checkWorkspace(packages);
   console.log(`publish: to ${await targetRegistry()}`);
   await build(packages);
@@ -91,7 +91,9 @@ export async function publish(packages: readonly Package[], repository: Reposito
         cwd: workspace,
       }))
     )
-      throw new Error("some packages were not published: fix the cause, and run this again");
+      throw new Error(
+        "some packages were not published: fix the cause, and run this again. The workflow can publish a new package only within 48 hours of `npm run release:first`",
+      );
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }

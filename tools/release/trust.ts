@@ -14,7 +14,7 @@ interface Listed extends Partial<Publisher> {
   readonly permissions?: readonly string[];
 }
 
-type Npm = Pick<CommandOptions, "cwd" | "env">;
+export type Npm = Pick<CommandOptions, "cwd" | "env">;
 
 /** npm recommends this pause between registrations, to stay below its rate limit. */
 const pauseMs = 2_000;
@@ -57,21 +57,27 @@ async function listed(name: string, npm: Npm): Promise<Listed[]> {
   return Array.from(printed.matchAll(/^\{$.*?^\}$/gms), ([text]) => JSON.parse(text) as Listed);
 }
 
-/** Lets `publisher` publish the package. Resolves with false if it could already. Never replaces another publisher. */
-export async function trust(name: string, publisher: Publisher, npm: Npm): Promise<boolean> {
+/**
+ * Lets `publisher` publish the package, if it begins within 48 hours. Replaces its earlier registration, because npm's list does
+ * not show whether that has expired. Never replaces another publisher.
+ */
+export async function trust(name: string, publisher: Publisher, npm: Npm): Promise<void> {
   const fields = Object.entries(publisher) as [keyof Publisher, string][];
   const existing = await listed(name, npm);
   const isWanted = (one: Listed): boolean =>
     fields.every(([key, value]) => one[key] === value) &&
     (one.permissions?.includes("createPackage") ?? true);
-  if (existing.some(isWanted)) return false;
-  if (existing[0] !== undefined)
+  const earlier = existing.find(isWanted);
+  if (earlier === undefined && existing[0] !== undefined)
     throw new Error(
       `${name} trusts another publisher, ${JSON.stringify(existing[0])}: to replace it, run \`npm trust revoke ${name} --id ${existing[0].id}\` first`,
+    );
+  if (earlier && !(await runInTerminal("npm", ["trust", "revoke", name, `--id=${earlier.id}`], npm)))
+    throw new Error(
+      `npm did not remove the earlier registration for ${name}: fix the cause, and run this again`,
     );
   const flags = fields.map(([key, value]) => `--${key}=${value}`);
   if (!(await runInTerminal("npm", ["trust", "github", name, ...flags, "--allow-publish", "--yes"], npm)))
     throw new Error(`npm did not register the workflow for ${name}: fix the cause, and run this again`);
   await sleep(pauseMs);
-  return true;
 }

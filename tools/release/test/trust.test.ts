@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import test from "ava";
 import { run } from "../command.ts";
+import { introduce } from "../introduce.ts";
 import { workspace } from "../packages.ts";
 import { canTrust, checkNpm, publisherIn, trust } from "../trust.ts";
 
@@ -42,27 +43,65 @@ async function registry(t, answer, { token = "" } = {}) {
   return { url, cwd, env };
 }
 
-withNpm("a package trusts the workflow once, and keeps another publisher", async (t) => {
-  const stored = new Map();
-  const npm = await registry(
-    t,
-    ({ method, url, body }) => {
-      if (method === "POST") stored.set(url, [{ id: "first", ...JSON.parse(body)[0] }]);
-      return [200, stored.get(url) ?? []];
-    },
-    { token: "owner" },
-  );
-  t.true(await trust("@coterie/raft", publisher, npm));
-  t.false(await trust("@coterie/raft", publisher, npm));
-  await t.throwsAsync(trust("@coterie/raft", { ...publisher, repository: "other/coterie" }, npm), {
-    message: /npm trust revoke @coterie\/raft --id first/,
-  });
-  const claims = { repository: "owner/coterie", workflow_ref: { file: "release.yml" }, environment: "npm" };
-  t.deepEqual(Object.fromEntries(stored), {
-    "/-/package/@coterie/raft/trust": [
-      { id: "first", type: "github", claims, permissions: ["createPackage"] },
+const manifest = { name: "@coterie/raft", version: "0.3.0" };
+const claims = { repository: "owner/coterie", workflow_ref: { file: "release.yml" }, environment: "npm" };
+const registration = { type: "github", claims, permissions: ["createPackage"] };
+
+/** A registry in which the package has the version `latest` and a trusted publisher, or does not exist. */
+async function registryWith(t, latest) {
+  const changes = [];
+  const answer = ({ method, url, body }) => {
+    if (method === "PUT") changes.push(["publish", ...Object.keys(JSON.parse(body).versions)]);
+    if (method === "POST") changes.push(["trust", ...JSON.parse(body)]);
+    if (method === "DELETE") changes.push(["revoke", url.split("/").at(-1)]);
+    if (url.startsWith("/-/package/@coterie/raft/trust"))
+      return [200, latest || method === "POST" ? [{ id: "earlier", ...registration }] : []];
+    if (!latest) return [method === "PUT" ? 200 : 404, {}];
+    const versions = { [latest.version]: { ...manifest, dist: {}, ...latest } };
+    return [200, { name: manifest.name, "dist-tags": { latest: latest.version }, versions }];
+  };
+  return { changes, npm: await registry(t, answer, { token: "owner" }) };
+}
+
+for (const [title, latest, outcome, expected] of [
+  [
+    "a new package leaves its first real version to the workflow",
+    undefined,
+    "registered",
+    [
+      ["publish", "0.0.0"],
+      ["trust", registration],
     ],
+  ],
+  [
+    "a publisher that may have expired is registered again",
+    { version: "0.0.0" },
+    "registered",
+    [
+      ["revoke", "earlier"],
+      ["trust", registration],
+    ],
+  ],
+  [
+    "a publisher that has published stays",
+    { version: "0.2.0", dist: { attestations: { provenance: {} } } },
+    "established",
+    [],
+  ],
+  ["no publisher is registered while it has nothing to publish", { version: "0.3.0" }, "postponed", []],
+])
+  withNpm(title, async (t) => {
+    const { npm, changes } = await registryWith(t, latest);
+    t.is(await introduce(manifest, publisher, npm), outcome);
+    t.deepEqual(changes, expected);
   });
+
+withNpm("a package keeps another publisher", async (t) => {
+  const { npm, changes } = await registryWith(t, { version: "0.0.0" });
+  await t.throwsAsync(trust(manifest.name, { ...publisher, repository: "other/coterie" }, npm), {
+    message: /npm trust revoke @coterie\/raft --id earlier/,
+  });
+  t.deepEqual(changes, []);
 });
 
 withNpm("the owner learns of a missing login or second factor", async (t) => {
@@ -81,6 +120,7 @@ test("only a new npm and a repository on GitHub can be used", (t) => {
 test("the trusted workflow exists, and has no token", async (t) => {
   const workflow = await readFile(join(workspace, ".github/workflows", publisher.file), "utf8");
   t.true(workflow.includes(`environment: ${publisher.environment}\n`));
+  t.regex(workflow, /^ {2}workflow_dispatch:/m);
   t.notRegex(workflow, /secrets\./);
 });
 
