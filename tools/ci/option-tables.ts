@@ -9,6 +9,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { packageFolders, root } from "../launch/projects.mjs";
+import { renewSections } from "./generated-sections.ts";
 
 interface Rule {
   readonly default?: unknown;
@@ -16,8 +17,6 @@ interface Rule {
   readonly max?: number;
   readonly oneOf?: readonly unknown[];
 }
-
-const marked = /(<!-- options: ([\w/]+) -->\n)([\s\S]*?)(<!-- \/options -->)/g;
 
 /** The comment above an option in an interface, or in an interface that it extends. */
 function commentOf(source: string, type: string, option: string): string | undefined {
@@ -70,9 +69,6 @@ function render(source: string, name: string, table: Readonly<Record<string, Rul
   return `\n| Option | Default | Description |\n| --- | --- | --- |\n${rows.join("\n")}\n\n`;
 }
 
-/** Removes the formatter's alignment of tables. */
-const plain = (text: string): string => text.replaceAll(/-{2,}/g, "--").replaceAll(/\s+/g, " ").trim();
-
 let outdated = 0;
 for (const folder of packageFolders().values()) {
   const docs = join(root, folder, "docs");
@@ -80,14 +76,12 @@ for (const folder of packageFolders().values()) {
   for (const page of [join(root, folder, "README.md"), ...pages.map((file) => join(docs, file))]) {
     const text = existsSync(page) ? readFileSync(page, "utf8") : "";
     if (!text.includes("<!-- options: ")) continue;
-    let renewed = text;
-    for (const [whole, begin, path, body, end] of text.matchAll(marked)) {
-      const file = join(root, folder, "src", dirname(path!), "options.ts");
-      const table = basename(path!);
+    const renewed = await renewSections(text, "options", async (path) => {
+      const file = join(root, folder, "src", dirname(path), "options.ts");
+      const table = basename(path);
       const tables = await import(pathToFileURL(file).href);
-      const rendered = render(readFileSync(file, "utf8"), table, tables[table]);
-      if (plain(body!) !== plain(rendered)) renewed = renewed.replace(whole, () => begin + rendered + end);
-    }
+      return render(readFileSync(file, "utf8"), table, tables[table]);
+    });
     if (renewed === text) continue;
     if (process.argv.includes("--write")) writeFileSync(page, renewed);
     else console.error(`options: ${page} is out of date: node tools/ci/option-tables.ts --write`);

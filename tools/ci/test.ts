@@ -43,7 +43,7 @@ async function lint(): Promise<void> {
 
 /** These checks import the packages, so they need the generated code. */
 async function checkPackages(): Promise<void> {
-  for (const check of ["addons", "option-tables", "limits"])
+  for (const check of ["addons", "option-tables", "limits", "command-line"])
     await results.check(["node", "--conditions=@coterie/source", `tools/ci/${check}.ts`]);
 }
 

@@ -54,7 +54,12 @@ const contents: readonly Item[] = [
     group("Foundation", "#foundation"),
   ),
   group("Demos", within("@apps", "cluster examples shop notes editor auction dynamo")),
-  group("Reference", "api", within("reference", "errors metrics limits platforms"), "formats"),
+  group(
+    "Reference",
+    "api",
+    within("reference", "command-line variables errors metrics limits platforms"),
+    "formats",
+  ),
   "benchmarks",
   group("Teaching and experiments", "teaching", "#teaching"),
   group(
