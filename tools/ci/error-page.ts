@@ -100,8 +100,9 @@ if (import.meta.main) {
 
   const all = read(projectFolders());
   const names = new Set(all.flatMap(({ text }) => text.match(upperCaseName) ?? []));
+  // The commands derive some variables from their flags. command-line.ts checks the names in variables.md.
   for (const path of documentPaths)
-    for (const file of sourceFiles(join(root, path), /(?<!CHANGELOG)\.md$/))
+    for (const file of sourceFiles(join(root, path), /(?<!CHANGELOG|variables)\.md$/))
       for (const name of unknownCodes(readFileSync(file, "utf8"), codes, names))
         problems.push(`${relative(root, file)}: ${name} is neither an error code nor a name in the source`);
 
