@@ -254,3 +254,41 @@ test("a run that reaches stepsMax can still run cleanup steps", async (t) => {
   await t.throwsAsync(result, { message: /limit of 2 steps/ });
   t.is(log.join(), "book,book,release");
 });
+
+test("retry: a child gets the input that its parent passes now, and keeps its completed steps", async (t) => {
+  const { log, step } = bench();
+  let [to, checks] = ["nobody", 0];
+  const validate = (value) =>
+    value.to === "" ? { issues: [{ message: "is empty" }] } : { value: { ...value, check: ++checks } };
+  const { objects, flow, inspect, result } = await started(t, {
+    flow: (run) => run.child("child", "child", { to }),
+    child: {
+      input: { "~standard": { version: 1, vendor: "test", validate } },
+      async run(run, input) {
+        await step(run, "render");
+        const send = () => {
+          log.push(`${input.to} ${input.check}`);
+          if (input.to !== "ada") throw new Error("unknown");
+        };
+        await run.step("send", send, once);
+        await run.waitForEvent("go");
+        return input.to;
+      },
+    },
+  });
+  const child = objects.get("child", (await inspect()).steps[0].child.id);
+  const retry = async (next: string) => {
+    to = next;
+    await flow.retry();
+    return (await inspect()).error?.message;
+  };
+  await retry("nobody");
+  t.regex(await retry(""), /is empty/);
+  await retry("bob");
+  await retry("bob");
+  t.is(await retry("ada"), undefined);
+  await objects.restart();
+  await child.send("go");
+  t.is(await result(), "ada");
+  t.deepEqual(log, ["render", "nobody 1", "nobody 1", "bob 2", "bob 2", "ada 3"]);
+});

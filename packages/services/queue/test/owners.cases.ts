@@ -9,9 +9,9 @@ function failedJob(version: number, result?: Uint8Array) {
   const session = scene.session("worker");
   scene.consume(session, 5);
   scene.consume(session, 5, "reports", 2);
-  const add = (id: string, continues?: number, queue = "q") => {
+  const add = (id: string, continues?: number, queue = "q", own = {}) => {
     const root = { queue: "reports", id, body: Buffer.from(id), owns: { continues } };
-    const flows = [[root, { queue, parent: 0, body: Buffer.from("job") }]];
+    const flows = [[root, { queue, parent: 0, body: Buffer.from("job"), ...own }]];
     return scene.do({ type: "put-flows", version: 3, at: 1, flows }).values[1];
   };
   add("first");
@@ -61,4 +61,15 @@ test("owners: an owner learns that a later put has replaced its adopted job", (t
 
 test("owners: a move without a version skips a job that its owner has refused", (t) => {
   t.is(failedJob(10, Uint8Array.of(1)).retry(), 0);
+});
+
+test("owners: a continued job gets the body and the options of the new put, unless that is delayed", (t) => {
+  const own = { body: Buffer.from("fixed"), key: "acme", priority: 3, tags: ["new"] };
+  const { scene, add } = failedJob(10);
+  t.is(add("second", 2, "q", own), 2);
+  const job = () => scene.machine.state.messages.get(2);
+  t.like(job(), { body: "fixed", key: "acme", priority: 3, life: { tags: ["new"] } });
+  scene.end("fixed", "refused");
+  t.is(add("third", 2, "q", { delayMs: 1e9 }), 2);
+  t.is(job().body, "fixed");
 });

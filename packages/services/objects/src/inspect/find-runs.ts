@@ -4,7 +4,7 @@ import { timeMax } from "../core/limits.ts";
 import { ObjectVersionError } from "../errors.ts";
 import { cursorOf, type Hit, isCursor, listReader, type Source, walkIndex } from "../workflows/index-walk.ts";
 import { idAt, placeOf, statuses } from "../workflows/run-index.ts";
-import type { RunState } from "../workflows/state.ts";
+import { inputItemOf, type RunState } from "../workflows/state.ts";
 import { hasObjects } from "./list-types.ts";
 import { keysAt, type Reading, runRow } from "./reading.ts";
 import { chainOf, groupKeyOf } from "./texts.ts";
@@ -67,7 +67,7 @@ async function contains(
     ...errors.map(({ name, message }) => `${name}: ${message}`),
   ];
   if (texts.some((text) => text.toLowerCase().includes(wanted))) return true;
-  const stored = (await reading.get(keysAt(address).entry("i", run.inputItem)))?.value ?? "";
+  const stored = (await reading.get(keysAt(address).entry("i", inputItemOf(run))))?.value ?? "";
   const input = stored.replace(/^\{"value":/, "").toLowerCase();
   // JSON escapes the quotes and backslashes in a string.
   return input.includes(wanted) || input.includes(JSON.stringify(wanted).slice(1, -1));

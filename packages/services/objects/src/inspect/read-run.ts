@@ -3,6 +3,7 @@ import { numberOf } from "../core/keys.ts";
 import {
   type HistoryItem,
   hasEnded,
+  inputItemOf,
   isTurn,
   type OpenStep,
   type Outcome,
@@ -119,7 +120,7 @@ export async function readRunView(reading: Reading, query: DetailQuery): Promise
   const notable = earlier.filter(
     ({ open, end }) => before === undefined && (open || end?.status === "failed"),
   );
-  const input = await reading.get(keysAt(query).entry("i", run.inputItem));
+  const input = await reading.get(keysAt(query).entry("i", inputItemOf(run)));
   const placement = await reading.placement(prefix);
   return {
     ...runRow(query, run),

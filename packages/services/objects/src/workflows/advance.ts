@@ -19,6 +19,7 @@ import {
   type Cause,
   type Ending,
   hasEnded,
+  inputItemOf,
   keyOf,
   type Ready,
   type RunObject,
@@ -111,7 +112,7 @@ class Advance {
   /** The input has come from a parent, or from a process without the schema. */
   async #checkInput(schema: NonNullable<Workflow["input"]>): Promise<void> {
     const { type, items } = this.#object;
-    const given = await outcomeAt(this.#object, { item: this.#run.inputItem });
+    const given = await outcomeAt(this.#object, { item: inputItemOf(this.#run) });
     let value: unknown;
     try {
       value = storable(

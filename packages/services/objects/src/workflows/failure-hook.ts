@@ -4,7 +4,7 @@ import { outcomeAt } from "./history.ts";
 import { jobsOf } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { inStepSpan } from "./run-spans.ts";
-import type { RunObject } from "./state.ts";
+import { inputItemOf, type RunObject } from "./state.ts";
 import { runStep } from "./step-watchers.ts";
 import type { Workflow } from "./workflow.ts";
 
@@ -48,7 +48,7 @@ export async function continueFailureHook(
   }
   if (hook.until > now) return hook.until;
   if (runtime.moving) return now + recoveryMs;
-  const { value: input } = await outcomeAt(object, { item: run.inputItem });
+  const { value: input } = await outcomeAt(object, { item: inputItemOf(run) });
   const { key, error } = hook;
   const attempt = ++hook.attempts;
   hook.until = undefined;

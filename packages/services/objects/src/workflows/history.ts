@@ -2,7 +2,7 @@
 import type { Item } from "../definition.ts";
 import { WorkflowChangedError } from "./errors.ts";
 import { Execution } from "./execution.ts";
-import { type Arrival, isTurn, type Outcome, type RunObject, type Turn } from "./state.ts";
+import { type Arrival, inputItemOf, isTurn, type Outcome, type RunObject, type Turn } from "./state.ts";
 import type { Workflow } from "./workflow.ts";
 
 const pageItems = 200;
@@ -40,7 +40,7 @@ export async function executionOf(
     throw new WorkflowChangedError(
       `The run has started with version ${version}, which is not registered. ${version > newest ? "Start a node with that version." : 'Add its function to the option "earlier".'}`,
     );
-  const { value: input } = await outcomeAt(object, { item: state.run!.inputItem });
+  const { value: input } = await outcomeAt(object, { item: inputItemOf(state.run!) });
   const { host, definitions } = objects;
   const warn = (text: string): void => host.warn?.(`In run "${id}" of ${type}, ${text}`);
   return new Execution({ id, run, input, stepsMax, definitions, clock: host.clock, warn });

@@ -1,22 +1,26 @@
 // The methods that retry a run, and that pass a retry on between a run and its children and jobs.
 import { chooseOptions, type OptionTable } from "@coterie/host";
+import { validateInput } from "@coterie/service-blocks/internal";
+import { encode } from "../core/json.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import { WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
+import { outcomeAt } from "./history.ts";
 import type { FailedWork, Verdict } from "./job-reports.ts";
-import { checkName, infoOf } from "./limits.ts";
+import { checkName, infoOf, storable } from "./limits.ts";
 import { type Driver, existing, start, storeInput } from "./methods.ts";
 import { rewind, type Target } from "./rewind.ts";
 import {
   type Address,
   aliasOf,
   hasEnded,
+  inputItemOf,
   type RunMethods,
   type RunObject,
   type Start,
   stepKeyOf,
   tellParent,
 } from "./state.ts";
-import type { RetryOptions } from "./types.ts";
+import type { ErrorInfo, RetryOptions } from "./types.ts";
 import type { Workflow } from "./workflow.ts";
 
 const retryTable: OptionTable<RetryOptions> = {
@@ -102,14 +106,38 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
       if (hasEnded(run)) {
         // A cancellation that has overtaken the start has stored no input.
         if (run.turns === 0 && !run.continuations) storeInput(object, given.value);
-        const outcome = mayRetry && run.status !== "completed" && (await tryRewind(object, {}));
+        const retries = mayRetry && run.status !== "completed";
+        const invalid = retries ? await takeInput(object, workflow, given.value) : undefined;
+        const outcome = retries && !invalid && (await tryRewind(object, {}));
         const refusal = (reason: Error): Error =>
           new WorkflowUsageError(
             `Call the retry of child "${object.name}" of ${object.type}. ${reason.message}`,
           );
-        if (outcome !== true) tellParent(run, "report", outcome ? infoOf(refusal(outcome)) : undefined);
+        if (outcome !== true) tellParent(run, "report", outcome ? infoOf(refusal(outcome)) : invalid);
       }
       await driver.advance(object);
     },
   };
+}
+
+/** After a fix, a parent may pass its child another input. Returns the error if the schema rejects it. */
+async function takeInput(
+  object: RunObject,
+  { input: schema }: Workflow,
+  given: unknown,
+): Promise<ErrorInfo | undefined> {
+  const run = object.state.run!;
+  if (run.continuations) return;
+  const name = `The input of ${object.type}`;
+  // A schema may add other defaults each time, so the comparison uses the item before the schema's output.
+  const before = await outcomeAt(object, { item: inputItemOf(run) - (run.isInputChecked ? 1 : 0) });
+  if (encode([before.value], name) === encode([given], name)) return;
+  const values = [given];
+  try {
+    if (schema) values.push(storable(await validateInput(schema, given, name), name));
+  } catch (error) {
+    return infoOf(error);
+  }
+  for (const value of values) run.newInputItem = object.items.add({ value });
+  run.isInputChecked = schema ? true : undefined;
 }

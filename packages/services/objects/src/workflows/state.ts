@@ -135,6 +135,8 @@ export interface RunState {
   readonly limitKey?: string | undefined;
   /** The number of the item with the input. The history follows it. */
   inputItem: number;
+  /** The item with the input that a retry of the parent has brought. It is outdated if it precedes `inputItem`. */
+  newInputItem?: number | undefined;
   status: RunStatus;
   endedAt?: number;
   blockedAt?: number | undefined;
@@ -228,6 +230,10 @@ export type RunMethods = Record<string, (object: RunObject, ...args: never[]) =>
 export const isTurn = (item: HistoryItem): item is Turn => "cause" in item;
 export const hasEnded = ({ status }: { status: RunStatus }): boolean =>
   status !== "running" && status !== "blocked";
+
+/** The number of the item with the input that the function gets. */
+export const inputItemOf = (run: Pick<RunState, "inputItem" | "newInputItem">): number =>
+  Math.max(run.inputItem, run.newInputItem ?? 0);
 
 /** Whether the run is cancelled, and no worker has passed that on to this child or job yet. */
 export const awaitsCancellation = (run: RunState, step: OpenStep): boolean =>

@@ -3,14 +3,14 @@
 // - If an operator retries the child, it waits in its queue. A copy of the root without children asks the owner.
 // - The owner agrees by putting a new root, which adopts the child. If the request ends without that, the child is a dead letter again.
 // - The owner can refuse in advance, by acknowledging the root with a result.
+import { bodyOf } from "./body.ts";
+import type { Put } from "./commands.ts";
 import { type Message, type Outcome, usual } from "./message.ts";
 import { fresh, type State } from "./state.ts";
 
 /** The fields of a flow's messages that matter here. */
-interface FlowPut {
+interface FlowPut extends Put {
   readonly queue: string;
-  readonly body: Uint8Array;
-  readonly delayMs?: number;
   readonly owns?: { readonly continues?: number | undefined };
 }
 
@@ -36,8 +36,10 @@ export function adopt(state: State, flow: readonly FlowPut[], root: number): num
     return undefined;
   // Otherwise it has failed without an owner, and was retried already.
   if (death || children) {
-    const due = { ...state.after(delayMs), isAside: true };
-    state.add(message, { ...message, ...fresh, ...due, queue, death: null, children: null, parent: root });
+    // An owner delays the put only to find the message and to cancel it.
+    const given = delayMs > 0 ? state.after(delayMs) : contentOf(state, message, flow[1]!);
+    const place = { queue, isAside: true, death: null, children: null, parent: root };
+    state.add(message, { ...message, ...fresh, ...given, ...place });
   } else state.change(message, { ...message, parent: root });
   const request = children?.asking && state.messages.get(children.asking.request);
   if (request?.session === 0) state.delete(request);
@@ -46,6 +48,13 @@ export function adopt(state: State, flow: readonly FlowPut[], root: number): num
     state.cancelled.push(request);
   }
   return id;
+}
+
+/** The owner's code may have been corrected since the message has failed. */
+function contentOf(state: State, message: Message, put: FlowPut): Partial<Message> {
+  const { queue, body, key = "", priority = 0, keyPriority = 0 } = put;
+  const { life } = state.history.onPut(state.queues.get(queue)!, put, 0, message);
+  return { ...state.after(0), body: bodyOf(body), key, priority, keyPriority, life };
 }
 
 /** For a repeated put: the child of the known root, unless that has ended. */
