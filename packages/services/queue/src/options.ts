@@ -251,7 +251,7 @@ export interface PutOptions extends Wait {
   readonly ttlMs?: number | undefined;
   /** Makes the put idempotent: a message with the same id is added only once. Default: none. */
   readonly id?: string | undefined;
-  /** The minimum time for which this `id` is remembered; 0 frees it when the message ends. Default: the queue's `rememberMs`. */
+  /** How long this `id` is remembered after the put; 0 frees it when the message ends. Default: the queue's `rememberMs`. */
   readonly rememberMs?: number | undefined;
   /** Replaces the waiting message with the same `id`. If that message is held or has ended, adds a new one, and the old one is never retried. Default: false. */
   readonly replace?: boolean | undefined;

@@ -74,3 +74,28 @@ test("the ids of puts survive snapshots and restarts, and leave nothing behind",
     );
   await disk.close();
 });
+
+test("a put's own rememberMs applies to its id alone, and the id then frees its room", async (t) => {
+  const scene = new Scene({ rememberMs: 1_000 });
+  scene.do({ type: "upgrade", version: 10 });
+  const put = (id: string, rememberMs: number) => {
+    const messages = [{ body: Uint8Array.of(1), id, rememberMs }];
+    const [number] = scene.do({ type: "put", version: 10, queue: "q", messages }).values;
+    scene.do({ type: "purge", version: 1, queue: "q" });
+    return number;
+  };
+  const all = () => [put("long", 1e9), put("middle", 2_000), put("short", 100)];
+  t.deepEqual(all(), [1, 2, 3]);
+  await scene.restore();
+  scene.pass(99);
+  t.deepEqual(all(), [1, 2, 3]);
+  scene.pass(1);
+  t.deepEqual(all(), [1, 2, 4]);
+  scene.pass(1_900);
+  t.deepEqual(all(), [1, 5, 6]);
+  scene.pass(2_000);
+  scene.do({ type: "forget-ids", version: 4 });
+  t.is(scene.machine.state.idBytes, "long".length + 64);
+  scene.do({ type: "remove-queue", queue: "q" });
+  t.is(scene.machine.state.idBytes, 0);
+});

@@ -6,6 +6,7 @@ import { release } from "./dispatch.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
 import type { Report } from "./history/recorder.ts";
 import { closeSession } from "./leases.ts";
+import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
 import { mayMove, moveMessage } from "./moves.ts";
 import { type PutBatch, putBatch } from "./put-batch.ts";
@@ -109,9 +110,7 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       if (command.version === 6) state.followsQuota = true;
       return { values: [] };
     case "forget-ids":
-      for (const { memories } of state.queues.values())
-        for (const [ids, forMs] of Object.values(memories))
-          if (ids.areOutdated(state.time, forMs)) ids.rotate(state.time, forMs);
+      for (const queue of state.queues.values()) yield* forgetIds(state, queue);
       return { values: [] };
     case "cancel-message":
       return cancel(state, command.queue, command.id);
@@ -152,6 +151,16 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
         else state.add(message, { ...message, ...delay, isAside: true });
       });
     }
+  }
+}
+
+function* forgetIds({ time, collections }: State, { memories, ownIds }: Queue): Steps {
+  for (const [ids, forMs] of Object.values(memories))
+    if (ids.areOutdated(time, forMs)) ids.rotate(time, forMs);
+  for (let i = 0; i < limits.stepMax && ownIds?.areOutdated(time); i++) {
+    ownIds.deleteFirst();
+    collections.makeRoom();
+    yield;
   }
 }
 

@@ -13,6 +13,7 @@ import {
   sizeOf,
   turnOrder,
 } from "./message.ts";
+import { OwnIds } from "./own-ids.ts";
 import { type IdsGroup, PutIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
@@ -77,7 +78,8 @@ export class Queue {
   readonly prioritizedKeys: Sorted<string, number>;
   readonly ids: PutIds;
   readonly #group: IdsGroup;
-  #ownIds: PutIds | undefined;
+  /** Most queues never need them. */
+  ownIds: OwnIds | undefined;
   readonly keyLimits: KeyLimits;
   /** Before version 5: the only session that tries the suspects; 0: none. */
   judge = 0;
@@ -126,18 +128,9 @@ export class Queue {
     this.#line = order && this.#collections.index(`aged ${this.name}`, order);
   }
 
-  /** The ids that are remembered for `ownRememberMs`. */
-  get ownIds(): PutIds | undefined {
-    if (this.#settings.ownRememberMs !== undefined)
-      this.#ownIds ??= new PutIds(this.name, this.#group, "own");
-    return this.#ownIds;
-  }
-
-  /** What the queue remembers, each with the time for which it does. */
-  get memories(): Readonly<Record<"ids" | "deliveries", Memory> & { ownIds?: Memory }> {
-    const { ownIds } = this;
+  /** What the queue remembers in generations, each with the time for which it does. */
+  get memories(): Readonly<Record<"ids" | "deliveries", Memory>> {
     return {
-      ...(ownIds && { ownIds: [ownIds, this.#settings.ownRememberMs!] }),
       ids: [this.ids, this.#settings.rememberMs],
       deliveries: [this.keyLimits.deliveries, keyRateWindowOf(this.#settings)],
     };
@@ -191,10 +184,11 @@ export class Queue {
   numberOf(id: string | undefined): number | undefined {
     if (id === undefined) return undefined;
     if (!this.#group.isVersion10) return this.holderOf(id) ?? this.ids.get(id);
-    const { rememberMs, ownRememberMs } = this.#settings;
-    return (
-      this.holderOf(id) ?? this.ids.getWithin(id, rememberMs) ?? this.ownIds?.getWithin(id, ownRememberMs!)
-    );
+    const holder = this.holderOf(id);
+    if (holder !== undefined) return holder;
+    // After a replacement, both may know the id.
+    const usual = this.ids.getWithin(id, this.#settings.rememberMs) ?? 0;
+    return Math.max(usual, this.ownIds?.get(id) ?? 0) || undefined;
   }
 
   /** The number of the queued message that holds this id. */
@@ -205,12 +199,15 @@ export class Queue {
   /** Remembers the id of a put beyond the end of its message. `wantedMs` is the put's own `rememberMs`. */
   remember(id: string, number: number, wantedMs: number | undefined, shape: string | undefined): void {
     const { time, isVersion10 } = this.#group;
-    const { rememberMs, ownRememberMs = 0 } = this.#settings;
-    const forMs = isVersion10 ? (wantedMs ?? rememberMs) : rememberMs;
-    if (isVersion10 && forMs === 0) return;
-    if (forMs <= rememberMs) return this.ids.add(id, number, time, rememberMs, shape);
-    if (forMs > ownRememberMs) this.settings = { ...this.#settings, ownRememberMs: forMs };
-    this.ownIds!.add(id, number, time, Math.max(forMs, ownRememberMs), shape);
+    const { rememberMs } = this.#settings;
+    if (isVersion10 && (wantedMs ?? rememberMs) === 0) return;
+    if (isVersion10 && wantedMs !== undefined) this.openOwnIds().add(id, number, wantedMs, shape);
+    else this.ids.add(id, number, time, rememberMs, shape);
+  }
+
+  openOwnIds(): OwnIds {
+    this.ownIds ??= new OwnIds(this.name, this.#group);
+    return this.ownIds;
   }
 
   /** Must be called when a message comes to this queue, or gets another key. */
@@ -286,6 +283,7 @@ export class Queue {
   clear(): void {
     for (const [ids] of Object.values(this.memories))
       for (const generation of ids.generations) ids.discard(generation);
+    this.ownIds?.clear();
     // Version 0 of `purge` and `move` can leave entries behind.
     for (const left of [...Object.values(this.places), this.#line, this.#putIds, this.keys]) left?.clear();
     for (const left of [this.numbers, this.keyed, this.prioritizedKeys]) left.clear();

@@ -34,8 +34,6 @@ export interface QueueSettings {
   readonly keepMax?: number | undefined;
   // Commands depend on the following settings only since version 10.
   readonly jitter?: number | undefined;
-  /** The longest `rememberMs` with which a put has exceeded that of the queue. */
-  readonly ownRememberMs?: number | undefined;
   /** The settings that a job's definition has brought last. */
   readonly declared?: Readonly<Record<string, unknown>> | undefined;
 }

@@ -1,10 +1,12 @@
 import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
+import type { View } from "./collections.ts";
 import { addConsumer } from "./dispatch.ts";
 import type { ArchiveHead } from "./history/archive.ts";
 import type { HistoryClock } from "./history/recorder.ts";
 import { hasKeyLimits } from "./key-limits.ts";
 import { type Message, optionalFields, sizeOf, usual } from "./message.ts";
+import type { OwnIds } from "./own-ids.ts";
 import type { Totals } from "./queue.ts";
 import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
@@ -44,7 +46,6 @@ interface StoredQueue {
   readonly totals: Totals;
   readonly judge: number;
   readonly idsSince: number;
-  readonly ownIdsSince?: number;
   readonly isPaused?: true;
   readonly rate?: readonly RateEntry[];
   readonly keyLimits?: { readonly since: number; readonly keylessTurn: number };
@@ -57,9 +58,14 @@ interface StoredSession extends Omit<Session, "consumers" | "held" | "watched"> 
 interface StoredIds {
   readonly idsOf: string;
   /** Absent for the ids of puts. */
-  readonly kind?: "deliveries" | "ownIds";
+  readonly kind?: "deliveries";
   readonly generation: "recent" | "older";
   readonly ids: readonly (readonly [id: string, message: number, shape?: string])[];
+}
+
+interface StoredOwnIds {
+  readonly ownIdsOf: string;
+  readonly ids: readonly (readonly [id: string, message: number, end: number, shape: string])[];
 }
 
 /** Fields with default values are omitted. So fields from later releases take no space in messages that do not use them. */
@@ -78,6 +84,7 @@ export type StoredRecord =
   | StoredQueue
   | { readonly session: StoredSession }
   | StoredIds
+  | StoredOwnIds
   | { readonly blobs: readonly (readonly [number, Uint8Array])[] }
   | { readonly messages: readonly StoredMessage[] };
 
@@ -113,7 +120,6 @@ export function headsOf(state: State): StoredRecord[] {
     totals,
     judge,
     ids,
-    ownIds,
     isPaused,
     rate,
     keyLimits,
@@ -124,7 +130,6 @@ export function headsOf(state: State): StoredRecord[] {
       totals: { ...totals },
       judge,
       idsSince: ids.since,
-      ...(ownIds && { ownIdsSince: ownIds.since }),
       ...(hasKeyLimits(settings) && {
         keyLimits: { since: keyLimits.deliveries.since, keylessTurn: keyLimits.keylessTurn },
       }),
@@ -141,14 +146,16 @@ export function headsOf(state: State): StoredRecord[] {
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const frames = headsOf(state).map(framed);
   const view = state.collections.view();
-  const ids: Iterable<StoredIds>[] = [];
+  const ids: Iterable<StoredRecord>[] = [];
   for (const queue of state.queues.values())
     for (const kind of Object.keys(queue.memories) as (keyof typeof queue.memories)[])
       for (const generation of ["older", "recent"] as const) {
-        const { ids: numbers, shapes } = queue.memories[kind]![0][generation];
+        const { ids: numbers, shapes } = queue.memories[kind][0][generation];
         const owner = { idsOf: queue.name, generation, ...(kind !== "ids" && { kind }) };
         if (numbers.size > 0) ids.push(storedIds(owner, view.entriesOf(numbers), view.lookupOf(shapes)));
       }
+  for (const { name, ownIds } of state.queues.values())
+    if (ownIds?.bytes) ids.push(storedOwnIds(name, ownIds, view));
   const messages = view.entriesOf(state.messages);
   const blobs = view.entriesOf(state.history.archive.blobs.all);
   return (function* () {
@@ -177,6 +184,15 @@ function* storedIds(
     });
     yield { ...owner, ids };
   }
+}
+
+function storedOwnIds(ownIdsOf: string, own: OwnIds, view: View): Iterable<StoredOwnIds> {
+  const entries = view.entriesOf(own.numbers);
+  const [endOf, shapeOf] = [view.lookupOf(own.ends), view.lookupOf(own.shapes)];
+  return (function* () {
+    for (const batch of batches(entries, recordBytes, ([id]) => id.length + idBytes))
+      yield { ownIdsOf, ids: batch.map(([id, root]) => [id, root, endOf(id)!, shapeOf(root) ?? ""] as const) };
+  })();
 }
 
 function storedSession({ held: _, watched: __, consumers, ...session }: Session): StoredSession {
@@ -232,9 +248,11 @@ export function take(state: State, record: StoredRecord): void {
   else if ("received" in record)
     for (const [origin, upTo] of record.received) state.received.set(origin, upTo);
   else if ("idsOf" in record) {
-    const [ids] = state.queues.get(record.idsOf)!.memories[record.kind ?? "ids"]!;
+    const [ids] = state.queues.get(record.idsOf)!.memories[record.kind ?? "ids"];
     for (const [id, message, shape] of record.ids) ids.set(ids[record.generation], id, message, shape);
-  } else if ("session" in record) takeSession(state, record.session);
+  } else if ("ownIdsOf" in record)
+    for (const entry of record.ids) state.queues.get(record.ownIdsOf)!.openOwnIds().set(...entry);
+  else if ("session" in record) takeSession(state, record.session);
   else if ("blobs" in record)
     for (const [number, blob] of record.blobs) state.history.archive.restore(number, Buffer.from(blob));
   else if ("messages" in record)
@@ -246,7 +264,6 @@ export function take(state: State, record: StoredRecord): void {
     queue.isPaused = record.isPaused ?? false;
     queue.rate.entries = record.rate ?? [];
     queue.ids.since = record.idsSince;
-    if (queue.ownIds) queue.ownIds.since = record.ownIdsSince ?? 0;
     queue.keyLimits.deliveries.since = record.keyLimits?.since ?? 0;
     queue.keyLimits.keylessTurn = record.keyLimits?.keylessTurn ?? 0;
     Object.assign(queue.totals, record.totals);

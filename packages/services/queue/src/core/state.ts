@@ -452,7 +452,7 @@ export const fresh: Pick<
 
 /** The first settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */
 function forDeadLetters(settings: QueueSettings, isVersion10: boolean): QueueSettings {
-  const own = isVersion10 ? ["ageingSince", "declared", "ownRememberMs"] : ["ageingSince"];
+  const own = isVersion10 ? ["ageingSince", "declared"] : ["ageingSince"];
   const inherited = Object.entries(settings).filter(
     ([name]) => !(name in unlimited || name in version7Settings || own.includes(name)),
   );

@@ -136,7 +136,6 @@ export class Inspector {
       ageingSince: __,
       isBytesMaxChosen: _chosen,
       declared: _declared,
-      ownRememberMs: _own,
       ...settings
     } = (await this.#describe(queue, read)).settings;
     return {

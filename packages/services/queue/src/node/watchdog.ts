@@ -102,8 +102,9 @@ export class Watchdog {
     const time = this.#inspector.logTime;
     const queues = [...this.#machine.state.queues.values()];
     this.#findUnserved(queues.filter((queue) => isIdle(queue, time)));
-    const isOutdated = ({ memories }: Queue): boolean =>
-      Object.values(memories).some(([ids, forMs]) => ids.areOutdated(time, forMs));
+    const isOutdated = ({ memories, ownIds }: Queue): boolean =>
+      Object.values(memories).some(([ids, forMs]) => ids.areOutdated(time, forMs)) ||
+      ifAvailable(() => ownIds?.areOutdated(time)) === true;
     if (queues.some(isOutdated)) void this.#propose({ type: "forget-ids", version: 4 });
     this.#upgrade();
     this.#checkHistory();

@@ -268,9 +268,10 @@ export class ScheduledRuns implements Timed, Due {
     const { input, overlap, priority, ttlMs, tags, key: given } = this.declaration;
     const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
     if (overlap === "skip" && (await queue.list({ key, limit: 1 })).messages.length > 0) return;
+    const rememberMs = Math.max(runIdMs, (await queue.options({ consistency: "stale" })).rememberMs);
     const span = startSend(queue.name, null);
     const body = withTrace({ input, idempotencyKey: drawKey(this.#parts.random), ...about }, span?.context);
-    await endSend(span, queue.put(body, { id, key, priority, ttlMs, tags, rememberMs: runIdMs, keep: true }));
+    await endSend(span, queue.put(body, { id, key, priority, ttlMs, tags, rememberMs, keep: true }));
   }
 
   /**

@@ -23,7 +23,7 @@ export const format = 1;
 export const fileErrors: FileErrors = { Corrupt: QueueCorruptError, Option: OptionError };
 
 /** What a snapshot would count while it is read. */
-type Counts = readonly [bytes: number, ...ids: IdCounts, keyDeliveries?: IdCounts, ownIds?: IdCounts];
+type Counts = readonly [bytes: number, ...ids: IdCounts, keyDeliveries?: IdCounts, ownIdBytes?: number];
 type IdCounts = readonly [recentAt: 0 | 1, firstBytes: number, secondBytes: number];
 
 const countsOf = ({ recentAt, generations: [first, second] }: PutIds): IdCounts => [
@@ -85,11 +85,11 @@ export class StateFile implements OpenState {
     for (const record of heads) take(state, record);
     Object.assign(state, { bytes, suspects });
     for (const [i, queue] of [...state.queues.values()].entries()) {
-      const [bytes, recentAt, firstBytes, secondBytes, keyDeliveries, ownIds] = counts[i]!;
+      const [bytes, recentAt, firstBytes, secondBytes, keyDeliveries, ownIdBytes] = counts[i]!;
       queue.bytes = bytes;
       setCounts(state, queue.ids, [recentAt, firstBytes, secondBytes]);
       if (keyDeliveries) setCounts(state, queue.keyLimits.deliveries, keyDeliveries);
-      if (ownIds) setCounts(state, queue.ownIds!, ownIds);
+      if (ownIdBytes) queue.openOwnIds().bytes = ownIdBytes;
     }
     resume(state);
     for (const { name, value } of [...this.#parts.scan()].flat())
@@ -116,7 +116,7 @@ export class StateFile implements OpenState {
       state.queues.values(),
       ({ bytes, ids, ownIds, settings, keyLimits }): Counts => {
         const counts = [bytes, ...countsOf(ids)] as const;
-        if (ownIds) return [...counts, countsOf(keyLimits.deliveries), countsOf(ownIds)];
+        if (ownIds?.bytes) return [...counts, countsOf(keyLimits.deliveries), ownIds.bytes];
         return hasKeyLimits(settings) ? [...counts, countsOf(keyLimits.deliveries)] : counts;
       },
     );
