@@ -411,6 +411,30 @@ for (const id of ["a", "g1"])
     t.deepEqual(bodies, [0, 1, 2, 3, 4, 5, 6, 7, 8]);
   });
 
+test("a client keeps the order of a key in a full queue, and batches the puts of a key otherwise", async (t) => {
+  const { world, ask, start, calls, state } = await open("full key");
+  await ask("a", async (queues) => (await queues.open("q", { bytesMax: 2_000 })).put("x".repeat(700)));
+  await world.until(() => state.isVersion10, 10_000);
+  const putAll = (queues, texts: string[]) =>
+    texts.map((text) => queues.existing("q").put(text, { key: "k" }));
+  start("a", (queues) => putAll(queues, ["1".repeat(900), "2", "3"]));
+  await world.runFor(500);
+  const order = await ask("b", async (queues) => {
+    const queue = await queues.open("q", { bytesMax: 1_000_000 });
+    let text = "";
+    while (text.length < 4) {
+      const message = await queue.get();
+      text += message.body[0];
+      await message.acknowledge();
+    }
+    return text;
+  });
+  t.is(order, "x123");
+  const before = calls("a");
+  await ask("a", (queues) => Promise.all(putAll(queues, [..."abcdefghij"])));
+  t.is(calls("a") - before, 2);
+});
+
 test("a batch whose answer is lost with its gateway adds each message once", async (t) => {
   const { world, ask, start, calls, state } = await open("lost batch", { gateways: 3 });
   await ask("a", (queues) => queues.open("q"));

@@ -229,3 +229,58 @@ test("a queue whose dead letters are full takes no messages until they have room
   puts.scene.pass(1);
   t.deepEqual(await waiting, [2]);
 });
+
+const large = "x".repeat(400);
+
+for (const order of [{ key: "k" }, { id: "page", replace: true }])
+  test(`a put with ${Object.keys(order).at(-1)} does not overtake an earlier one that waits for room`, async (t) => {
+    const puts = new Puts();
+    puts.scene.do({ type: "upgrade", version: 10 });
+    await puts.put("x".repeat(150));
+    const added: string[] = [];
+    const put = (name: string, text = name) => puts.put(text, order).then(() => added.push(name));
+    const all = [put("first", large), put("second")];
+    await idle();
+    all.push(put("third"));
+    await idle();
+    t.deepEqual(added, []);
+    await t.throwsAsync(puts.put("refused", { ...order, whenFull: "refuse" }), { code: "QUEUE_FULL" });
+    await puts.put("other", { key: "other" });
+    puts.scene.open("q", { bytesMax: 10_000 });
+    await Promise.all(all);
+    t.deepEqual(added, ["first", "second", "third"]);
+  });
+
+test("a put behind another of its key ends at its timeout or signal, and follows one that has given up", async (t) => {
+  const puts = new Puts();
+  await puts.put("x".repeat(150));
+  const [head, middle] = [new AbortController(), new AbortController()];
+  const put = (text: string, options = {}) => puts.put(text, { key: "k", ...options });
+  const first = t.throwsAsync(put(large, { signal: head.signal }));
+  const late = t.throwsAsync(put("late", { timeoutMs: 100 }), { code: "QUEUE_FULL" });
+  const aborted = t.throwsAsync(put("aborted", { signal: middle.signal }), { name: "AbortError" });
+  const last = put("last");
+  await idle();
+  middle.abort();
+  await puts.clock.pass(100);
+  await Promise.all([late, aborted]);
+  t.is(puts.scene.waiting().length, 1);
+  head.abort();
+  await first;
+  t.deepEqual(await last, [2]);
+  await puts.clock.pass(2_000);
+  t.is(puts.clock.alarms.size, 0);
+});
+
+test("with plenty of room, the puts of a key do not wait for each other", async (t) => {
+  const puts = new Puts();
+  puts.scene.open("q", { bytesMax: 100_000 });
+  const answer = Promise.withResolvers<void>();
+  let proposed = 0;
+  puts.onPropose = () => ++proposed && answer.promise;
+  const all = ["a", "b", "c"].map((text) => puts.put(text, { key: "k" }));
+  await idle();
+  t.is(proposed, 3);
+  answer.resolve();
+  t.deepEqual(await Promise.all(all), [[1], [2], [3]]);
+});

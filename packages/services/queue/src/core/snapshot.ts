@@ -114,16 +114,7 @@ export function headsOf(state: State): StoredRecord[] {
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];
-  for (const {
-    name,
-    settings,
-    totals,
-    judge,
-    ids,
-    isPaused,
-    rate,
-    keyLimits,
-  } of state.queues.values()) {
+  for (const { name, settings, totals, judge, ids, isPaused, rate, keyLimits } of state.queues.values()) {
     const stored = {
       queue: name,
       settings,
@@ -191,7 +182,10 @@ function storedOwnIds(ownIdsOf: string, own: OwnIds, view: View): Iterable<Store
   const [endOf, shapeOf] = [view.lookupOf(own.ends), view.lookupOf(own.shapes)];
   return (function* () {
     for (const batch of batches(entries, recordBytes, ([id]) => id.length + idBytes))
-      yield { ownIdsOf, ids: batch.map(([id, root]) => [id, root, endOf(id)!, shapeOf(root) ?? ""] as const) };
+      yield {
+        ownIdsOf,
+        ids: batch.map(([id, root]) => [id, root, endOf(id)!, shapeOf(root) ?? ""] as const),
+      };
   })();
 }
 
@@ -251,7 +245,11 @@ export function take(state: State, record: StoredRecord): void {
     const [ids] = state.queues.get(record.idsOf)!.memories[record.kind ?? "ids"];
     for (const [id, message, shape] of record.ids) ids.set(ids[record.generation], id, message, shape);
   } else if ("ownIdsOf" in record)
-    for (const entry of record.ids) state.queues.get(record.ownIdsOf)!.openOwnIds().set(...entry);
+    for (const entry of record.ids)
+      state.queues
+        .get(record.ownIdsOf)!
+        .openOwnIds()
+        .set(...entry);
   else if ("session" in record) takeSession(state, record.session);
   else if ("blobs" in record)
     for (const [number, blob] of record.blobs) state.history.archive.restore(number, Buffer.from(blob));

@@ -44,6 +44,14 @@ export class LocalView implements ProducerView, InboxView {
     return this.room.lackForDeadLetters(this.queuesOf(command), usesReserve(command));
   }
 
+  spareBytesFor(command: PutCommand | PutBatch): number {
+    const queues =
+      command.type === "put-batch"
+        ? new Set(command.puts.flatMap((put) => put?.queue ?? []))
+        : this.queuesOf(command);
+    return this.room.spareBytes(queues);
+  }
+
   get takesBatches(): boolean {
     return this.upgradeTo10.isDone;
   }

@@ -11,6 +11,7 @@ import { isTooLarge, QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
 import { batchBytesMax, PutBatcher, type SinglePut } from "./put-batcher.ts";
 import { afterWait, flowPutsOf, type PutCommand, putsOf, upgradeFor, versioned } from "./put-commands.ts";
+import { needsOrder, PutOrder, type Ticket } from "./put-order.ts";
 import type { Lack } from "./room.ts";
 import type { ProducerView } from "./views.ts";
 
@@ -47,6 +48,7 @@ export class Producer {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #admission: Admission;
+  readonly #order: PutOrder<Call>;
   readonly #batcher: PutBatcher = new PutBatcher(
     (puts) => void this.#putBatch(puts),
     (flush) => this.#view.afterCollecting(flush),
@@ -80,6 +82,14 @@ export class Producer {
       timedOut,
       refusesEarly: true,
     });
+    this.#order = new PutOrder(clock, {
+      timeoutMs,
+      waitingMax,
+      timedOut,
+      spareBytesFor: ({ command }) => view.spareBytesFor?.(command),
+      send: (call, options, ticket, waitedMs) =>
+        this.#sendNow({ ...call, command: afterWait(call.command, waitedMs) }, options, ticket),
+    });
     this.#opened = new ChangeWaiter(clock);
   }
 
@@ -87,13 +97,29 @@ export class Producer {
   put(queue: string, all: readonly unknown[], options: PutOptions): Promise<readonly number[]> {
     const at = this.#wall();
     const messages = putsOf(all, options, this.#trusted(at));
-    const bytes = bytesOf(messages);
-    const usesReserve = reserveShare() > 0;
-    if (messages.length !== 1 || bytes >= batchBytesMax || !this.#mayBatch)
-      return this.#send(putCall(queue, messages, at, usesReserve), options);
-    this.#batched++;
-    const message = Object.assign(messages[0]!, usesReserve ? { queue, usesReserve } : { queue });
-    return this.#batcher.add(message, bytes, options);
+    return this.#send(putCall(queue, messages, at, reserveShare() > 0), options);
+  }
+
+  #send(call: Call, options: PutOptions): Promise<readonly number[]> {
+    const { messages } = call;
+    return messages.some(needsOrder)
+      ? this.#order.run(call, bytesOf(messages), options)
+      : this.#sendNow(call, options);
+  }
+
+  #sendNow(call: Call, options: PutOptions, ticket?: Ticket): Promise<readonly number[]> {
+    const { command, usesReserve } = call;
+    const bytes = bytesOf(call.messages);
+    if (command.type === "put" && command.messages.length === 1 && bytes < batchBytesMax && this.#mayBatch) {
+      const { queue, messages } = command;
+      this.#batched++;
+      const message = Object.assign(messages[0]!, usesReserve ? { queue, usesReserve } : { queue });
+      return this.#batcher.add(message, bytes, options, ticket);
+    }
+    this.flush();
+    // Before the log plans its write or the link its frame, so that the puts that follow this one are part of it.
+    if (this.#view.takesBatches) this.#batcher.planFlush();
+    return this.#whenThereIsRoom(call, options, this.#clock.now(), ticket);
   }
 
   /** On a node, a lone put goes at once. */
@@ -127,12 +153,14 @@ export class Producer {
         ? noneAdded
         : await this.#admission.run(attempt, bytesOf(messages), shared).catch(onError);
       const { values, refusals } = result as BatchResult;
-      for (const [i, { message, options, resolve }] of puts.entries()) {
-        if (values[i]) resolve([values[i]]);
-        else {
+      for (const [i, { message, options, ticket, resolve }] of puts.entries()) {
+        if (values[i]) {
+          ticket?.onResult(result);
+          resolve([values[i]]);
+        } else {
           const { queue, usesReserve = false, ...put } = message;
           const call = putCall(queue, [put], batch.at, usesReserve);
-          resolve(this.#whenThereIsRoom(call, this.#after(since, options), since, refusals?.get(i)));
+          resolve(this.#whenThereIsRoom(call, this.#after(since, options), since, ticket, refusals?.get(i)));
         }
       }
     } catch (error) {
@@ -196,18 +224,12 @@ export class Producer {
     return Math.round(this.#clock.wall());
   }
 
-  #send(call: Call, options: PutOptions): Promise<readonly number[]> {
-    this.flush();
-    // Before the log plans its write or the link its frame, so that the puts that follow this one are part of it.
-    if (this.#view.takesBatches) this.#batcher.planFlush();
-    return this.#whenThereIsRoom(call, options, this.#clock.now());
-  }
-
   /** The delays of the messages count from `since`. `refusal` is the result of a first attempt in a batch. */
   async #whenThereIsRoom(
     call: Call,
     options: PutOptions,
     since: number,
+    ticket: Ticket | undefined,
     refusal?: Refusal,
   ): Promise<readonly number[]> {
     const { timeoutMs = this.#timeoutMs, whenFull } = options;
@@ -234,8 +256,12 @@ export class Producer {
       for (let wait: Wait = options, known = refusal; ; wait = left(), known = undefined) {
         const result = known ?? (await this.#admission.run(attempt, bytesOf(messages), wait).catch(onError));
         const lack = "lacks" in result ? result : lackOf(result, call);
-        if (lack === undefined) return valuesOf(result as Result, name);
+        if (lack === undefined) {
+          if ("values" in result) ticket?.onResult(result);
+          return valuesOf(result as Result, name);
+        }
         if (whenFull === "refuse") throw new QueueFullError(lack.queue, lack.lacks, lack.limit);
+        ticket?.onLack(lack);
         await this.#view.room.wait({ ...lack, usesReserve }, left());
       }
     } finally {
@@ -290,6 +316,7 @@ export class Producer {
   }
 
   close(error: () => Error): void {
+    this.#order.close(error);
     this.#batcher.flush();
     this.#admission.close(error);
     this.#view.room.close(error);

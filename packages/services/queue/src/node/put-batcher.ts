@@ -1,10 +1,12 @@
 import type { BatchedPut } from "../core/put-batch.ts";
 import type { PutOptions } from "../options.ts";
+import type { Ticket } from "./put-order.ts";
 
 /** A call that puts one message, and may share its command with other calls. */
 export interface SinglePut {
   readonly message: BatchedPut;
   readonly options: PutOptions;
+  readonly ticket: Ticket | undefined;
   readonly resolve: (numbers: readonly number[] | Promise<readonly number[]>) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -29,14 +31,14 @@ export class PutBatcher {
     this.#later = later;
   }
 
-  add(message: BatchedPut, bytes: number, options: PutOptions): Promise<readonly number[]> {
+  add(message: BatchedPut, bytes: number, options: PutOptions, ticket?: Ticket): Promise<readonly number[]> {
     const first = this.#puts[0];
     this.planFlush();
     if (first && (this.#bytes + bytes > batchBytesMax || !endTogether(first.options, options))) this.flush();
     // A caller that gives up gets its error at once.
     if (this.#puts.length === 0) options.signal?.addEventListener("abort", this.#onAbort);
     this.#bytes += bytes;
-    return new Promise((resolve, reject) => this.#puts.push({ message, options, resolve, reject }));
+    return new Promise((resolve, reject) => this.#puts.push({ message, options, ticket, resolve, reject }));
   }
 
   planFlush(): void {

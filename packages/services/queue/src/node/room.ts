@@ -21,6 +21,10 @@ export interface Lack {
 /** A dead-letter queue inherits `bytesMax`. A small queue must not stop because of a few dead letters. */
 const deadLettersShare = 1 / 4;
 
+/** Other processes may use this much room, or half of a small limit, before this node learns of it. */
+const marginBytes = 16_777_216;
+const spareOf = (limit: number, bytes: number): number => limit - Math.min(limit / 2, marginBytes) - bytes;
+
 function deadLettersLimitOf({ bytesMax }: State, dead: Queue | undefined): number {
   const chosen = dead && hasChosenLimit(dead.settings) ? dead.settings.bytesMax : 0;
   return Math.max(Math.ceil(bytesMax * deadLettersShare), chosen);
@@ -62,6 +66,19 @@ export class Room {
       if (bytes >= limit) return { lacks: "dead-letters", queue, limit, bytes: 1 };
     }
     return undefined;
+  }
+
+  /** How many bytes these queues can take without coming close to a limit. */
+  spareBytes(names: Iterable<string>): number {
+    const { state } = this.#machine;
+    let spare = spareOf(state.bytesMax, state.usedBytes);
+    for (const name of names) {
+      const queue = state.queues.get(name);
+      const dead = this.#deadLettersOf(name);
+      if (spareOf(dead.limit, dead.bytes) <= 0) return 0;
+      if (queue) spare = Math.min(spare, spareOf(bytesMaxOf(state, queue), queue.bytes));
+    }
+    return Math.max(0, Math.floor(spare));
   }
 
   /** Throws `QueueFullError` if the queue's dead-letter queue is full. */

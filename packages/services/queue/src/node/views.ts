@@ -26,6 +26,8 @@ export interface ProducerView extends Upgrades {
   readonly room: Pick<Room, "wait" | "close"> & Partial<Pick<Room, "onChange">>;
   /** The room that is known to be missing before the command is proposed. */
   lackFor?(command: PutCommand): Lack | undefined;
+  /** How many bytes the queues of the command will take, even if other processes put messages meanwhile. */
+  spareBytesFor?(command: PutCommand): number;
   /** Whether the group is known to have the command `put-batch`. */
   readonly takesBatches: boolean;
   /** Whether the first put of a turn joins the batch too. A client's frame leaves only at the end of the turn anyway. */

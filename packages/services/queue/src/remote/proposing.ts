@@ -1,7 +1,10 @@
 import type { ProposeOptions } from "@coterie/log-engine";
-import type { Command, CommandOf, Result } from "../core/commands.ts";
+import type { Command, CommandOf, Put, Result } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition } from "../core/operations.ts";
+import type { PutBatch } from "../core/put-batch.ts";
+import type { PutCommand } from "../node/put-commands.ts";
+import { needsOrder } from "../node/put-order.ts";
 import type { QueuesNode } from "../node/queues.ts";
 
 /** The share of the group's sessions that clients may take. The rest is for the nodes. */
@@ -30,6 +33,18 @@ export function proposeFor(node: QueuesNode, command: Command, given: ProposeOpt
     if (result.refused === undefined) await view.checkAfterPut(any.flows, result.values, { timeoutMs: ms });
     return result;
   });
+}
+
+/** Tells a client whether its next puts of a key may go without waiting for each other. */
+export function withSpareBytes({ view }: QueuesNode, command: Command | Addition, result: Result): Result {
+  const tell = (sent: PutCommand | PutBatch, puts: readonly (Put | null)[]): Result =>
+    result.refused === undefined && puts.some((put) => put && needsOrder(put))
+      ? ({ ...result, spareBytes: view.spareBytesFor(sent) } as Result)
+      : result;
+  if (command.type === "put") return tell(command, command.messages);
+  if (command.type === "put-batch") return tell(command, command.puts);
+  if (command.type === "publish") return tell(command, [command.message]);
+  return command.type === "put-flows" ? tell(command, command.flows.flat()) : result;
 }
 
 /** Version 0 of these commands has a fault, so only the gateway may choose it. */

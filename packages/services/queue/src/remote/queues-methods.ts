@@ -24,7 +24,7 @@ import { rowOf } from "./delivery-rows.ts";
 import { Feeds, sentSettings } from "./feeds.ts";
 import { awaitedIn, OutcomeFeed } from "./outcome-feed.ts";
 import { mayAddAny, Permissions, type QueuesGuard } from "./permissions.ts";
-import { proposeFor } from "./proposing.ts";
+import { proposeFor, withSpareBytes } from "./proposing.ts";
 import type { Cursor, LookedUp, TimedAnswer } from "./protocol.ts";
 import { cursorFields, followFields, lackFields, lookUpFields, newsFields } from "./request-fields.ts";
 
@@ -94,7 +94,8 @@ export function queuesMethods(
       result(result, { caller }, sent) {
         for (const id of awaitedIn(sent as Command, result as Result)) feedOf(caller).follow(id);
         const offersBatches = (sent as Command).type === "put" && node.view.takesBatches;
-        return offersBatches ? { ...(result as Result), takesBatches: true } : result;
+        const told = withSpareBytes(node, sent as Command, result as Result);
+        return offersBatches ? { ...told, takesBatches: true } : told;
       },
       isRenewal: ({ type }) => type === "renew",
     }),
