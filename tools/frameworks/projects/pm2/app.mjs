@@ -2,14 +2,12 @@ import { openCluster } from "@coterie/cluster";
 import express from "express";
 
 const cluster = await openCluster();
-const { tasks, store } = await cluster.services(["tasks", "store"]);
+const tasks = await cluster.tasks();
 // pm2 starts the process again.
 cluster.host.failed.addEventListener("abort", () => process.exit(1));
 
 // Replace this with your own work.
-await tasks.work("email", async ({ id, input }) => {
-  await store.put(`results/${id}`, `Sent to ${input.to}`);
-});
+await tasks.work("email", ({ input }) => `Sent to ${input.to}`);
 
 const app = express().use(express.json());
 
@@ -18,8 +16,10 @@ app.post("/emails", async (req, res) => {
 });
 
 app.get("/emails/:id", async (req, res) => {
-  const entry = await store.get(`results/${req.params.id}`);
-  res.json({ result: entry?.value ?? null });
+  const id = Number(req.params.id);
+  const job = Number.isSafeInteger(id) && id > 0 ? await tasks.get("email", id) : null;
+  if (job === null) res.sendStatus(404);
+  else res.json({ status: job.status, output: job.output });
 });
 
 const server = app.listen(process.env.PORT ?? 3000, "127.0.0.1", (error) => {
