@@ -238,3 +238,12 @@ test("a superseded dead letter also stays if a move has no version, as while a m
   line.do({ type: "move", queue: "q.dead", to: "q" });
   t.is(line.run(), "new");
 });
+
+test("a full queue takes a replacement that needs no more room than the message that it replaces", (t) => {
+  const line = new Line({ bytesMax: 310 });
+  const number = line.replace("version 1");
+  t.is(line.replace("version 2"), number);
+  t.throws(() => line.replace("version 3 is longer"));
+  t.is(line.take(), "version 2");
+  t.throws(() => line.replace("version 4"), undefined, "a held message keeps its room");
+});

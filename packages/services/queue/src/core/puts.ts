@@ -3,7 +3,7 @@ import type { Steps } from "./collections.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { tagBytesOf } from "./history/life.ts";
 import { limits } from "./limits.ts";
-import { type Message, usual } from "./message.ts";
+import { type Message, sizeOf, usual } from "./message.ts";
 import { mayMove, moveMessage } from "./moves.ts";
 import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
@@ -58,8 +58,9 @@ export function refusalOf(
       if ((replace || attemptsMax || tags || keyPriority) && queue.settings.forwards !== undefined)
         return { refused: "elsewhere", queue: queue.name };
       if (!replace && queue.numberOf(id) !== undefined) continue;
-      bytes += body.length + limits.messageBytes + tagBytesOf(tags);
-      if (id !== undefined && state.quota !== undefined) sum += idBytes(id);
+      const freed = replace && id !== undefined ? freedBytes(state, queue, id) : 0;
+      bytes += Math.max(0, body.length + limits.messageBytes + tagBytesOf(tags) - freed);
+      if (id !== undefined && freed === 0 && state.quota !== undefined) sum += idBytes(id);
     }
     const limit = bytesMaxOf(state, queue);
     if (bytes > 0 && queue.bytes + bytes > limit && !(isRunningWork && fitsQueueReserve(state, queue, bytes)))
@@ -73,6 +74,12 @@ export function refusalOf(
   const refusal = { refused: "full", what: "group", limit: state.bytesMax } as const;
   if (!isRunningWork || state.reserveStart === undefined) return refusal;
   return crowded === undefined || fitsSharedReserve(state, sum) ? undefined : { ...refusal, queue: crowded };
+}
+
+/** Since version 10, a replacement can use the room of the waiting message. */
+function freedBytes(state: State, queue: Queue, id: string): number {
+  const holder = state.isVersion10 ? state.messages.get(queue.holderOf(id) ?? 0) : undefined;
+  return holder?.session === 0 ? sizeOf(holder) : 0;
 }
 
 function replyBytes({ forReplies }: State): number {
