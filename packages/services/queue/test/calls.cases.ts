@@ -300,3 +300,21 @@ test("a queue of another cluster refuses what works only here, and so does its d
     /^a(-node)?: Messages for far@loop cannot be forwarded: The route to loop is a loop: loop, round\.$/,
   );
 });
+
+test.serial("moveTo passes over the dead letters that must stay, a few in each command", async (t) => {
+  const { a, queue, until } = await laggingNodes({ attemptsMax: 1 });
+  lowerLimits(t, { stepMax: 2 });
+  for (const id of ["a", "a", "a", "a", "a", "b", "c"]) {
+    await until(queue.put(0, { id, replace: true, rememberMs: 0 }));
+    await until((await until(queue.get())).reject());
+  }
+  const { log } = a;
+  const [propose, counts] = [log.propose.bind(log), [] as number[]];
+  log.propose = async (command, wait) => {
+    const result = await propose(command, wait);
+    if (command.type === "move") counts.push(result.values[0]);
+    return result;
+  };
+  t.is(await until(a.existing("q.dead").moveTo("q")), 3);
+  t.deepEqual(counts, [0, 0, 2, 1]);
+});

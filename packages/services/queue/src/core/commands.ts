@@ -90,7 +90,14 @@ export type Command =
   | { readonly type: "publish"; readonly message: Put & { readonly subject: string }; readonly at?: number }
   /** Without `version`, messages with a key may stay in an index and be delivered again, as in earlier releases. */
   | { readonly type: "purge"; readonly queue: string; readonly version?: 1 }
-  | { readonly type: "move"; readonly queue: string; readonly to: string; readonly version?: 1 }
+  | {
+      readonly type: "move";
+      readonly queue: string;
+      readonly to: string;
+      readonly version?: 1;
+      /** Ignored before version 10. Begins after this message. The result's second value is the next `afterId`, or 0. */
+      readonly afterId?: number;
+    }
   /** `supports` is the version of the client's state machine. Earlier releases ignore it. */
   | {
       readonly type: "open";

@@ -197,7 +197,7 @@ function* performOnQueue(
     case "move": {
       const to = state.queues.get(command.to);
       return to
-        ? yield* move(state, queue, to, stepVersionOf(state, command))
+        ? yield* move(state, queue, to, stepVersionOf(state, command), command.afterId)
         : { refused: "no-queue", queue: command.to };
     }
   }

@@ -171,12 +171,32 @@ export function* purge(state: State, queue: Queue, version = 0): Steps<Result> {
 }
 
 /** Moves waiting messages, up to the limit for one command. Each message keeps its number, and so its position in the order. */
-export function* move(state: State, queue: Queue, to: Queue, version = 0): Steps<Result> {
+export function* move(state: State, queue: Queue, to: Queue, version = 0, after?: number): Steps<Result> {
+  if (state.isVersion10 && after !== undefined && queue !== to)
+    return yield* movePage(state, queue, to, after);
   // Version 0 works on records that it has read before, so it must change no parents.
   const moveOne = (message: Message): void =>
     moveMessage(state, version === 0 ? { ...message, death: null } : message, to.name);
   const isWanted = (message: Message): boolean => mayMove(message, to.name);
   return { values: [queue === to ? 0 : yield* forWaiting(state, queue, version, moveOne, isWanted)] };
+}
+
+/** Messages that must stay count towards the limit too, and the next command does not read them again. */
+function* movePage(state: State, queue: Queue, to: Queue, after: number): Steps<Result> {
+  const page: number[] = [];
+  for (const id of queue.numbers.keys(after + 1)) if (page.push(id) === limits.stepMax) break;
+  let count = 0;
+  for (const id of page) {
+    state.collections.makeRoom();
+    const message = state.messages.get(id)!;
+    // A parent moves with its child.
+    if (message.queue === queue.name && message.session === 0 && mayMove(message, to.name)) {
+      moveMessage(state, message, to.name);
+      count++;
+    }
+    yield;
+  }
+  return { values: [count, page.length === limits.stepMax ? page.at(-1)! : 0] };
 }
 
 /**

@@ -305,26 +305,27 @@ export class NamedQueue<Body> implements Queue<Body> {
 
   async moveTo(to: string, wait: Wait = {}): Promise<number> {
     checkName(to);
-    return this.#inSteps({ type: "move", queue: this.name, to }, wait);
+    return this.#inSteps({ type: "move", queue: this.name, to, afterId: 0 }, wait);
   }
 
   async #inSteps(command: Extract<Command, { readonly version?: 1 }>, wait: Wait): Promise<number> {
     const { log, timeoutMs: usualMs } = this.#parts;
     const half = { ...wait, timeoutMs: (wait.timeoutMs ?? usualMs) / 2 };
     let next: Command = { ...command, version: 1 };
-    const step = async (): Promise<number> => {
-      const result = await log.propose(next, half).catch((error: Error) => {
+    const step = async (cursor: object): Promise<readonly number[]> => {
+      const result = await log.propose({ ...next, ...cursor }, half).catch((error: Error) => {
         if (error.name !== "MembersBehindError") throw error;
         // A member is down or runs an earlier release, and cannot confirm that it supports version 1.
         next = command;
-        return log.propose(next, half);
+        return log.propose({ ...next, ...cursor }, half);
       });
-      return valuesOf(result, this.name)[0]!;
+      return valuesOf(result, this.name);
     };
-    for (let sum = 0; ; ) {
-      const count = await step().catch((error) => rethrowAfter(sum, error));
+    for (let sum = 0, cursor = {}; ; ) {
+      const [count = 0, after] = await step(cursor).catch((error) => rethrowAfter(sum, error));
       sum += count;
-      if (count < limits.stepMax) return sum;
+      if (after === undefined ? count < limits.stepMax : after === 0) return sum;
+      if (after !== undefined) cursor = { afterId: after };
     }
   }
 

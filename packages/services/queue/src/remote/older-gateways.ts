@@ -8,9 +8,14 @@ export function settingsFor(link: Link, all: DeclaredOptions): QueueOptions {
   return Link.supports(link, "declared-settings") ? all : settings;
 }
 
-/** The group of such a gateway would ignore a longer `rememberMs` anyway. The link refuses 0. */
+/** The group of such a gateway would ignore `afterId`, and a longer `rememberMs`, anyway. The link refuses 0. */
 export function commandFor(link: Link, command: Command): Command {
-  if (command.type !== "put" || Link.supports(link, "custom-ids")) return command;
+  if (Link.supports(link, "custom-ids")) return command;
+  if (command.type === "move") {
+    const { afterId: _, ...older } = command;
+    return older;
+  }
+  if (command.type !== "put") return command;
   const older = ({ rememberMs, ...put }: Put): Put => (rememberMs === 0 ? { ...put, rememberMs } : put);
   return { ...command, messages: command.messages.map(older) };
 }

@@ -150,7 +150,7 @@ export const commandFields: Readonly<Record<string, Fields>> = {
   publish: { message: record({ ...put, subject: checked(checkSubject) }), usesReserve },
   "put-flows": { flows, usesReserve },
   purge: { queue },
-  move: { queue, to: queue },
+  move: { queue, to: queue, afterId: optional(whole) },
   pause: { queue, isPaused: flag },
   "delete-messages": { queue, ids },
   "move-messages": { queue, ids, to: queue },
