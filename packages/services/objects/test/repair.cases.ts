@@ -257,7 +257,7 @@ test("a run that reaches stepsMax can still run cleanup steps", async (t) => {
 
 test("retry: a child gets the input that its parent passes now, and keeps its completed steps", async (t) => {
   const { log, step } = bench();
-  let [to, checks] = ["nobody", 0];
+  let [to, checks] = ["wrong", 0];
   const validate = (value) =>
     value.to === "" ? { issues: [{ message: "is empty" }] } : { value: { ...value, check: ++checks } };
   const { objects, flow, inspect, result } = await started(t, {
@@ -282,7 +282,7 @@ test("retry: a child gets the input that its parent passes now, and keeps its co
     await flow.retry();
     return (await inspect()).error?.message;
   };
-  await retry("nobody");
+  await retry("wrong");
   t.regex(await retry(""), /is empty/);
   await retry("bob");
   await retry("bob");
@@ -290,5 +290,5 @@ test("retry: a child gets the input that its parent passes now, and keeps its co
   await objects.restart();
   await child.send("go");
   t.is(await result(), "ada");
-  t.deepEqual(log, ["render", "nobody 1", "nobody 1", "bob 2", "bob 2", "ada 3"]);
+  t.deepEqual(log, ["render", "wrong 1", "wrong 1", "bob 2", "bob 2", "ada 3"]);
 });
