@@ -11,3 +11,4 @@ import "./stored-status.cases.ts";
 import "./room.cases.ts";
 import "./copy-timing.cases.ts";
 import "./saved-files.cases.ts";
+import "./thin-links.cases.ts";

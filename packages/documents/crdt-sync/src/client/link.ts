@@ -2,7 +2,7 @@ import { CrdtError } from "@coterie/crdt";
 import { type LinkProblem, later, WebSocketLink } from "@coterie/node-kit/web-client";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { CHECKED_PROTOCOL, EARLIER_PROTOCOL, PROTOCOL } from "../wire/handshake.ts";
-import { clientMessages, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
+import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, Outbox, PART_BYTES } from "../wire/outbox.ts";
 
 const MESSAGE_BYTES_MAX = 1 << 28;
@@ -71,7 +71,7 @@ export class Link {
     return this.#outbox !== undefined;
   }
 
-  /** Whether a long message is arriving. Short messages that depend on it may have overtaken it. */
+  /** Whether a long message is arriving. With an earlier server, short messages that depend on it may have overtaken it. */
   get isReceiving(): boolean {
     return this.#inbox?.isReceiving === true;
   }
@@ -87,7 +87,7 @@ export class Link {
     const bytes = clientMessages.encode(message);
     if ("room" in message && bytes.length > (this.#longest?.bytes ?? PART_BYTES))
       this.#longest = { room: message.room, bytes: bytes.length };
-    this.#outbox.send(bytes);
+    this.#outbox.send(bytes, laneOf(message));
   }
 
   /** Resets the backoff, after a successful reply from the server. */
@@ -96,6 +96,7 @@ export class Link {
   }
 
   close(): void {
+    this.#outbox?.finish();
     this.#link.close();
   }
 

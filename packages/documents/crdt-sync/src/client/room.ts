@@ -150,7 +150,7 @@ export class OpenRoom implements RetryableRoom {
   receive(message: ToClient): void {
     if (this.#error !== undefined) return;
     if (message.kind === "joined") {
-      // A refusal may have overtaken a long reply.
+      // An earlier server's refusal may have overtaken a long reply.
       if (this.#phase === "refused") return;
       if (this.#isAccessQuery) this.#accessGranted();
       else this.#joined(message);

@@ -18,7 +18,7 @@ export class UnstoredUpdates {
     return this.#last;
   }
 
-  /** A reply also covers earlier updates, except long ones: a short update may have overtaken them. */
+  /** A reply also covers earlier updates, except long ones: the server may store a later short update first. */
   stored(number: number): void {
     for (const [earlier, isLong] of this.#isLong) {
       if (earlier > number) return;

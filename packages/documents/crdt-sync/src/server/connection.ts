@@ -1,7 +1,7 @@
 import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
 import { DocumentDeletedError } from "../errors.ts";
-import { clientMessages, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
+import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
 import type { Documents } from "./documents.ts";
 import { faultOfName } from "./names.ts";
@@ -346,7 +346,7 @@ export class Connection {
   }
 
   #send(message: ToClient): void {
-    if (!this.#isClosed) this.#outbox.send(serverMessages.encode(message));
+    if (!this.#isClosed) this.#outbox.send(serverMessages.encode(message), laneOf(message));
   }
 }
 

@@ -74,6 +74,18 @@ export type ToClient =
       readonly body: Uint8Array;
     };
 
+/** A request or reply with a longer body does not delay the changes of its room. */
+const ORDERED_BODY_BYTES_MAX = 4_096;
+
+/**
+ * The outbox lane of a message. A room's messages stay in order, because an update is lost if the room closes before it arrives,
+ * and later updates depend on it.
+ */
+export function laneOf(message: ToServer | ToClient): number | undefined {
+  if (!("room" in message) || message.kind === "stored") return undefined;
+  return "body" in message && message.body.length > ORDERED_BODY_BYTES_MAX ? undefined : message.room;
+}
+
 interface Field {
   write(writer: Writer, value: never): void;
   read(reader: Reader): unknown;

@@ -15,16 +15,21 @@ export type Later = (ms: number, run: () => void) => () => void;
 
 /** First byte of a part. Whole messages begin with their kind. */
 const PART = 0xff;
-/** Longer messages are sent in parts, so that short ones can overtake them. */
+/** Longer messages are sent in parts, so that short ones of other lanes can overtake them. */
 export const PART_BYTES: number = 1 << 16;
 /** How often to check whether the socket has room for the next part. */
 const POLL_MS = 10;
 
-/** Sends messages over a socket: short ones at once, long ones in parts as the socket drains. */
+/**
+ * Sends messages over a socket: long ones in parts as the socket drains, and short ones at once. Messages of the same `lane` stay
+ * in order.
+ */
 export class Outbox {
   readonly #socket: Socket;
   readonly #later: Later;
-  readonly #waiting: Uint8Array[] = [];
+  readonly #waiting: { readonly message: Uint8Array; readonly lane: number | undefined }[] = [];
+  /** The last waiting message of each lane. */
+  readonly #lastInLane = new Map<number | undefined, object>();
   #waitingBytes = 0;
   #sent = 0;
   #number = 0;
@@ -40,12 +45,14 @@ export class Outbox {
     return this.#waitingBytes + this.#socket.bufferedBytes;
   }
 
-  send(message: Uint8Array): void {
-    if (message.length <= PART_BYTES) {
+  send(message: Uint8Array, lane?: number): void {
+    if (message.length <= PART_BYTES && !this.#lastInLane.has(lane)) {
       this.#socket.send(message);
       return;
     }
-    this.#waiting.push(message);
+    const entry = { message, lane };
+    this.#waiting.push(entry);
+    if (lane !== undefined) this.#lastInLane.set(lane, entry);
     this.#waitingBytes += message.length;
     this.#flush();
   }
@@ -56,16 +63,22 @@ export class Outbox {
     this.#flush();
   }
 
+  /** Passes all waiting messages to the socket, which still sends them after it is closed. */
+  finish(): void {
+    while (this.#waiting.length > 0) this.#sendNext();
+  }
+
   close(): void {
     this.#cancel?.();
     this.#waiting.length = 0;
+    this.#lastInLane.clear();
     this.#waitingBytes = 0;
     this.#drained = undefined;
   }
 
   #flush(): void {
     if (this.#cancel !== undefined) return;
-    while (this.#waiting.length > 0 && this.#socket.bufferedBytes < 2 * PART_BYTES) this.#sendPart();
+    while (this.#waiting.length > 0 && this.#socket.bufferedBytes < 2 * PART_BYTES) this.#sendNext();
     if (this.#waiting.length === 0 && this.#socket.bufferedBytes < 2 * PART_BYTES) {
       const drained = this.#drained;
       this.#drained = undefined;
@@ -78,21 +91,27 @@ export class Outbox {
     });
   }
 
-  #sendPart(): void {
-    const message = this.#waiting[0]!;
+  #sendNext(): void {
+    const entry = this.#waiting[0]!;
+    const { message, lane } = entry;
     const end = Math.min(this.#sent + PART_BYTES, message.length);
+    this.#socket.send(message.length <= PART_BYTES ? message : this.#partOf(message, end));
+    this.#waitingBytes -= end - this.#sent;
+    this.#sent = end;
+    if (end < message.length) return;
+    this.#waiting.shift();
+    if (this.#lastInLane.get(lane) === entry) this.#lastInLane.delete(lane);
+    this.#sent = 0;
+    this.#number++;
+  }
+
+  #partOf(message: Uint8Array, end: number): Uint8Array {
     const writer = new Writer(end - this.#sent + 16);
     writer.byte(PART);
     writer.uint(this.#number);
     writer.uint(message.length);
     writer.raw(message.subarray(this.#sent, end));
-    this.#socket.send(writer.bytes());
-    this.#waitingBytes -= end - this.#sent;
-    this.#sent = end;
-    if (end < message.length) return;
-    this.#waiting.shift();
-    this.#sent = 0;
-    this.#number++;
+    return writer.bytes();
   }
 }
 
