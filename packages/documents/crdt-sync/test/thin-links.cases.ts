@@ -2,6 +2,7 @@
 import { createText } from "@coterie/crdt";
 import { seededRandom } from "@coterie/node-kit";
 import test from "ava";
+import { requestIn } from "../src/client/requests.ts";
 import { is, served, write } from "./page-steps.ts";
 import { Pages } from "./pages.ts";
 import { thinLink } from "./thin-links.ts";
@@ -11,9 +12,18 @@ const HOUR_MS = 3_600_000;
 /** A text that compresses badly. */
 function noise(length) {
   const random = seededRandom("noise");
-  return Buffer.from(Array.from({ length }, () => 33 + (random.uint32() % 90))).toString();
+  return Buffer.from(Array.from({ length }, () => 33 + random.uint32() % 90)).toString();
 }
 const paste = noise(200_000);
+
+/** Tokens that expire after 30 seconds. */
+function expiring(world) {
+  const authorize = async (_, token) => {
+    const expiresInMs = Number(token) - world.now;
+    return expiresInMs > 0 ? { mayWrite: true, user: "ann", expiresInMs } : undefined;
+  };
+  return { authorize, token: () => String(world.now + 30_000) };
+}
 
 async function onThinLink(world, { token, link, ...options } = {}) {
   const server = await served(world, options);
@@ -56,4 +66,59 @@ test.serial("typing waits for a paste in its own room, so that others need not j
   await stored(world, page);
   await world.runFor(1_000);
   t.deepEqual([bob.content.length, joins], [paste.length + 1, 3]);
+});
+
+for (const hasExpiry of [false, true]) {
+  const how = hasExpiry ? "although it outlasts its token" : "at 1 kB/s";
+
+  test.serial(`an upload is sent once ${how}`, async (t) => {
+    using world = new Pages();
+    const { server, sockets, page } = await onThinLink(world, hasExpiry ? expiring(world) : {});
+    write(page, paste);
+    t.true(await stored(world, page));
+    await world.runFor(60_000);
+    t.deepEqual([(await server.read()).length, sockets.length], [paste.length, 1]);
+    t.true(sockets[0].up.carriedBytes < 1.1 * paste.length);
+    t.is(page.room.status.error, undefined);
+  });
+
+  test.serial(`a download is sent once ${how}`, async (t) => {
+    using world = new Pages();
+    const { token, ...options } = hasExpiry ? expiring(world) : {};
+    const server = await served(world, options);
+    await server.do(() => server.documents.use("notes", ({ content }) => content.insert(0, paste)));
+    const sockets = thinLink(world, server);
+    const page = world.open("ann", { server: "thin", token });
+    t.true(await world.until(() => page.content.length > 0, HOUR_MS));
+    await world.runFor(60_000);
+    t.deepEqual([sockets.length, page.room.status.error], [1, undefined]);
+    t.true(sockets[0].down.carriedBytes < 1.1 * paste.length);
+  });
+
+  test.serial(`a long request and its long reply are sent once ${how}`, async (t) => {
+    using world = new Pages();
+    const handlers = { echo: async ({ body }) => body };
+    const { sockets, page } = await onThinLink(world, { handlers, ...(hasExpiry && expiring(world)) });
+    let end;
+    requestIn(page.room, "echo", Buffer.from(paste), { mayRepeat: true }).then(
+      ({ length }) => (end = length),
+      ({ code }) => (end = code),
+    );
+    await world.until(() => end !== undefined, HOUR_MS);
+    await world.runFor(60_000);
+    t.deepEqual([end, sockets.length], [paste.length, 1]);
+    for (const wire of ["up", "down"]) t.true(sockets[0][wire].carriedBytes < 1.1 * paste.length, wire);
+  });
+}
+
+test.serial("an upload that outlasts its token is dropped if the next token may not write", async (t) => {
+  for (const next of [undefined, { mayWrite: false, user: "ann" }, { mayWrite: true, user: "bob" }]) {
+    using world = new Pages();
+    const grants = [{ mayWrite: true, user: "ann", expiresInMs: 1_000 }];
+    const authorize = async () => grants.shift() ?? next;
+    const { server, page } = await onThinLink(world, { authorize, link: { bytesPerMs: 100 } });
+    write(page, paste);
+    await world.runFor(2_500);
+    t.is(await server.read(), "");
+  }
 });

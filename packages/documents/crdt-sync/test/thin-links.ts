@@ -70,7 +70,7 @@ export function thinLink(world, server, { bytesPerMs = 1, hiddenBytes = Number.P
       this.up.carry(
         bytes.length,
         () => connection.receive(bytes),
-        (size) => connection.noticeBytes?.(size),
+        (size) => connection.noticeBytes(size),
       );
     }
 

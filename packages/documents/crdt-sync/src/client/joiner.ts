@@ -2,6 +2,12 @@ import { SyncProblemError } from "../errors.ts";
 
 /** How long to wait for the program's token before asking again. A late token is still used. */
 const TOKEN_TIMEOUT_MS = 10_000;
+/**
+ * A token may expire while its join waits behind an upload. So a denial that takes this long is checked with a new token. The
+ * second limit exceeds the time that the server gives `authorize`, so that a slow denial is not checked forever.
+ */
+const STALE_MS = 5_000;
+const STALE_AGAIN_MS = 20_000;
 /** Average delay before joining again. It grows with each failure. */
 const RETRY_MS = 2_000;
 const RETRY_MS_MAX = 10_000;
@@ -21,6 +27,9 @@ export class Joiner {
   #round = 0;
   #failures = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #staleTimer: ReturnType<typeof setTimeout> | undefined;
+  #staleMs = STALE_MS;
+  #isStale = false;
 
   constructor(steps: JoinSteps) {
     this.#steps = steps;
@@ -39,13 +48,29 @@ export class Joiner {
     this.#timer = setTimeout(() => this.start(), Math.min(ms, RETRY_MS_MAX) * (0.5 + Math.random()));
   }
 
+  /** Called after a denial. Starts again, and returns true, if the token may have expired on its way. */
+  retryIfStale(): boolean {
+    if (!this.#isStale) return false;
+    this.#staleMs = STALE_AGAIN_MS;
+    this.start();
+    return true;
+  }
+
   succeeded(): void {
     this.#failures = 0;
+    this.#staleMs = STALE_MS;
+    this.#forgetToken();
   }
 
   cancel(): void {
     this.#round++;
     clearTimeout(this.#timer);
+    this.#forgetToken();
+  }
+
+  #forgetToken(): void {
+    this.#isStale = false;
+    clearTimeout(this.#staleTimer);
   }
 
   async #fetch(round: number): Promise<void> {
@@ -68,6 +93,9 @@ export class Joiner {
     }
     if (round !== this.#round) return;
     this.cancel();
+    this.#staleTimer = setTimeout(() => {
+      this.#isStale = true;
+    }, this.#staleMs);
     send(fetched ?? "");
   }
 }

@@ -36,6 +36,8 @@ export class Link {
   problem: RefusedError | SyncProblemError | undefined;
   /** The server's limit for a presence state; undefined if it is unknown. */
   presenceBytesMax: number | undefined;
+  /** Counts parts and pongs. They arrive every few seconds while a long message travels in either direction. */
+  progress = 0;
 
   /** Connects without further delay, or checks that the connection is still alive. */
   readonly wake = (): void => this.#link.wake();
@@ -146,6 +148,7 @@ export class Link {
       if (!(error instanceof CrdtError)) throw error;
       return this.#link.reconnect();
     }
+    if (message === undefined || message.kind === "pong") this.progress++;
     if (message?.kind === "pong") this.#continueSending?.();
     else if (message?.kind === "limits") this.presenceBytesMax = message.presenceBytesMax;
     else if (message !== undefined) this.#events.received(message);

@@ -5,20 +5,26 @@ import type { OpenRoom } from "./room.ts";
 
 export interface RequestWait {
   readonly signal?: AbortSignal | undefined;
-  /** Includes the time that the client waits for a connection. Default: 60,000. */
+  /** Includes the time that the client waits for a connection. Default: 60,000, extended while a long transfer makes progress. */
   readonly timeoutMs?: number | undefined;
 }
 
 interface Call {
   /** Sends the request, unless the client is disconnected. */
   send(): void;
-  isSent: boolean;
+  /** The room's `losses` when the request was sent; undefined if it has yet to be sent. */
+  sentAt: number | undefined;
+  /** Whether the server has closed the room since the request was sent. */
+  wasInterrupted: boolean;
   readonly mayRepeat: boolean;
   finish(result: Uint8Array | { readonly error: unknown }): void;
 }
 
 /** Later requests wait in the client, so that many large requests do not exceed the server's limit. */
 const SENT_MAX = 2;
+const TIMEOUT_MS = 60_000;
+/** The pings of a quiet connection cause at most this much progress within `TIMEOUT_MS`. */
+const QUIET_PROGRESS = 4;
 
 /** The unfinished requests of a room, oldest first. */
 class Calls {
@@ -36,23 +42,23 @@ class Calls {
     const { isConnected, error } = this.#room.status;
     const ended = this.#room.isClosed ? new RequestError("closed", "The room was closed.") : error;
     let count = 0;
-    for (const call of this.byId.values())
+    for (const call of this.byId.values()) {
+      // The server answers each request as long as the connection lasts, also if it closes the room.
+      const isLost = call.sentAt !== undefined && call.sentAt !== this.#room.losses;
       if (ended !== undefined) call.finish({ error: ended });
-      else if (isConnected) {
-        if (count++ === SENT_MAX) return;
-        if (!call.isSent) call.send();
-      } else if (call.mayRepeat || !call.isSent) call.isSent = false;
-      else
-        call.finish({
-          error: new RequestError(
-            "unavailable",
-            "The connection was lost. The request may have taken effect.",
-          ),
-        });
+      else if (isLost && !call.mayRepeat) {
+        const reason = "The connection was lost. The request may have taken effect.";
+        call.finish({ error: new RequestError("unavailable", reason) });
+      } else if (!isConnected) call.wasInterrupted = true;
+      else if (count++ === SENT_MAX) return;
+      else if (isLost || call.sentAt === undefined) call.send();
+    }
   }
 
   #receive({ id, code, reason, body }: ToClient & { readonly kind: "reply" }): void {
-    this.byId.get(id)?.finish(code === "" ? body : { error: new RequestError(code, reason) });
+    const call = this.byId.get(id);
+    if (code === "unavailable" && call?.mayRepeat && call.wasInterrupted) call.sentAt = undefined;
+    else call?.finish(code === "" ? body : { error: new RequestError(code, reason) });
     this.update();
   }
 }
@@ -67,7 +73,7 @@ export function requestIn(
   room: Room,
   method: string,
   body: Uint8Array,
-  { signal, timeoutMs = 60_000, mayRepeat = false }: RequestWait & { readonly mayRepeat?: boolean } = {},
+  { signal, timeoutMs, mayRepeat = false }: RequestWait & { readonly mayRepeat?: boolean } = {},
 ): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
@@ -80,21 +86,24 @@ export function requestIn(
       calls.update();
     };
     const abort = (): void => giveUp(signal!.reason);
-    const timer = setTimeout(
-      () =>
-        giveUp(
-          new RequestError(
-            "timeout",
-            `The server has not answered within ${timeoutMs} ms. Is the page online?`,
-          ),
-        ),
-      Math.min(timeoutMs, 2 ** 31 - 1),
-    );
+    const limitMs = timeoutMs ?? TIMEOUT_MS;
+    const startTimer = (): ReturnType<typeof setTimeout> => {
+      const { progress } = open;
+      const expire = (): void => {
+        const reason = `The server has not answered within ${limitMs} ms. Is the page online?`;
+        if (timeoutMs === undefined && open.progress > progress + QUIET_PROGRESS) timer = startTimer();
+        else giveUp(new RequestError("timeout", reason));
+      };
+      return setTimeout(expire, Math.min(limitMs, 2 ** 31 - 1));
+    };
+    let timer = startTimer();
     const call: Call = {
-      isSent: false,
+      sentAt: undefined,
+      wasInterrupted: false,
       mayRepeat,
       send() {
-        call.isSent = true;
+        call.sentAt = open.losses;
+        call.wasInterrupted = false;
         open.sendRequest({ id, method, body });
       },
       finish(result) {

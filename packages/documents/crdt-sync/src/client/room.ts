@@ -33,8 +33,10 @@ const ACCESS_QUERY = new Uint8Array();
 export class OpenRoom implements RetryableRoom {
   readonly loaded: Promise<void>;
   readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence());
-  /** Receives the server's replies, and undefined when the room is closed. Set by `requestIn`. */
+  /** Receives the server's replies, and undefined when the room is closed or the connection is lost. Set by `requestIn`. */
   onReply: ((reply: (ToClient & { readonly kind: "reply" }) | undefined) => void) | undefined;
+  /** The number of connections that were lost. */
+  losses = 0;
   /** Undefined if the browser keeps no copy. */
   readonly local: LocalSync | undefined;
   readonly #parts: RoomParts;
@@ -143,7 +145,9 @@ export class OpenRoom implements RetryableRoom {
     this.#joiner.cancel();
     this.#hasSentJoin = false;
     this.#joinProblem = undefined;
+    this.losses++;
     this.#suspend("idle");
+    this.onReply?.(undefined);
     this.local?.serverUnreachable();
   }
 
@@ -169,6 +173,10 @@ export class OpenRoom implements RetryableRoom {
 
   get content(): Content {
     return this.#parts.content;
+  }
+
+  get progress(): number {
+    return this.#parts.link.progress;
   }
 
   get isClosed(): boolean {
@@ -411,6 +419,7 @@ export class OpenRoom implements RetryableRoom {
       this.#joinProblem = isUnavailable ? new SyncProblemError(code, reason) : undefined;
       return this.#suspend("refused");
     }
+    if (code === "forbidden" && this.#joiner.retryIfStale()) return this.#suspend("joining");
     this.#isForbidden = code === "forbidden" || code === "deleted";
     if (this.#isForbidden) this.#mayWrite = false;
     this.#isBehind ||= code === "deleted";

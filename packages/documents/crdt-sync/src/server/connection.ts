@@ -4,9 +4,15 @@ import { DocumentDeletedError } from "../errors.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
 import type { Documents } from "./documents.ts";
+import { type HeldMessage, HeldMessages } from "./held-messages.ts";
 import { faultOfName } from "./names.ts";
 import { type Handlers, RequestQueue } from "./requests.ts";
 import type { Member, SharedDocument } from "./shared-document.ts";
+
+/** A browser shows only whole messages, and waits 10 seconds for an answer. At 1 kB/s, a part arrives within that time. */
+const PART_BYTES = 1 << 13;
+/** A client's ping waits behind its upload. So the server sends a pong unasked whenever this many bytes have arrived. */
+const PONG_BYTES = 1 << 11;
 
 /** A client's rights to a document, and its user. */
 export interface AccessRights {
@@ -53,14 +59,17 @@ export class Connection {
   readonly #behind = new Map<number, Uint8Array>();
   /** Rooms that were sent discarded history, and have not joined again since. */
   readonly #sentHistory = new Set<number>();
+  readonly #held: HeldMessages;
   readonly #heartbeat: Heartbeat;
+  #bytesSincePong = 0;
   #isClosed = false;
 
   constructor(socket: Socket, settings: ConnectionSettings) {
     this.#socket = socket;
     this.#settings = settings;
     this.#inbox = new Inbox(settings.messageBytesMax, (start, bytes) => this.#tooLarge(start, bytes));
-    this.#outbox = new Outbox(socket, settings.later);
+    this.#outbox = new Outbox(socket, settings.later, PART_BYTES);
+    this.#held = new HeldMessages(settings, (message) => this.#drop(message));
     this.#heartbeat = new Heartbeat(
       settings.later,
       settings.timeoutMs,
@@ -77,6 +86,15 @@ export class Connection {
   /** Called when the browser has answered a ping frame. A hidden page may run no timers, and so send no pings of its own. */
   markAlive(): void {
     this.#heartbeat.markAlive();
+  }
+
+  /** Called for the bytes that arrive on the network, also if they do not complete a message. */
+  noticeBytes(count: number): void {
+    this.markAlive();
+    this.#bytesSincePong += count;
+    if (this.#bytesSincePong < PONG_BYTES) return;
+    this.#bytesSincePong = 0;
+    this.#send({ kind: "pong" });
   }
 
   receive(bytes: Uint8Array): void {
@@ -122,17 +140,23 @@ export class Connection {
   }
 
   #endGrant(room: number): void {
+    const { document, granted } = this.#rooms.get(room)!;
+    if (granted !== undefined) this.#held.begin(room, document, granted.user);
     this.#refuse(room, false, "rights-changed", "The page's rights must be checked again.");
+  }
+
+  /** A client sends an update again when it joins, but waits for the reply to a request. */
+  #drop(message: HeldMessage): void {
+    if (message.kind === "update") return;
+    const [{ room, id }, reason] = [message, "The document is not open at the moment."];
+    this.#send({ kind: "reply", room, id, code: "unavailable", reason, body: new Uint8Array() });
   }
 
   #request(request: ToServer & { readonly kind: "request" }): void {
     const { room, id } = request;
     const { later, handlers = {}, documents, messageBytesMax, outboxBytesMax } = this.#settings;
     const found = this.#rooms.get(room);
-    if (found?.open === undefined) {
-      const [code, reason] = ["unavailable", "The document is not open at the moment."];
-      return this.#send({ kind: "reply", room, id, code, reason, body: new Uint8Array() });
-    }
+    if (found?.open === undefined) return this.#held.add(request);
     this.#requests ??= new RequestQueue({
       later,
       handlers,
@@ -159,9 +183,10 @@ export class Connection {
     else {
       // The room may have been closed in the meantime.
       const open = this.#rooms.get(message.room)?.open;
-      if (open === undefined) return;
-      if (message.kind === "update") void this.#write(message, open);
-      else {
+      if (message.kind === "update") {
+        if (open === undefined) this.#held.add(message);
+        else void this.#write(message, open);
+      } else if (open !== undefined) {
         // A state that is too large removes the previous one, which is outdated. The document stays open.
         const fits = message.state.length <= this.#settings.presenceBytesMax;
         open.shared.setMemberPresence(open.member, fits ? message.state : "");
@@ -228,6 +253,8 @@ export class Connection {
           const update = shared.join(member, version) ?? new Uint8Array();
           opening.open = { shared, member, mayWrite };
           this.#sentHistory.delete(room);
+          for (const held of this.#held.take(room, document, user, mayWrite)) this.#handle(held);
+          if (!isOpen()) return;
           const joined = {
             kind: "joined",
             room,

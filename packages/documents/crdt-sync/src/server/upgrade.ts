@@ -63,6 +63,7 @@ export class ClientSockets {
     this.connections.add(connection);
     if (this.#acceptor.offersProtocol(request)) connection.sendLimits();
     socket.on("message", (data) => connection.receive(new Uint8Array(data as Buffer)));
+    request.socket.on("data", ({ length }: Buffer) => connection.noticeBytes(length));
     socket.on("pong", () => connection.markAlive());
     socket.on("close", () => {
       this.connections.delete(connection);

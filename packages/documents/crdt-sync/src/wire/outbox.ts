@@ -17,6 +17,10 @@ export type Later = (ms: number, run: () => void) => () => void;
 const PART = 0xff;
 /** Longer messages are sent in parts, so that short ones of other lanes can overtake them. */
 export const PART_BYTES: number = 1 << 16;
+/** The socket is full with this many unsent bytes. */
+const BUFFERED_BYTES = 2 * PART_BYTES;
+/** A client answers a ping only after reading everything before it. So pings are spread over a long download. */
+const PING_BYTES = 1 << 14;
 /** How often to check whether the socket has room for the next part. */
 const POLL_MS = 10;
 
@@ -27,16 +31,19 @@ const POLL_MS = 10;
 export class Outbox {
   readonly #socket: Socket;
   readonly #later: Later;
+  readonly #partBytes: number;
   readonly #waiting: { readonly message: Uint8Array; readonly lane: number | undefined }[] = [];
   /** The last waiting message of each lane. */
   readonly #lastInLane = new Map<number | undefined, object>();
   #waitingBytes = 0;
+  #bytesSincePing = 0;
   #sent = 0;
   #number = 0;
   #cancel: (() => void) | undefined;
   #drained: (() => void) | undefined;
 
-  constructor(socket: Socket, later: Later) {
+  constructor(socket: Socket, later: Later, partBytes: number = PART_BYTES) {
+    this.#partBytes = partBytes;
     this.#socket = socket;
     this.#later = later;
   }
@@ -46,8 +53,8 @@ export class Outbox {
   }
 
   send(message: Uint8Array, lane?: number): void {
-    if (message.length <= PART_BYTES && !this.#lastInLane.has(lane)) {
-      this.#socket.send(message);
+    if (message.length <= this.#partBytes && !this.#lastInLane.has(lane)) {
+      this.#write(message);
       return;
     }
     const entry = { message, lane };
@@ -78,8 +85,8 @@ export class Outbox {
 
   #flush(): void {
     if (this.#cancel !== undefined) return;
-    while (this.#waiting.length > 0 && this.#socket.bufferedBytes < 2 * PART_BYTES) this.#sendNext();
-    if (this.#waiting.length === 0 && this.#socket.bufferedBytes < 2 * PART_BYTES) {
+    while (this.#waiting.length > 0 && this.#socket.bufferedBytes < BUFFERED_BYTES) this.#sendNext();
+    if (this.#waiting.length === 0 && this.#socket.bufferedBytes < BUFFERED_BYTES) {
       const drained = this.#drained;
       this.#drained = undefined;
       drained?.();
@@ -94,8 +101,8 @@ export class Outbox {
   #sendNext(): void {
     const entry = this.#waiting[0]!;
     const { message, lane } = entry;
-    const end = Math.min(this.#sent + PART_BYTES, message.length);
-    this.#socket.send(message.length <= PART_BYTES ? message : this.#partOf(message, end));
+    const end = Math.min(this.#sent + this.#partBytes, message.length);
+    this.#write(message.length <= this.#partBytes ? message : this.#partOf(message, end));
     this.#waitingBytes -= end - this.#sent;
     this.#sent = end;
     if (end < message.length) return;
@@ -103,6 +110,14 @@ export class Outbox {
     if (this.#lastInLane.get(lane) === entry) this.#lastInLane.delete(lane);
     this.#sent = 0;
     this.#number++;
+  }
+
+  #write(bytes: Uint8Array): void {
+    this.#socket.send(bytes);
+    this.#bytesSincePing += bytes.length;
+    if (this.#bytesSincePing < PING_BYTES) return;
+    this.#bytesSincePing = 0;
+    this.#socket.ping?.();
   }
 
   #partOf(message: Uint8Array, end: number): Uint8Array {
