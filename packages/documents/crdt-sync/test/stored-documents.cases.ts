@@ -201,3 +201,21 @@ test.serial(
     for (const word of ["one", "two", "three"]) t.true(words.includes(word));
   },
 );
+
+test.serial("a long paste is stored although another page's update waits for missing changes", async (t) => {
+  using world = new Pages();
+  const server = await served(world);
+  const gone = createText({ replica: "gone" });
+  const [first, second] = ["a", "b"].map((letter) => gone.insert(0, letter) ?? gone.takeUpdate());
+  await server.do(() => server.documents.merge("notes", second));
+  const page = world.open("page");
+  await world.until(() => page.room.status.isStored);
+  page.do((text) => text.insert(0, "x".repeat(2 ** 21)));
+  t.true(await world.until(() => page.room.status.isStored, 1_000));
+  t.deepEqual(server.warnings, []);
+  page.close();
+  server.kill();
+  await server.start();
+  await server.do(() => server.documents.merge("notes", first));
+  t.is((await server.read()).length, 2 ** 21 + 2);
+});

@@ -218,9 +218,14 @@ export class DocumentStore implements AsyncDisposable {
   /** Saves a whole document. `bytes` must include all updates appended before. `keepsPlace`: see `Unsaved.seal`. */
   async save(name: string, bytes: Uint8Array, digest: string, keepsPlace = false): Promise<void> {
     const forget = this.#unsaved.seal(name);
-    await this.#saves.run(() => this.saved.save(name, bytes, digest));
+    await this.saveAndKeepUpdates(name, bytes, digest);
     forget(keepsPlace);
     await this.#trimJournal();
+  }
+
+  /** Saves a document that may lack some of the updates in the journal. */
+  async saveAndKeepUpdates(name: string, bytes: Uint8Array, digest: string): Promise<void> {
+    await this.#saves.run(() => this.saved.save(name, bytes, digest));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

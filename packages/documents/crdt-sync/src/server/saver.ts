@@ -36,7 +36,7 @@ export class Saver {
     try {
       this.#hooks.admit?.(update.length);
       if (update.length <= UPDATE_BYTES_MAX) await this.#store.append(shared.name, update);
-      else if (!(await this.save(shared)))
+      else if (!(await this.#save(shared, true, update.length)))
         throw new Error("A long update depends on changes that are missing.");
     } catch (error) {
       this.#fail(shared, error);
@@ -52,15 +52,22 @@ export class Saver {
 
   /** Saves the whole document after earlier saves. Resolves with false if that is not possible yet. */
   save(shared: SharedDocument, mayKeepPlace = true): Promise<boolean> {
+    return this.#save(shared, mayKeepPlace, 1);
+  }
+
+  /** Saves unless `pendingBytesMin` bytes are pending. With fewer, an update of that size is not among them. */
+  #save(shared: SharedDocument, mayKeepPlace: boolean, pendingBytesMin: number): Promise<boolean> {
     const { name, source, recorder } = shared;
     const saving = this.saving.then(async () => {
       if (this.#hasFailed) return false;
-      // Pending updates are only in the journal: encode() leaves them out.
-      if (source.pendingBytes > 0 || this.#hooks.isDeleted(name)) return false;
+      if (source.pendingBytes >= pendingBytesMin || this.#hooks.isDeleted(name)) return false;
       const bytes = recorder?.encode() ?? source.content.encode();
       this.#savedBytes = bytes.length;
       const keepsPlace = mayKeepPlace && this.#hooks.isReportDue(name);
-      await this.#store.save(name, bytes, digestOfVersion(source.version()), keepsPlace);
+      const digest = digestOfVersion(source.version());
+      // Pending updates are only in the journal: encode() leaves them out.
+      if (source.pendingBytes > 0) await this.#store.saveAndKeepUpdates(name, bytes, digest);
+      else await this.#store.save(name, bytes, digest, keepsPlace);
       return true;
     });
     this.saving = saving.then(
