@@ -122,3 +122,17 @@ test.serial("an upload that outlasts its token is dropped if the next token may 
     t.is(await server.read(), "");
   }
 });
+
+test.serial("a page gets changes although others move their carets faster than it reads", async (t) => {
+  using world = new Pages();
+  const { sockets, page } = await onThinLink(world, { outboxBytesMax: 2_000, link: { hiddenBytes: 0 } });
+  const bob = world.open("bob");
+  await is(world, bob, "isConnected");
+  for (let step = 0; step < 300; step++) {
+    bob.room.others.set({ step, name: "b".repeat(900) });
+    if (step % 100 === 0) write(bob, "x");
+    await world.runFor(20);
+  }
+  t.true(sockets[0].down.bufferedBytes < 150_000);
+  t.true(await world.until(() => page.content.length === 3 && page.room.others.states.get("bob").step === 299, 150_000));
+});

@@ -57,6 +57,8 @@ export class Connection {
   readonly #rooms = new Map<number, Room>();
   /** Rooms that get no updates for now because the client reads too slowly, with the last version sent to each room. */
   readonly #behind = new Map<number, Uint8Array>();
+  /** The presence states that a client which reads too slowly has not been sent, by room and replica. */
+  readonly #latePresences = new Map<number, Map<string, ToClient>>();
   /** Rooms that were sent discarded history, and have not joined again since. */
   readonly #sentHistory = new Set<number>();
   readonly #held: HeldMessages;
@@ -310,7 +312,7 @@ export class Connection {
       replica,
       user,
       update: (update) => this.#forward(room, shared, update),
-      presence: (replica, state, user) => this.#send({ kind: "present", room, replica, state, user }),
+      presence: (replica, state, user) => this.#forwardPresence({ kind: "present", room, replica, state, user }),
       refuse: (isFinal, code, reason) => this.#refuse(room, isFinal, code, reason),
     };
   }
@@ -350,6 +352,14 @@ export class Connection {
     this.#outbox.whenDrained(() => this.#catchUp());
   }
 
+  /** A client that reads too slowly gets only the latest state of each other client. */
+  #forwardPresence(message: ToClient & { readonly kind: "present" }): void {
+    const late = this.#latePresences.get(message.room);
+    if (late === undefined && this.#outbox.bytes <= this.#settings.outboxBytesMax) return this.#send(message);
+    this.#latePresences.set(message.room, (late ?? new Map()).set(message.replica, message));
+    this.#outbox.whenDrained(() => this.#catchUp());
+  }
+
   #catchUp(): void {
     const behind = [...this.#behind];
     this.#behind.clear();
@@ -357,12 +367,15 @@ export class Connection {
       const update = this.#rooms.get(room)?.open?.shared.source.since(version);
       if (update !== undefined) this.#send({ kind: "update", room, update });
     }
+    for (const late of this.#latePresences.values()) for (const message of late.values()) this.#send(message);
+    this.#latePresences.clear();
   }
 
   #leave(room: number): void {
     const found = this.#rooms.get(room);
     this.#rooms.delete(room);
     this.#behind.delete(room);
+    this.#latePresences.delete(room);
     found?.cancelExpiry?.();
     found?.open?.shared.leave(found.open.member);
   }
