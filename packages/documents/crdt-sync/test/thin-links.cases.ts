@@ -136,3 +136,22 @@ test.serial("a page gets changes although others move their carets faster than i
   t.true(sockets[0].down.bufferedBytes < 150_000);
   t.true(await world.until(() => page.content.length === 3 && page.room.others.states.get("bob").step === 299, 150_000));
 });
+
+test.serial("a page is not replaced by the late join of its own lost connection", async (t) => {
+  using world = new Pages();
+  const { server, sockets, page } = await onThinLink(world);
+  const text = createText({ replica: "ann" });
+  write(page, paste.slice(0, 10_000));
+  await world.runFor(1);
+  const room = page.client.open("other", text);
+  await world.runFor(1);
+  page.room[Symbol.dispose]();
+  sockets[0].onclose({ code: 1006 });
+  await world.runFor(20_000);
+  text.insert(0, "words");
+  await world.runFor(1_000);
+  t.deepEqual([room.status.error, await server.read("other")], [undefined, "words"]);
+  world.open("ann", { name: "other" });
+  await world.runFor(1_000);
+  t.is(room.status.error?.code, "replaced");
+});

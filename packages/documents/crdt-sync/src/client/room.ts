@@ -55,6 +55,8 @@ export class OpenRoom implements RetryableRoom {
   #presenceProblem: SyncProblemError | undefined;
   /** Whether the server may still have this room open. */
   #hasSentJoin = false;
+  /** Joins that had no reply when their connection was lost. Each may still arrive, and replace this client's later join. */
+  #lostJoins = 0;
   #resolveLoaded: () => void = () => {};
   /** Whether the server may lack changes that were not sent, or whose reply was lost. */
   #isBehind = true;
@@ -143,6 +145,7 @@ export class OpenRoom implements RetryableRoom {
 
   disconnected(): void {
     this.#joiner.cancel();
+    if (this.#phase === "joining" && this.#hasSentJoin) this.#lostJoins++;
     this.#hasSentJoin = false;
     this.#joinProblem = undefined;
     this.losses++;
@@ -413,7 +416,9 @@ export class OpenRoom implements RetryableRoom {
     // They also close the room because of a large presence state. The client joins again without that state.
     const presenceMax = /presence state may have at most (\d+)/.exec(code === "too-large" ? reason : "")?.[1];
     if (presenceMax !== undefined) this.#parts.link.presenceBytesMax = Number(presenceMax);
-    if (!isFinal || presenceMax !== undefined) {
+    const mayBeOwnJoin = code === "replaced" && this.#lostJoins > 0;
+    if (mayBeOwnJoin) this.#lostJoins--;
+    if (!isFinal || presenceMax !== undefined || mayBeOwnJoin) {
       const isUnavailable = code === "unavailable";
       this.#joiner.startLater(!isUnavailable);
       this.#joinProblem = isUnavailable ? new SyncProblemError(code, reason) : undefined;
