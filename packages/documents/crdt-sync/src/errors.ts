@@ -167,7 +167,7 @@ export type SyncProblemCode =
    */
   | "token"
   /**
-   * The server cannot open the document at the moment. The client retries automatically.
+   * The server cannot open or store the document at the moment. The client retries automatically.
    * - May have happened: not applicable
    * - What to do: If the problem persists, check the server's log.
    */

@@ -412,6 +412,7 @@ test("documents: a page sends two requests at a time, and the next one however a
   const [sent, ends, stop] = [[], [], new AbortController()];
   const room = {
     status: { isConnected: true },
+    losses: 0,
     onStatus: (listener) => Object.assign(room, { listener }),
     sendRequest: ({ id }) => sent.push(id),
   };
@@ -430,7 +431,12 @@ test("documents: a page sends two requests at a time, and the next one however a
     [() => room.onReply({ id: 2, code: "", body: ["late"] }), []],
     [() => room.onReply({ id: 3, code: "limit" }), [4]],
     [() => room.onReply({ id: 1, code: "", body: ["done"] }), [5]],
+    // The server has closed the room, but still answers.
     [() => connect(false), []],
+    [() => connect(true), []],
+    [() => room.onReply({ id: 5, code: "unavailable" }), [5]],
+    [() => connect(false), []],
+    [() => Object.assign(room, { losses: 1 }).onReply(), []],
     [() => connect(true), [5, 6]],
     [() => Object.assign(room, { isClosed: true }).onReply(), []],
   ];

@@ -129,13 +129,13 @@ export class Pages {
   }
 
   /** Runs until a promise has settled. */
-  async settle(promise) {
+  async settle(promise, withinMs) {
     const endings = [];
     promise.then(
       (value) => endings.push({ value }),
       (error) => endings.push({ error }),
     );
-    if (!(await this.until(() => endings.length > 0))) throw new Error("This never ended.");
+    if (!(await this.until(() => endings.length > 0, withinMs))) throw new Error("This never ended.");
     const [ended] = endings;
     if ("error" in ended) throw ended.error;
     return ended.value;

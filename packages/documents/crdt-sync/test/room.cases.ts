@@ -229,3 +229,27 @@ test.serial(
     }
   },
 );
+
+test.serial(
+  "a room whose changes cannot be stored says so, and sends them less and less often",
+  async (t) => {
+    using world = new Pages();
+    const { room, content, hear, said, joined, refuse } = await connected(world);
+    Math.random = () => 0.5;
+    content.insert(0, "x");
+    await said();
+    for (const ms of [0, 2_000, 4_000]) {
+      refuse("not-stored");
+      if (ms > 0) t.is(await said(ms - 1), "");
+      t.is(await said(1), "leave,join");
+      joined();
+      t.deepEqual([await said(), room.status.problem?.code], ["update", "unavailable"]);
+    }
+    content.insert(0, "y");
+    await said();
+    hear("stored", { number: 4 });
+    t.like(room.status, { isStored: false, problem: undefined });
+    refuse("not-stored");
+    t.is(await said(1), "leave,join");
+  },
+);

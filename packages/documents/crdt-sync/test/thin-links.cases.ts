@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000;
 /** A text that compresses badly. */
 function noise(length) {
   const random = seededRandom("noise");
-  return Buffer.from(Array.from({ length }, () => 33 + random.uint32() % 90)).toString();
+  return Buffer.from(Array.from({ length }, () => 33 + (random.uint32() % 90))).toString();
 }
 const paste = noise(200_000);
 
@@ -99,14 +99,10 @@ for (const hasExpiry of [false, true]) {
     using world = new Pages();
     const handlers = { echo: async ({ body }) => body };
     const { sockets, page } = await onThinLink(world, { handlers, ...(hasExpiry && expiring(world)) });
-    let end;
-    requestIn(page.room, "echo", Buffer.from(paste), { mayRepeat: true }).then(
-      ({ length }) => (end = length),
-      ({ code }) => (end = code),
-    );
-    await world.until(() => end !== undefined, HOUR_MS);
+    const reply = requestIn(page.room, "echo", Buffer.from(paste), { mayRepeat: true });
+    const { length } = await world.settle(reply, HOUR_MS);
     await world.runFor(60_000);
-    t.deepEqual([end, sockets.length], [paste.length, 1]);
+    t.deepEqual([length, sockets.length], [paste.length, 1]);
     for (const wire of ["up", "down"]) t.true(sockets[0][wire].carriedBytes < 1.1 * paste.length, wire);
   });
 }
@@ -134,7 +130,12 @@ test.serial("a page gets changes although others move their carets faster than i
     await world.runFor(20);
   }
   t.true(sockets[0].down.bufferedBytes < 150_000);
-  t.true(await world.until(() => page.content.length === 3 && page.room.others.states.get("bob").step === 299, 150_000));
+  t.true(
+    await world.until(
+      () => page.content.length === 3 && page.room.others.states.get("bob").step === 299,
+      150_000,
+    ),
+  );
 });
 
 test.serial("a page is not replaced by the late join of its own lost connection", async (t) => {

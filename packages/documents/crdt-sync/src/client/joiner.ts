@@ -59,16 +59,16 @@ export class Joiner {
   succeeded(): void {
     this.#failures = 0;
     this.#staleMs = STALE_MS;
-    this.#forgetToken();
   }
 
   cancel(): void {
     this.#round++;
     clearTimeout(this.#timer);
-    this.#forgetToken();
+    this.forgetToken();
   }
 
-  #forgetToken(): void {
+  /** Called when the server has accepted the token. */
+  forgetToken(): void {
     this.#isStale = false;
     clearTimeout(this.#staleTimer);
   }

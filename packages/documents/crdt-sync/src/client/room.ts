@@ -164,6 +164,7 @@ export class OpenRoom implements RetryableRoom {
     } else if (message.kind === "update") this.#receiveUpdate(message.update, "server");
     else if (message.kind === "stored") {
       this.#unstored.stored(message.number);
+      this.#noticeSuccess();
       this.updateStatus();
     } else if (message.kind === "present") {
       const { replica, state, user } = message;
@@ -291,11 +292,10 @@ export class OpenRoom implements RetryableRoom {
     // Joining again makes the server send the changes in a form that can be applied.
     if (!isApplied) return this.join();
     this.#send();
-    this.#joiner.succeeded();
+    this.#joiner.forgetToken();
     this.#phase = "joined";
     this.#isConnected = true;
     this.#mayWrite = mayWrite;
-    this.#joinProblem = undefined;
     this.#unstored.clear();
     this.#isBehind = !mayWrite && !this.#includesLocalChanges(version);
     // Sends changes that were made offline, in this tab or in another tab.
@@ -307,9 +307,19 @@ export class OpenRoom implements RetryableRoom {
       this.#isBehind = true;
       return this.fail(error as Error);
     }
+    // The token has worked, but a server that could not store the changes may fail again.
+    if (this.#joinProblem?.code === "token") this.#joinProblem = undefined;
+    this.#noticeSuccess();
     this.#sendPresence();
     this.updateStatus();
     this.#resolveLoaded();
+  }
+
+  /** A join has succeeded only once the changes are stored. Otherwise a full disk would make the client send them without a pause. */
+  #noticeSuccess(): void {
+    if (this.#phase !== "joined" || this.#unstored.hasFirst) return;
+    this.#joiner.succeeded();
+    this.#joinProblem = undefined;
   }
 
   /** Whether a version includes all local changes; false if that is unknown. */
@@ -419,9 +429,9 @@ export class OpenRoom implements RetryableRoom {
     const mayBeOwnJoin = code === "replaced" && this.#lostJoins > 0;
     if (mayBeOwnJoin) this.#lostJoins--;
     if (!isFinal || presenceMax !== undefined || mayBeOwnJoin) {
-      const isUnavailable = code === "unavailable";
-      this.#joiner.startLater(!isUnavailable);
-      this.#joinProblem = isUnavailable ? new SyncProblemError(code, reason) : undefined;
+      const isProblem = code === "unavailable" || code === "not-stored";
+      this.#joiner.startLater(code !== "unavailable");
+      this.#joinProblem = isProblem ? new SyncProblemError("unavailable", reason) : undefined;
       return this.#suspend("refused");
     }
     if (code === "forbidden" && this.#joiner.retryIfStale()) return this.#suspend("joining");

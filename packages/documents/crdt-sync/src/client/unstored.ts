@@ -6,9 +6,15 @@ export class UnstoredUpdates {
   readonly #isLong = new Map<number, boolean>();
   /** Joining again does not reset the numbers, because replies may be late. */
   #last = 0;
+  #firstAfterJoin = 1;
 
   get isEmpty(): boolean {
     return this.#isLong.size === 0;
+  }
+
+  /** Whether the first update after `clear` is unstored. It has the changes that the server lacked at the join. */
+  get hasFirst(): boolean {
+    return this.#isLong.has(this.#firstAfterJoin);
   }
 
   /** Returns the number for an update. */
@@ -28,5 +34,6 @@ export class UnstoredUpdates {
 
   clear(): void {
     this.#isLong.clear();
+    this.#firstAfterJoin = this.#last + 1;
   }
 }

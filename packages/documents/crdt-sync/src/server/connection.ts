@@ -312,7 +312,8 @@ export class Connection {
       replica,
       user,
       update: (update) => this.#forward(room, shared, update),
-      presence: (replica, state, user) => this.#forwardPresence({ kind: "present", room, replica, state, user }),
+      presence: (replica, state, user) =>
+        this.#forwardPresence({ kind: "present", room, replica, state, user }),
       refuse: (isFinal, code, reason) => this.#refuse(room, isFinal, code, reason),
     };
   }
