@@ -5,10 +5,12 @@ import test from "ava";
 import { assemble, follow, hold, startServers, upTo } from "./servers.ts";
 
 /** Servers that are each other's peers while they are in `peers`. */
-async function start(nodes, options = {}) {
+async function start(nodes, options = {}, network = undefined) {
   const peers = new Set(upTo(nodes, 1).map((number) => `n${number}`));
-  const servers = await startServers(nodes, (host) =>
-    assemble(host, { peers: () => [...peers], ...options }),
+  const servers = await startServers(
+    nodes,
+    (host) => assemble(host, { peers: () => [...peers], ...options }),
+    network,
   );
   const timed = (id, act) => {
     const startMs = servers.world.now;
@@ -210,4 +212,13 @@ test("peers: a server that is opened again on the same host does not repeat a re
       replicas.add(await replica(node));
     });
   t.is(replicas.size, 2);
+});
+
+test("peers: a document that is still arriving over a thin link does not look new, unless its peer freezes", async (t) => {
+  const { world, ask } = await start(2, {}, { bytesPerMs: 5 });
+  const long = upTo(15_000).join();
+  for (const name of "ab") await ask("n1", ({ write }) => write(name, long));
+  t.is((await ask("n2", ({ read }) => read("a"))).length, long.length);
+  world.at(world.now + 1_000, () => world.pause("n1"));
+  t.is(await ask("n2", ({ read }) => read("b")), "");
 });

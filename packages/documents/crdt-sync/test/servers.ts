@@ -52,10 +52,11 @@ export async function shortenJournal(host, segmentBytes = 1 << 18) {
   if (host.epoch === 1) await (await DocumentStore.open(host, false, segmentBytes))[Symbol.asyncDispose]();
 }
 
-export async function startServers(nodes, start) {
+export async function startServers(nodes, start, network) {
   const world = new World({
     seed: "servers",
     nodes,
+    network,
     async start(host) {
       await shortenJournal(host);
       return start(host);

@@ -95,16 +95,20 @@ export class Copier implements CopySources {
     const isUnknown = !this.#documents.catalog.has(name);
     const firstAnswer = Promise.withResolvers<void>();
     let damage: unknown;
+    /** The copies that are still arriving, by peer. */
+    const arriving = new Map<string, Promise<unknown>>();
     const asked = this.#peers().map(async (peer) => {
       const source = this.#sourceOf(peer);
-      const answered = this.#copy(peer, name).then(
+      const onStream = (): void => void arriving.set(peer, ended);
+      const answered = this.#copy(peer, name, onStream).then(
         () => true,
         (error: unknown) => {
           if (isDamage(error)) damage = error;
           return !this.#calls.isSilence(error);
         },
       );
-      const ended = answered.then((isAnswered) => {
+      const ended: Promise<void> = answered.then((isAnswered) => {
+        arriving.delete(peer);
         if (!isAnswered) return;
         source.isSilent = false;
         this.#firstContactByMs = 0;
@@ -112,12 +116,14 @@ export class Copier implements CopySources {
       });
       if (source.isSilent && !isUnknown) return;
       const timeoutMs = source.isSilent ? SILENT_PATIENCE_MS : PATIENCE_MS;
-      if (!(await endsWithin(clock, ended, { timeoutMs }))) source.isSilent = true;
+      if (!(await endsWithin(clock, ended, { timeoutMs }))) source.isSilent = !arriving.has(peer);
     });
     await Promise.all(asked);
     const timeoutMs = this.#firstContactByMs - clock.now();
     if (isUnknown && asked.length > 0 && timeoutMs > 0 && !this.#isClosed)
       await endsWithin(clock, Promise.race([firstAnswer.promise, this.#closed.promise]), { timeoutMs });
+    // Without its first copy, the document would look new. A stream ends by itself if its peer falls silent.
+    while (arriving.size > 0 && !this.#documents.catalog.has(name)) await Promise.race(arriving.values());
     if (damage !== undefined && !this.#documents.catalog.has(name)) throw damage;
   }
 
@@ -127,9 +133,11 @@ export class Copier implements CopySources {
     const firstCopy = Promise.withResolvers<void>();
     let deleted: DocumentDeletedError | undefined;
     const ask = async (peer: string): Promise<void> => {
-      const copy = await this.#calls.updateSince(peer, name, version, true).catch((error: unknown) => {
-        if (error instanceof DocumentDeletedError) deleted = error;
-      });
+      const copy = await this.#calls
+        .updateSince(peer, name, version, { isRepair: true })
+        .catch((error: unknown) => {
+          if (error instanceof DocumentDeletedError) deleted = error;
+        });
       if (copy) copies.push(copy);
       if (copy || deleted) firstCopy.resolve();
     };
@@ -311,11 +319,11 @@ export class Copier implements CopySources {
   }
 
   /** Resolves once the peer's changes to a document are on this server's disk. */
-  async #copy(peer: string, name: string): Promise<void> {
+  async #copy(peer: string, name: string, onStream?: () => void): Promise<void> {
     const documents = this.#documents;
     try {
       const version = await documents.visit(name, ({ source }) => source.version());
-      const update = await this.#calls.updateSince(peer, name, version);
+      const update = await this.#calls.updateSince(peer, name, version, { onStream });
       if (update !== undefined) await documents.merge(name, update);
     } catch (error) {
       if (!(error instanceof DocumentDeletedError)) throw error;

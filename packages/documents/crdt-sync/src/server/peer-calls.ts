@@ -126,13 +126,16 @@ export class PeerCalls {
 
   /**
    * Returns the peer's changes to a document that a version lacks; undefined if there are none. Throws `DocumentDeletedError`,
-   * and `SnapshotCorruptError` if the peer's file is damaged.
+   * and `SnapshotCorruptError` if the peer's file is damaged. Calls `onStream` once the peer has offered a long update.
    */
   async updateSince(
     peer: string,
     name: string,
     version: Uint8Array,
-    isRepair = false,
+    {
+      isRepair = false,
+      onStream,
+    }: { readonly isRepair?: boolean; readonly onStream?: (() => void) | undefined } = {},
   ): Promise<Uint8Array | undefined> {
     const request = { name, version: base64(version), isRepair };
     const { update, stream, isDeleted, damaged } = await this.#call(peer, methods.update, request);
@@ -142,6 +145,7 @@ export class PeerCalls {
       throw new SnapshotCorruptError(damaged.file, damaged.sequence, damaged.offset, what);
     }
     if (stream === undefined) return update === undefined ? undefined : bytesOf(update);
+    onStream?.();
     return this.#whilePeer(peer, methods.update.name, async (signal) => {
       const pieces: Uint8Array[] = [];
       for await (const piece of this.#streams.fetch(peer, stream, { signal })) pieces.push(piece);
