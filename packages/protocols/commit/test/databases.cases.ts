@@ -305,3 +305,23 @@ test("an id with a quote never becomes part of a statement", async (t) => {
     await t.throwsAsync(participant.commit("a:it's:1:1"), { name: "OptionError" });
   }
 });
+
+for (const Fake of [FakePostgres, FakeMysql])
+  for (const verb of ["commit", "abort"])
+    test(`${Fake.name}: the ${verb} of a transaction without a connection overtakes those that wait for the pool`, async (t) => {
+      const server = new Fake(2);
+      const { clock } = server;
+      const participant = open(server);
+      await clock.until(recover(server, participant));
+      await clock.until(participant.perform(id(1), { text: "UPDATE" }));
+      await clock.until(participant.prepare(id(1), []));
+      for (const session of server.sessions) if (session.isOut) session.isBroken = "reset";
+      // These keep their connections, as if they waited for the locks of the first.
+      const others = [2, 3, 4, 5].map((serial) => participant.perform(id(serial), { text: "SELECT 1 + 1" }));
+      await idle();
+      await clock.until(participant[verb](id(1)));
+      t.deepEqual([server.commits, server.open], [Number(verb === "commit"), []]);
+      await clock.until(Promise.all(others.map((done, i) => done.then(() => participant.abort(id(i + 2))))));
+      await idle();
+      t.deepEqual([server.mistakes, server.inUse], [[], 0]);
+    });

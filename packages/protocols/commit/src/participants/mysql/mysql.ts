@@ -1,6 +1,7 @@
 import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
 import { originOf, type TransactionId } from "../../core/transaction-id.ts";
+import { ConnectionQueue } from "../connection-queue.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
@@ -8,7 +9,7 @@ import type { Participant, ParticipantHost, PreparedTransaction } from "../parti
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
 import { mysqlOptionsOf, plainMysqlResult } from "./as-mysql-pool.ts";
-import type { MysqlCallbackPool, MysqlPool } from "./mysql-pool.ts";
+import type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { XaBranch } from "./xa-branch.ts";
 import { XaServer } from "./xa-server.ts";
@@ -38,7 +39,7 @@ class Mysql implements Participant<MysqlSession> {
   readonly name: string;
   readonly session: typeof mysqlSession = mysqlSession;
   readonly recoversAgain = true;
-  readonly #pool: MysqlPool;
+  readonly #pool: ConnectionQueue<MysqlConnection>;
   readonly #branches: Map<TransactionId, XaBranch> = new Map();
   #node = "";
   /** Empty until the server has named the database. */
@@ -50,7 +51,7 @@ class Mysql implements Participant<MysqlSession> {
 
   constructor(name: string, pool: MysqlPool) {
     this.name = name;
-    this.#pool = pool;
+    this.#pool = new ConnectionQueue(() => pool.getConnection());
   }
 
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {

@@ -1,6 +1,7 @@
+import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
-import { errorNumberOf, type MysqlConnection, type MysqlPool, run } from "./mysql-pool.ts";
+import { errorNumberOf, type MysqlConnection, run } from "./mysql-pool.ts";
 import type { Names } from "./xid.ts";
 
 /** One XA transaction, with the connection that it holds from its first query until it has ended. */
@@ -21,14 +22,14 @@ export class XaBranch {
   /** Whether XA END was sent. */
   hasEnded = false;
 
-  constructor(pool: MysqlPool, names: Names, firstQuery: string) {
+  constructor(pool: ConnectionQueue<MysqlConnection>, names: Names, firstQuery: string) {
     this.names = names;
     this.#begun = this.#begin(pool, firstQuery);
     this.#begun.catch(ignore);
   }
 
-  async #begin(pool: MysqlPool, firstQuery: string): Promise<MysqlConnection> {
-    const connection = await pool.getConnection();
+  async #begin(pool: ConnectionQueue<MysqlConnection>, firstQuery: string): Promise<MysqlConnection> {
+    const connection = await pool.forTransaction();
     if (this.#released) {
       connection.release();
       throw new Error("The transaction has ended.");

@@ -1,6 +1,7 @@
 import { type Host, OptionError } from "@coterie/host";
+import type { ConnectionQueue } from "../connection-queue.ts";
 import { connectMs, DatabaseServer } from "../database-server.ts";
-import { errorNumberOf, type MysqlPool, run } from "./mysql-pool.ts";
+import { errorNumberOf, type MysqlConnection, run } from "./mysql-pool.ts";
 import { formatId, type Names } from "./xid.ts";
 
 type Ask = (sql: string) => Promise<(string | null)[][]>;
@@ -10,9 +11,9 @@ const errors = { noSuchThread: 1094, unknownXid: 1397, resourceManager: 1401, ro
 /** Uses another connection of the pool to inspect the server, and to end transactions that have lost their connection. */
 export class XaServer extends DatabaseServer {
   readonly #name: string;
-  readonly #pool: MysqlPool;
+  readonly #pool: ConnectionQueue<MysqlConnection>;
 
-  constructor(name: string, pool: MysqlPool, clock: Host["clock"]) {
+  constructor(name: string, pool: ConnectionQueue<MysqlConnection>, clock: Host["clock"]) {
     super(name, clock);
     this.#name = name;
     this.#pool = pool;
@@ -20,7 +21,7 @@ export class XaServer extends DatabaseServer {
 
   /** Closes the connection after any failure, so that the next attempt gets another connection. */
   async #connected<Result>(act: (ask: Ask) => Promise<Result>): Promise<Result> {
-    const connection = await this.within(this.#pool.getConnection(), connectMs, (late) => late.release());
+    const connection = await this.within(this.#pool.first(), connectMs, (late) => late.release());
     const ask: Ask = (sql) => this.within(run(connection, sql));
     let isReusable = false;
     try {

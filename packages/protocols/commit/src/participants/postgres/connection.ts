@@ -1,7 +1,8 @@
 import type { TransactionId } from "../../core/transaction-id.ts";
+import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
-import type { PostgresClient, PostgresPool, PostgresResult } from "./postgres-pool.ts";
+import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";
 
 /** The server session of each connection; undefined behind a pooler that uses a different session for each transaction. */
@@ -32,13 +33,13 @@ export class Connection {
   /** Undefined until the transaction has begun. */
   backend: Backend | undefined;
 
-  constructor(pool: PostgresPool, id: TransactionId) {
+  constructor(pool: ConnectionQueue<PostgresClient>, id: TransactionId) {
     this.#begun = this.#begin(pool, id);
     this.#begun.catch(ignore);
   }
 
-  async #begin(pool: PostgresPool, id: TransactionId): Promise<PostgresClient> {
-    const client = await pool.connect();
+  async #begin(pool: ConnectionQueue<PostgresClient>, id: TransactionId): Promise<PostgresClient> {
+    const client = await pool.forTransaction();
     if (this.#released) {
       client.release();
       throw new Error("The transaction has ended.");

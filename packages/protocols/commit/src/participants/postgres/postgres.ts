@@ -2,6 +2,7 @@ import { chooseOptions, isNodeId, OptionError, type OptionTable, TimeoutError } 
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { LostError } from "../../errors.ts";
+import { ConnectionQueue } from "../connection-queue.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
@@ -10,9 +11,14 @@ import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
 import { pgOptionsOf, plainPgResult } from "./as-pg-pool.ts";
 import { Connection } from "./connection.ts";
-import { guardClients, type PostgresPool, type PostgresResult } from "./postgres-pool.ts";
+import {
+  guardClients,
+  type PostgresClient,
+  type PostgresPool,
+  type PostgresResult,
+} from "./postgres-pool.ts";
 import { type PostgresSession, postgresSession } from "./postgres-session.ts";
-import { type Mark, Server } from "./server.ts";
+import { type Backend, type Mark, Server } from "./server.ts";
 import { warningsAbout } from "./settings.ts";
 import { calledNames, checkStatements } from "./statements.ts";
 
@@ -50,7 +56,7 @@ class Postgres implements Participant<PostgresSession> {
   readonly session: typeof postgresSession = postgresSession;
   /** The server completes a PREPARE TRANSACTION even if the client has disconnected, possibly after `recover` has run. */
   readonly recoversAgain = true;
-  readonly #pool: PostgresPool;
+  readonly #pool: ConnectionQueue<PostgresClient>;
   readonly #connections: Map<TransactionId, Connection> = new Map();
   #host: ParticipantHost | undefined;
   #server: Server | undefined;
@@ -58,7 +64,7 @@ class Postgres implements Participant<PostgresSession> {
 
   constructor(name: string, pool: PostgresPool) {
     this.name = name;
-    this.#pool = pool;
+    this.#pool = new ConnectionQueue(() => pool.connect());
   }
 
   /** Prefix of the names of this participant's prepared transactions. Several nodes may share one database. */
@@ -197,9 +203,8 @@ class Postgres implements Participant<PostgresSession> {
   async abort(id: TransactionId): Promise<void> {
     const connection = this.#connections.get(id);
     if (connection === undefined || connection.prepareSent) {
-      // The server may still complete the PREPARE TRANSACTION.
-      if (connection?.isLost) await this.#endSession(connection);
-      await this.#finish(id, `ROLLBACK PREPARED ${this.#gid(id)}`);
+      if (connection?.isLost) this.#schedule!.searchSoon();
+      await this.#finish(id, `ROLLBACK PREPARED ${this.#gid(id)}`, connection?.backend);
       return this.#end(id);
     }
     if (!connection.isBusy && !connection.isLost)
@@ -224,12 +229,12 @@ class Postgres implements Participant<PostgresSession> {
    * Ends a prepared transaction on its own connection if possible, so that an exhausted pool does not block it. Returns false
    * if the server does not know the transaction, usually because an earlier attempt has ended it and its result was lost.
    */
-  async #finish(id: TransactionId, command: string): Promise<boolean> {
+  async #finish(id: TransactionId, command: string, toEnd?: Backend): Promise<boolean> {
     const connection = this.#connections.get(id);
     const server = this.#server!;
     if (connection?.isLost) connection.release();
     try {
-      if (connection === undefined || connection.isLost) await server.ask(command);
+      if (connection === undefined || connection.isLost) await server.finish(command, toEnd);
       else
         await server.within(connection.query(command)).catch((error: unknown) => {
           if (!connection.isLost && !(error instanceof TimeoutError)) throw error;

@@ -1,6 +1,7 @@
 import type { Host } from "@coterie/host";
+import type { ConnectionQueue } from "../connection-queue.ts";
 import { connectMs, DatabaseServer, ignore, pauseMs } from "../database-server.ts";
-import type { PostgresPool, PostgresResult } from "./postgres-pool.ts";
+import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 
 /** Identifies the server's session of one transaction. */
 export interface Backend {
@@ -23,16 +24,18 @@ export interface Mark {
   readonly recoveredTo: string | null;
 }
 
+type Ask = (text: string, values?: unknown[]) => Promise<PostgresResult>;
+
 const pauseMsMax = 5_000;
 
 /** Uses another connection of the pool to ask the server about transactions whose own connection does not respond. */
 export class Server extends DatabaseServer {
   readonly #name: string;
-  readonly #pool: PostgresPool;
+  readonly #pool: ConnectionQueue<PostgresClient>;
   /** Some hosted servers, such as Aurora, do not report positions in the write-ahead log. */
   #hasPositions = false;
 
-  constructor(name: string, pool: PostgresPool, clock: Host["clock"]) {
+  constructor(name: string, pool: ConnectionQueue<PostgresClient>, clock: Host["clock"]) {
     super(name, clock);
     this.#name = name;
     this.#pool = pool;
@@ -63,27 +66,28 @@ export class Server extends DatabaseServer {
       CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'local', true) END`;
   }
 
-  async ask(text: string, values?: unknown[]): Promise<PostgresResult> {
-    await this.#findConnection();
-    return this.within(this.#pool.query(text, values));
+  ask(text: string, values?: unknown[]): Promise<PostgresResult> {
+    return this.#connected((ask) => ask(text, values));
   }
 
   /**
-   * Tests an idle connection, because a network that has dropped one connection has often dropped others too. Closes it if it
-   * does not respond. The pool reuses the last returned connection first, so the next query gets the tested connection.
+   * Keeps one connection for all steps, because a transaction that waits for a lock may take a returned one. Closes it if it does
+   * not respond, so that the next attempt gets another.
    */
-  async #findConnection(): Promise<void> {
-    const client = await this.within(this.#pool.connect(), connectMs, (late) => late.release());
+  async #connected<Result>(act: (ask: Ask) => Promise<Result>): Promise<Result> {
+    const client = await this.within(this.#pool.first(), connectMs, (late) => late.release());
     // A broken connection rejects the query and also emits an event, which would end the process if unhandled.
     client.on("error", ignore);
+    let isLost = false;
     try {
-      await this.within(client.query("SELECT 1"));
+      return await act((text, values) => this.within(client.query(text, values)));
     } catch (error) {
-      client.release(true);
+      isLost = !isServerError(error);
       throw error;
+    } finally {
+      if (!isLost) client.off("error", ignore);
+      client.release(isLost);
     }
-    client.off("error", ignore);
-    client.release();
   }
 
   /**
@@ -100,9 +104,21 @@ export class Server extends DatabaseServer {
   }
 
   /** Terminates a session without a client, which releases its locks. Rejects if it still exists after several attempts. */
-  async end({ pid, startedAt, applicationName }: Backend): Promise<void> {
+  end(backend: Backend): Promise<void> {
+    return this.#connected((ask) => this.#end(ask, backend));
+  }
+
+  /** Ends a prepared transaction. First terminates `backend`, which may still complete the PREPARE TRANSACTION. */
+  finish(command: string, backend: Backend | undefined): Promise<void> {
+    return this.#connected(async (ask) => {
+      if (backend !== undefined) await this.#end(ask, backend);
+      await ask(command);
+    });
+  }
+
+  async #end(ask: Ask, { pid, startedAt, applicationName }: Backend): Promise<void> {
     for (let tries = 0; tries < 10; tries++) {
-      const { rows } = await this.ask(`SELECT pg_terminate_backend(pid) ${sessionFilter}`, [
+      const { rows } = await ask(`SELECT pg_terminate_backend(pid) ${sessionFilter}`, [
         pid,
         startedAt,
         applicationName,
