@@ -47,7 +47,7 @@ export class TooFewHoldersError extends TimeoutError {
 /**
  * The nodes responsible for the key are out of space. One replica may still have stored the value.
  * - May have happened: yes
- * - What to do: Delete values, add nodes, or raise `bytesMax`.
+ * - What to do: Delete values, add nodes, or raise `bytesMax`. If a node reports a full disk, make room on it.
  */
 export class TableFullError extends Error {
   readonly code = "DHT_FULL";
@@ -56,7 +56,7 @@ export class TableFullError extends Error {
   readonly mayCommit = true;
 
   constructor() {
-    super("The holders of this key have no room. Delete values, add nodes, or raise bytesMax.");
+    super("The holders of this key have no room. Delete values, add nodes, or raise bytesMax. If a node reports a full disk, make room on it.");
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(

@@ -7,5 +7,6 @@ import "./kademlia.simulation.cases.ts";
 import "./multicast.simulation.cases.ts";
 import "./survival.simulation.cases.ts";
 import "./table.simulation.cases.ts";
+import "./recovery.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";

@@ -98,6 +98,7 @@ export class DhtCore implements TableCore<DhtMessage> {
       case "write":
       case "read":
       case "compare":
+        if (kind.$case !== "read" && this.replica.isDiskFull) return this.#refuse(from, number);
         return this.#reply(from, number, this.#answer(kind));
     }
   }
@@ -313,6 +314,11 @@ export class DhtCore implements TableCore<DhtMessage> {
     const reply: DhtEffect = { type: "send", to, message: { number, kind } };
     if (kind.$case === "held") this.#effects.push(reply);
     else this.#effects.push(...this.replica.persist([reply]));
+  }
+
+  #refuse(to: NodeId, number: number): void {
+    const kind: Answer = { $case: "written", value: { newer: [], full: true, status: undefined } };
+    this.#effects.push({ type: "send", to, message: { number, kind } });
   }
 
   #send(to: NodeId, number: number, kind: Question): void {

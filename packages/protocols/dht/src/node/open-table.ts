@@ -11,7 +11,7 @@ import {
   nextOpening,
   processIdOf,
 } from "@coterie/host";
-import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
+import { type CompactingJournal, diskRoomOf, openCompactingJournal } from "@coterie/storage";
 import type { Content, Merge } from "../core/storage/entry.ts";
 import { contentOf, contextBytesMax, join, siblingsIn } from "../core/storage/siblings.ts";
 import type { TableCoreOptions } from "../core/table-core.ts";
@@ -70,6 +70,7 @@ export async function openTable<Value, Message extends TableMessage>(
     lane: "bulk",
     droppable: true,
   });
+  const room = diskRoomOf(host);
   const opened = openCompactingJournal(host.disk, {
     folder: `dht/${place.folder}${kind}`,
     identity: `dht/${place.folder}${kind}`,
@@ -78,6 +79,7 @@ export async function openTable<Value, Message extends TableMessage>(
     onFailure: (error) => host.fail(error),
     writer: new FastWriter(),
     extent: journalExtent(host),
+    room,
     // The intact records are of no use, because they would claim ranges of which values are missing.
     healing: { health: host.health, atOpen: place.hasCopies ? "discard" : "refuse" },
   });
@@ -94,6 +96,7 @@ export async function openTable<Value, Message extends TableMessage>(
     lateAnswers: new LateAnswers(host.transport, channel),
     after: host.epoch * 2 ** 31 + processIdOf(opening),
     wall,
+    isDiskFull: () => room?.isFull === true,
     clock: createHybridClock(host.clock, { last: latestOf(found), driftMaxMs: Number.POSITIVE_INFINITY }),
     found,
     merge: mergeOf(settings),

@@ -11,7 +11,7 @@ import {
   type WaitFailures,
   Waiting,
 } from "@coterie/host";
-import type { CompactingJournal } from "@coterie/storage";
+import { type CompactingJournal, diskRoomOf } from "@coterie/storage";
 import type { QuorumCall } from "../core/calls/quorum-call.ts";
 import type { Identifier } from "../core/identifiers.ts";
 import type { Content } from "../core/storage/entry.ts";
@@ -145,7 +145,9 @@ export class TableNode<Value, Message> implements Dht<Value> {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#driver[Symbol.dispose]();
-    await this.#journal[Symbol.asyncDispose]();
+    // A compaction may be waiting for room on the disk.
+    const closing = Promise.resolve(this.#journal[Symbol.asyncDispose]());
+    await (diskRoomOf(this.#host)?.unlessStuck(closing) ?? closing);
   }
 
   #expiryAfter(ttlMs: number): number {

@@ -307,6 +307,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       const value = { contacts, forgottenMs, ...this.#entryOf(key) };
       return this.#send(to, number, { $case: "nearby", value });
     }
+    if (this.replica.isDiskFull)
+      return this.#send(to, number, { $case: "stored", value: { newer: [], full: true, status } });
     const written = this.replica.write(question.value.entries);
     if (written) for (const { key } of question.value.entries) this.#deletionCheck.verified(key);
     const value = { newer: [], ...written, full: written === undefined, status };

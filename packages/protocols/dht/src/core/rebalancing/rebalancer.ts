@@ -97,6 +97,10 @@ export class Rebalancer {
 
   advance(now: number): void {
     if (now < this.deadline) return;
+    if (!this.#isRunning && this.#replica.isDiskFull) {
+      this.#at = now + this.#options.retryIntervalMs;
+      return;
+    }
     if (!this.#isRunning) this.#begin(now);
     this.#sync.advance(now);
     if (this.#sync.isOver) this.#end(now);

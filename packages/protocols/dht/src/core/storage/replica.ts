@@ -22,6 +22,7 @@ export interface ReplicaOptions {
   readonly batchBytesMax: number;
   readonly keepDeletedMs: number;
   readonly wall: () => number;
+  readonly isDiskFull?: () => boolean;
   /** Merges concurrent versions. Without it, the later write wins. */
   readonly merge?: Merge | undefined;
   /** Whether deletions are merged too. A deletion then only removes the values that its writer has seen. */
@@ -66,6 +67,11 @@ export class Replica {
   get isStale(): boolean {
     const { seenWallMs } = this.state;
     return seenWallMs > 0 && this.#options.wall() - seenWallMs > this.#options.keepDeletedMs;
+  }
+
+  /** Whether the journal waits for room. The node then accepts no entries, because their records would pile up in memory. */
+  get isDiskFull(): boolean {
+    return this.#options.isDiskFull?.() === true;
   }
 
   updateState(change: Partial<Omit<ReplicaState, "complete">>, complete: RangeSet = this.complete): void {
