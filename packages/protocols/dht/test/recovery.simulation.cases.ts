@@ -38,15 +38,51 @@ for (const kind of Object.keys(kinds))
     t.true(await world.until(() => world.node("n3").metrics().entries === 3, 60_000));
   });
 
-test("a write waits for room on the disk, and the host goes on", async (t) => {
+test("a journal that fills the disk does not stop the host", async (t) => {
   const { world, put } = tableOf("table", { nodes: 1, machines: { health: true } });
   await put("n1", 1);
   const platter = world.platter("n1");
   platter.sizeBytes = platter.usedBytes;
-  world.at(world.now + 2_000, () => {
-    t.regex(world.host("n1").health.problems.join(), /is full/);
-    platter.sizeBytes = 2 ** 30;
-  });
-  await put("n1", 17, new Uint8Array(1_000_000));
+  await t.throwsAsync(put("n1", 18, new Uint8Array(1_000_000)));
+  t.regex(world.host("n1").health.problems.join(), /is full/);
+  platter.sizeBytes = 2 ** 30;
+  await world.runFor(1_000);
+  await put("n1", 1);
   t.deepEqual([world.failures, world.host("n1").health.problems], [[], []]);
+});
+
+for (const [nodes, pauseMs] of [
+  [3, 0],
+  [5, 5_000],
+])
+  test(`a list of ${nodes} members founds a table although one of them never starts`, async (t) => {
+    const { world, put } = tableOf("table", { nodes, running: 0 });
+    for (const id of world.ids.slice(0, -1)) {
+      world.start(id);
+      await world.runFor(pauseMs);
+    }
+    await world.runFor(15_000);
+    await t.notThrowsAsync(put("n1", 20));
+  });
+
+test("a member that is dead for longer than tombstones are kept does not stop the others", async (t) => {
+  const options = { keepDeletedMs: 20_000, repairIntervalMs: 5_000 };
+  const { world, put, countMissing } = tableOf("table", { nodes: 3, options });
+  await put("n1", 3);
+  world.crash("n3");
+  await world.runFor(30_000);
+  t.is(await countMissing("n1", 3), 0);
+});
+
+test("a node that has lost its disk does not count while another owner is dead", async (t) => {
+  const { world, put, countMissing } = tableOf("table", { nodes: 3 });
+  await world.runFor(1_000);
+  const heal = world.partition(["n1"], ["n2", "n3"]);
+  await put("n2", 1);
+  for (const id of ["n2", "n3"]) world.crash(id);
+  world.wipe("n2");
+  world.start("n2");
+  heal();
+  await world.runFor(15_000);
+  await t.throwsAsync(countMissing("n1", 1), { code: "DHT_TOO_FEW_HOLDERS" });
 });

@@ -45,6 +45,11 @@ export class Rebalancer {
   #isSeeking = false;
   #comparisons: readonly ArcComparison[] = [];
   readonly #synced: SyncedArcs = new SyncedArcs();
+  /**
+   * Incomplete ranges in which this node cannot have lost a confirmed write with an earlier disk: it has seen them without a
+   * table, or was complete in a younger table.
+   */
+  #intact: RangeSet = new RangeSet();
   #isRunning = false;
   #at = Number.NEGATIVE_INFINITY;
   /** When all arcs are compared again. */
@@ -177,8 +182,11 @@ export class Rebalancer {
     const { wall, repairIntervalMs, retryIntervalMs } = this.#options;
     const foundedAt = oldest(this.#comparisons.flatMap(({ compared }) => [...compared.values()]));
     // This table was founded separately from an older table, which may have values that are missing here.
-    if (foundedAt > 0 && state.foundedAt > foundedAt)
+    if (foundedAt > 0 && state.foundedAt > foundedAt) {
+      for (const arc of this.#placement.arcs)
+        if (this.#hasAll(arc)) this.#intact = this.#intact.with(arc.after, arc.upTo);
       this.#replica.updateState({ foundedAt }, new RangeSet());
+    }
     // A node that lacks a value must not tell readers that the key has none.
     if (!this.#sync.isShortOfRoom) this.#markComplete(foundedAt);
     for (const comparison of this.#comparisons) this.#dropHandedOver(comparison);
@@ -203,9 +211,13 @@ export class Rebalancer {
   }
 
   #markComplete(foundedAt: number): void {
-    const copied = this.#comparisons.filter(
-      (of) => of.isOwned && !this.#hasAll(of.arc) && this.#isCopied(of),
-    );
+    const open = this.#comparisons.filter((of) => of.isOwned && !this.#hasAll(of.arc));
+    const copied = open.filter((of) => this.#isCopied(of));
+    for (const of of open) {
+      const { after, upTo } = of.arc;
+      if (copied.includes(of)) this.#intact = this.#intact.without(after, upTo);
+      else if (!this.#replica.isStale && this.#isUnfounded(of)) this.#intact = this.#intact.with(after, upTo);
+    }
     if (copied.length === 0) return;
     const complete = copied.reduce((all, { arc }) => all.with(arc.after, arc.upTo), this.#replica.complete);
     const founded = this.#replica.state.foundedAt || foundedAt || Math.max(1, this.#options.wall());
@@ -214,15 +226,31 @@ export class Rebalancer {
 
   /**
    * A confirmed write is on a majority of the owners. So an arc is complete once it was compared with a majority of complete
-   * nodes, or with all nodes that may have values. If no node is complete, a majority founds the table.
+   * nodes, or with all nodes that may have values. If the node's own copy is intact, it is enough that the silent nodes are no
+   * majority. If no node is complete, a majority founds the table.
    */
-  #isCopied({ arc, compared }: ArcComparison): boolean {
-    const { silent } = this.#sync;
-    const said = arc.others.filter((node) => !silent.has(node)).flatMap((node) => compared.get(node) ?? []);
+  #isCopied(of: ArcComparison): boolean {
+    const { after, upTo, owners, others } = of.arc;
+    const said = this.#said(of, others);
     const foundedAt = oldest(said);
-    if (said.length === arc.others.length) return true;
-    if (foundedAt === 0) return said.length + 1 >= majority(arc.others.length + 1);
-    return said.filter((one) => one === foundedAt).length >= majority(this.#replica.state.members);
+    const needed = majority(this.#replica.state.members);
+    if (said.length === others.length) return true;
+    // An owner that founded an arc alone could not serve it, and a later owner could not tell this from the loss of its own disk.
+    if (foundedAt === 0)
+      return this.#isUnfounded(of) && this.#said(of, owners).length + 1 >= majority(owners.length);
+    if (this.#intact.covers(after, upTo) && others.length - said.length < needed) return true;
+    return said.filter((one) => one === foundedAt).length >= needed;
+  }
+
+  /** Whether a majority of the nodes that may have values has replied, and none of them is complete. */
+  #isUnfounded(of: ArcComparison): boolean {
+    const said = this.#said(of, of.arc.others);
+    return oldest(said) === 0 && said.length + 1 >= majority(of.arc.others.length + 1);
+  }
+
+  /** The founding dates from those of the nodes that have replied throughout the round. */
+  #said({ compared }: ArcComparison, nodes: readonly NodeId[]): readonly number[] {
+    return nodes.filter((node) => !this.#sync.silent.has(node)).flatMap((node) => compared.get(node) ?? []);
   }
 
   /** Drops values that were handed over, and old tombstones, once all owners have them. */
@@ -243,11 +271,21 @@ export class Rebalancer {
   #recordContact(wallMs: number): void {
     const { members, seenWallMs } = this.#replica.state;
     const isAlone = members > 1 && !this.#comparisons.some(({ compared }) => compared.size > 0);
-    if (isAlone || this.#sync.silent.size > 0) return;
+    if (isAlone || !this.#comparisons.every((of) => this.#knowsDeletions(of))) return;
     // Values whose owners are still being looked up have not been compared yet, and may have been deleted.
     if (this.#replica.isStale && (this.#isSeeking || this.#learned.length > 0)) return;
     if (wallMs - seenWallMs > this.#options.keepDeletedMs / 100)
       this.#replica.updateState({ seenWallMs: wallMs });
+  }
+
+  /** A confirmed deletion is on a majority of the owners, so a minority may stay silent if a complete owner has replied. */
+  #knowsDeletions({ arc, compared }: ArcComparison): boolean {
+    const { silent } = this.#sync;
+    if (this.#replica.isStale) return silent.size === 0;
+    const missing = arc.owners.filter((node) => silent.has(node)).length;
+    if (missing === 0) return true;
+    const hasWitness = arc.owners.some((node) => !silent.has(node) && compared.get(node));
+    return hasWitness && missing < majority(arc.owners.length);
   }
 }
 
