@@ -118,6 +118,7 @@ function holder(near, entry = entryOf("k")) {
     nearest: (_, count) => [...node.near].slice(0, count).map(contactOf),
     changed: () => idsOf([...node.changed].map(contactOf)),
     isUnverified: () => node.isUnverified,
+    now: () => 0,
     give: (to, _, done) => node.pending.push({ to: to.node, done }),
   });
   /** Runs a round, in which `accepting` store what they get. Returns the receivers, and "." if all owners had the entry. */

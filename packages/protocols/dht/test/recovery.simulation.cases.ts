@@ -86,3 +86,68 @@ test("a node that has lost its disk does not count while another owner is dead",
   await world.runFor(15_000);
   await t.throwsAsync(countMissing("n1", 1), { code: "DHT_TOO_FEW_HOLDERS" });
 });
+
+const thin = (mbit) => ({ delay: { minMs: 15, meanMs: 1 }, bytesPerMs: 125 * mbit });
+
+for (const kind of Object.keys(kinds)) {
+  test(`${kind}: reads find all keys while most nodes are new`, async (t) => {
+    // The earlier nodes hand over nothing before the reads.
+    const options = kind === "table" ? { membersIntervalMs: 60_000 } : {};
+    const { world, members, put, countMissing } = tableOf(kind, { nodes: 14, running: 3, options });
+    const later = members.splice(3);
+    await world.runFor(1_000);
+    await put("n1", 60);
+    members.push(...later);
+    for (const id of later) world.start(id);
+    await world.runFor(150);
+    t.is(await countMissing("n14", 60), 0);
+  });
+
+  test(`${kind}: nodes that leave together hand their values to those that stay`, async (t) => {
+    const { world, put } = tableOf(kind, { nodes: 7 });
+    await world.runFor(1_000);
+    await put("n1", 40);
+    await world.runFor(21_000);
+    let left = 0;
+    for (const id of world.ids.slice(2))
+      world.on(id, async (table) => {
+        await table.leave();
+        left++;
+      });
+    t.true(await world.until(() => left === 5, 20_000));
+    t.deepEqual([world.node("n1").metrics().entries, world.node("n2").metrics().entries], [40, 40]);
+  });
+
+  test(`${kind}: calls succeed while a node gets its values over a thin link`, async (t) => {
+    const { world, members, put } = tableOf(kind, { nodes: 3, running: 2, network: thin(0.5) });
+    members.pop();
+    await world.runFor(1_000);
+    for (let i = 0; i < 16; i++) await world.call("n1", (table) => table.put(`v${i}`, new Uint8Array(100_000)));
+    await world.runFor(60_000);
+    members.push("n3");
+    world.start("n3");
+    await world.until(() => world.node("n3")?.metrics().entries > 0, 20_000);
+    await t.notThrowsAsync(put("n3", 1));
+    t.true(await world.until(() => world.node("n3").metrics().entries === 17, 90_000));
+  });
+}
+
+test("Kademlia: a node that returns at once with an empty disk gets its values again", async (t) => {
+  const { world, put } = tableOf("Kademlia", { nodes: 3 });
+  await world.runFor(1_000);
+  await put("n1", 3);
+  await world.runFor(21_000);
+  world.crash("n3");
+  world.wipe("n3");
+  world.start("n3");
+  t.true(await world.until(() => world.node("n3")?.metrics().entries === 3, 21_000));
+});
+
+test("Kademlia: a new node whose seed falls silent does not answer alone", async (t) => {
+  const { world, put, countMissing } = tableOf("Kademlia", { nodes: 2, running: 1 });
+  await put("n1", 1);
+  world.start("n2");
+  await world.until(() => world.node("n2")?.metrics().contacts === 1, 1_000);
+  world.pause("n1");
+  await t.throwsAsync(countMissing("n2", 1), { code: "DHT_TOO_FEW_HOLDERS" });
+});

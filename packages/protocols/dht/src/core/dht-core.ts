@@ -3,7 +3,7 @@ import type { DhtMessage, DhtRecord, ReplicaStatus } from "../gen/dht.ts";
 import { ClientCalls } from "./calls/client-calls.ts";
 import type { QuorumCall } from "./calls/quorum-call.ts";
 import { type Identifier, identifierOf } from "./identifiers.ts";
-import { type Arc, arc, majority, type Placement } from "./placement/member-placement.ts";
+import { type Arc, arc, type CurrentPlacement, majority, type Placement } from "./placement/member-placement.ts";
 import { RangeSet } from "./placement/range-set.ts";
 import type { Answer, Question } from "./rebalancing/range-sync.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalancing/rebalancer.ts";
@@ -14,7 +14,7 @@ import type { Route, TableCore, TableCoreOptions, TableEffect } from "./table-co
 
 export interface DhtCoreOptions extends TableCoreOptions, RebalancerOptions {
   /** Returns the current placement of keys. It must be the same object while nothing has changed. */
-  readonly currentPlacement: (isLeaving: boolean) => Placement;
+  readonly currentPlacement: CurrentPlacement;
   readonly membersIntervalMs: number;
   readonly requestTimeoutMs: number;
 }
@@ -46,6 +46,8 @@ export class DhtCore implements TableCore<DhtMessage> {
   #placement: Placement;
   #refreshAt = Number.NEGATIVE_INFINITY;
   isLeaving = false;
+  /** Other nodes that are leaving at the same time as this one, and therefore cannot take over its values. */
+  readonly #leavers: Set<NodeId> = new Set();
   /** Number of requests to other nodes. */
   #sent = 0;
   readonly #effects: DhtEffect[] = [];
@@ -88,8 +90,12 @@ export class DhtCore implements TableCore<DhtMessage> {
     this.#rebalancer.advance(now);
   }
 
-  receive(from: NodeId, { number, kind }: DhtMessage, now: number): void {
+  receive(from: NodeId, { number, kind, leaving }: DhtMessage, now: number): void {
     this.#silentUntil.delete(from);
+    if (leaving && this.isLeaving && from !== this.#options.self && !this.#leavers.has(from)) {
+      this.#leavers.add(from);
+      this.leave(now);
+    }
     switch (kind?.$case) {
       case "written":
       case "held":
@@ -128,7 +134,7 @@ export class DhtCore implements TableCore<DhtMessage> {
   refreshPlacement(now: number): void {
     if (now < this.#refreshAt) return;
     this.#refreshAt = now + this.#options.membersIntervalMs;
-    const placement = this.#options.currentPlacement(this.isLeaving);
+    const placement = this.#options.currentPlacement(this.isLeaving, this.#leavers);
     if (placement === this.#placement) return;
     this.#placement = placement;
     this.#silentUntil.clear();
@@ -201,7 +207,7 @@ export class DhtCore implements TableCore<DhtMessage> {
   /** The arc lies between the last node on the path and the first owner. */
   #arcAt({ owners, path }: Route): Arc {
     const [after, upTo] = [identifierOf(path.at(-1)!), identifierOf(owners[0]!)];
-    return arc({ after, upTo, candidates: owners }, this.#options);
+    return arc({ after, upTo, candidates: owners.filter((node) => !this.#leavers.has(node)) }, this.#options);
   }
 
   // --- Callers -------------------------------------------------------------------------------------------------------
@@ -311,7 +317,7 @@ export class DhtCore implements TableCore<DhtMessage> {
 
   /** A write is acknowledged once it is on disk. Reads may return it earlier. */
   #reply(to: NodeId, number: number, kind: Answer): void {
-    const reply: DhtEffect = { type: "send", to, message: { number, kind } };
+    const reply: DhtEffect = { type: "send", to, message: { number, kind, ...(this.isLeaving && { leaving: true }) } };
     if (kind.$case === "held") this.#effects.push(reply);
     else this.#effects.push(...this.replica.persist([reply]));
   }

@@ -27,6 +27,12 @@ const pauseMs = 100;
 /** A Kademlia node cannot know whether it has all values, so its answer always counts as complete. */
 const status = { foundedAt: 1, stale: false };
 
+/** For this many rounds after it began with an empty disk, a node may still be waiting for its values. */
+const newForRounds = 60;
+
+/** What a node has said about itself in its last message. */
+type Peer = Pick<KademliaMessage, "createdMs" | "leaving">;
+
 /** A node of a Kademlia table: stores values and runs its callers' reads and writes. */
 export class KademliaCore implements TableCore<KademliaMessage> {
   readonly replica: Replica;
@@ -38,6 +44,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   readonly #calls: ClientCalls;
   /** Lookups with a waiting caller. */
   readonly #lookups: Set<number> = new Set();
+  readonly #peers: Map<NodeId, Peer> = new Map();
   #nextRoundAt = Number.NEGATIVE_INFINITY;
   #rounds = 0;
   /** Identifies the state in which all owners last had their values. Nothing has to be moved until the state changes. */
@@ -45,6 +52,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   #hasJoined: boolean;
   /** The insertion order of the newest entry when this node began to leave. */
   #leftWith: number | undefined;
+  /** Whether this node, since it began to leave, has asked its neighbours whether they are leaving too. */
+  #hasAskedNeighbours = false;
   readonly #effects: KademliaEffect[] = [];
 
   constructor(options: KademliaCoreOptions) {
@@ -57,11 +66,16 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     const { forgottenMs, seenWallMs } = this.replica.state;
     if (forgottenMs === undefined)
       this.replica.updateState({ forgottenMs: Math.max(0, Math.floor(seenWallMs - keepDeletedMs)) });
+    if (this.replica.state.foundedAt === 0)
+      this.replica.updateState({ foundedAt: Math.max(1, Math.floor(options.wall())) });
     this.#router = new Router(options, {
       self: this.#self,
       send: (to, number, kind) => this.#send(to, number, kind),
       tell,
-      silent: (node) => this.#rebalancer.forget(node),
+      silent: (node) => {
+        this.#peers.delete(node);
+        this.#rebalancer.forget(node);
+      },
     });
     this.#calls = new ClientCalls({ ...options, pauseMs, tell });
     this.#deletionCheck = new DeletionCheck(this.replica, copies, (key, done) =>
@@ -72,7 +86,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       self,
       copies,
       batchBytesMax,
-      nearest: (id, count) => this.#router.nearest(id, count),
+      nearest: (id, count) => this.#router.nearest(id, count, ({ node }) => !this.#peers.get(node)?.leaving),
+      now: () => this.#router.now,
       changed: () => this.#router.table.changed(),
       isUnverified: (key) => this.#deletionCheck.has(key),
       give: (to, entries, done) =>
@@ -122,6 +137,9 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     this.#router.now = now;
     const { changes } = this.#router.table;
     this.#router.add({ id: identifierOf(node), node, address });
+    // A node that has joined others is no majority alone, even if they fall silent before its first round.
+    const least = Math.min(2, this.#options.copies);
+    if (!this.#hasJoined && this.replica.state.members < least) this.replica.updateState({ members: least });
     // After a long absence, readers wait until this node has found others.
     const isAwaited =
       this.replica.isStale &&
@@ -166,6 +184,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   #rebalance(): void {
+    if (this.isLeaving && !this.#hasAskedNeighbours) return;
     const state = `${this.replica.store.order} ${this.#router.table.changes} ${this.isLeaving}`;
     const isSettled =
       this.#settledAt === state || (!this.#rebalancer.isBusy && this.#rebalancer.round(this.#leftWith));
@@ -178,7 +197,10 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   leave(now: number): void {
     this.#router.now = now;
     this.#leftWith ??= this.replica.store.order;
-    this.#rebalance();
+    this.#router.search(this.#self.id, this.#options.contacts, "", () => {
+      this.#hasAskedNeighbours = true;
+      this.#rebalance();
+    });
   }
 
   #pause(go: () => void): void {
@@ -235,8 +257,18 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     if (!this.#calls.isOpen(call)) return;
     this.#router.search(call.id, 2 * this.#options.copies, call.entry ? "" : call.key, (search) => {
       if (call.entry) this.#store(call, search.nearest);
-      else this.#readOut(call, search);
+      else if (!this.#mayHaveMissed(call, search)) this.#readOut(call, search);
+      else this.#router.search(call.id, this.#options.contacts, call.key, (wider) => this.#readOut(call, wider));
     });
+  }
+
+  /** If many nodes have just joined, a value may still be on nodes that are no longer among the nearest. */
+  #mayHaveMissed({ key }: QuorumCall, { answers, nearest }: Search): boolean {
+    const { copies, contacts, repairIntervalMs, wall } = this.#options;
+    if (nearest.length < 2 * copies || contacts <= 2 * copies) return false;
+    if (this.#entryOf(key).entry || [...answers.values()].some(({ said }) => said.entry)) return false;
+    const since = wall() - newForRounds * repairIntervalMs;
+    return nearest.slice(0, copies).some(({ node }) => (this.#peers.get(node)?.createdMs ?? 0) > since);
   }
 
   #readOut(call: QuorumCall, search: Search): void {
@@ -244,6 +276,11 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     for (const node of call.next(near)) {
       const { entry, unverified } = search.answers.get(node)?.said ?? this.#entryOf(call.key);
       call.answered(node, unverified ? undefined : status, { entry });
+    }
+    // The value of a more distant node counts, but not toward the quorum.
+    for (const node of call.found ? [] : near.slice(call.width)) {
+      const { entry } = search.answers.get(node)?.said ?? this.#entryOf(call.key);
+      if (entry) call.answered(node, undefined, { entry });
     }
     if (!call.isEnough) return this.#again(call);
     this.#calls.finish(call, "done");
@@ -291,10 +328,21 @@ export class KademliaCore implements TableCore<KademliaMessage> {
 
   // --- Messages ------------------------------------------------------------------------------------------------------
 
-  receive(from: NodeId, { number, address, kind }: KademliaMessage, now: number): void {
+  receive(from: NodeId, { number, address, kind, createdMs, leaving }: KademliaMessage, now: number): void {
+    this.#notePeer(from, { createdMs, leaving });
     this.addContact(from, address, now);
     if (kind?.$case === "nearby" || kind?.$case === "stored") this.#router.answered(from, number, kind);
     else if (kind) this.#answer(from, number, kind);
+  }
+
+  #notePeer(node: NodeId, peer: Peer): void {
+    const before = this.#peers.get(node) ?? { createdMs: peer.createdMs };
+    if (node === this.#self.node) return;
+    this.#peers.set(node, peer);
+    if (before.createdMs === peer.createdMs && before.leaving === peer.leaving) return;
+    if (before.createdMs !== peer.createdMs) this.#rebalancer.forget(node);
+    this.#rebalancer.review();
+    this.#settledAt = "";
   }
 
   #answer(to: NodeId, number: number, question: Question): void {
@@ -328,6 +376,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   #message(to: NodeId, number: number, kind: Kind): KademliaEffect {
-    return { type: "send", to, message: { number, address: this.#self.address, kind } };
+    const own: Peer = { createdMs: this.replica.state.foundedAt, leaving: this.isLeaving || undefined };
+    return { type: "send", to, message: { number, address: this.#self.address, kind, ...own } };
   }
 }

@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { Contact, Entry } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, xor } from "../identifiers.ts";
+import { TransferWindow } from "../rebalancing/transfer-window.ts";
 import { batches } from "../storage/entry.ts";
 import type { Replica } from "../storage/replica.ts";
 
@@ -17,6 +18,7 @@ export interface KademliaRebalancerParts {
   readonly isUnverified: (key: string) => boolean;
   /** Sends entries to a node. `done` receives whether the node stored them. */
   readonly give: (to: Contact, entries: readonly Entry[], done: (areKept: boolean) => void) => void;
+  readonly now: () => number;
 }
 
 /** The known copies of an entry. */
@@ -62,7 +64,7 @@ export class KademliaRebalancer {
     let isSettled = true;
     if (++this.#rounds % recallEvery === 0) this.#known.clear();
     // When this node starts to leave, other nodes become owners of its entries.
-    if (this.#leftWith !== leftWith) for (const known of this.#known.values()) known.reach = undefined;
+    if (this.#leftWith !== leftWith) this.review();
     this.#leftWith = leftWith;
     const changed = this.#parts.changed();
     const isAsItWas = (id: Identifier, { reach }: Known): boolean =>
@@ -104,7 +106,7 @@ export class KademliaRebalancer {
       this.#known.delete(key);
     }
     for (const { owner, entries } of lacking.values())
-      for (const batch of batches(entries, batchBytesMax)) this.#give(owner, batch);
+      this.#give(owner, [...batches(entries, batchBytesMax)], new TransferWindow());
     return isSettled;
   }
 
@@ -116,18 +118,33 @@ export class KademliaRebalancer {
     return known;
   }
 
-  #give(to: Contact, entries: readonly Entry[]): void {
-    const sets = entries.map(({ key }) => this.#known.get(key)!.nodes);
-    this.#underWay++;
-    let isUnderWay = true;
-    this.#parts.give(to, entries, (areKept) => {
-      if (isUnderWay) this.#underWay--;
-      isUnderWay = false;
-      if (areKept) for (const nodes of sets) nodes.add(to.node);
-    });
+  /** Sends the batches as the replies arrive. After a failure, the rest is left to the next round. */
+  #give(to: Contact, left: Entry[][], window: TransferWindow): void {
+    const { give, now } = this.#parts;
+    while (left.length > 0 && window.hasRoom) {
+      const entries = left.pop()!;
+      const sets = entries.map(({ key }) => this.#known.get(key)?.nodes);
+      const end = window.begin(now());
+      this.#underWay++;
+      let isUnderWay = true;
+      give(to, entries, (areKept) => {
+        if (areKept) for (const nodes of sets) nodes?.add(to.node);
+        if (!isUnderWay) return;
+        isUnderWay = false;
+        this.#underWay--;
+        end(now());
+        if (!areKept) left.length = 0;
+        this.#give(to, left, window);
+      });
+    }
   }
 
-  /** Call when a node does not reply: it may return without its entries. */
+  /** Call when a node starts to leave, or returns. The next round looks at the owners of all entries. */
+  review(): void {
+    for (const known of this.#known.values()) known.reach = undefined;
+  }
+
+  /** Call when a node has a new disk, or does not reply: it may return without its entries. */
   forget(node: NodeId): void {
     for (const known of this.#known.values()) if (known.nodes.delete(node)) known.reach = undefined;
   }

@@ -73,9 +73,9 @@ export class Router {
     this.#requests.answered(from, number, answer, this.now);
   }
 
-  /** The known nodes nearest to an identifier, including this one. */
-  nearest(id: Identifier, count: number): readonly Contact[] {
-    return nearestFirst([this.#parts.self, ...this.table.nearest(id, count)], id).slice(0, count);
+  /** The known nodes nearest to an identifier, including this one, that meet a condition. */
+  nearest(id: Identifier, count: number, willDo?: (contact: Contact) => boolean): readonly Contact[] {
+    return nearestFirst([this.#parts.self, ...this.table.nearest(id, count, willDo)], id).slice(0, count);
   }
 
   /** Adds a node that has sent a message. */

@@ -79,11 +79,12 @@ export class RoutingTable {
   }
 
   /** The contacts nearest to an identifier, nearest first. */
-  nearest(id: Identifier, count: number): readonly Contact[] {
+  nearest(id: Identifier, count: number, willDo?: (contact: Contact) => boolean): readonly Contact[] {
     const chosen: { readonly far: number; readonly contact: Contact }[] = [];
     for (const contact of this.#contacts) {
       const far = xor(contact.id, id);
       if (chosen.length === count && far >= chosen[count - 1]!.far) continue;
+      if (willDo && !willDo(contact)) continue;
       if (chosen.length === count) chosen.pop();
       const at = chosen.findIndex((one) => one.far > far);
       chosen.splice(at < 0 ? chosen.length : at, 0, { far, contact });

@@ -41,13 +41,21 @@ export interface Placement {
   arcOf(id: Identifier): Arc | undefined;
   /** The nodes to ask for a key, its owners first. Undefined if they must be looked up on the ring. */
   candidates(id: Identifier): readonly NodeId[] | undefined;
+  /** The nodes that follow an arc's candidates. They may have its values if all candidates have joined at the same time. */
+  beyond?(arc: Arc): readonly NodeId[];
 }
+
+/** Computes the placement. A node that is leaving leaves out itself, and the other `leavers`. */
+export type CurrentPlacement = (isLeaving: boolean, leavers?: ReadonlySet<NodeId>) => Placement;
 
 /**
  * Positions per node on the ring. Must never change, because they determine where values are stored. The largest share of the
  * keys that a node gets is about 1.4 times the mean.
  */
 const placesOfNode = 32;
+
+/** Positions per copy at which earlier owners are sought. That finds them after the members have grown about tenfold. */
+const placesBeyond = 20;
 
 export function majority(count: number): number {
   return Math.floor(count / 2) + 1;
@@ -108,6 +116,11 @@ export class MemberPlacement implements Placement {
     return this.#nodes(id, 2 * this.copies);
   }
 
+  beyond({ upTo, candidates }: Arc): readonly NodeId[] {
+    const nodes = new Set(this.#ring.successors(upTo, placesBeyond * this.copies).map(({ node }) => node));
+    return [...nodes].filter((node) => node !== this.self && !candidates.includes(node));
+  }
+
   /** Chooses nodes in groups of `copies`, with different zones in each group where possible. */
   #nodes(id: Identifier, count: number): readonly NodeId[] {
     const chosen: NodeId[] = [];
@@ -146,10 +159,11 @@ export class MemberPlacement implements Placement {
 export function placementByMembers(
   options: PlacementOptions,
   members: () => readonly NodeId[],
-): (isLeaving: boolean) => Placement {
+): CurrentPlacement {
   let last = new MemberPlacement(options, []);
-  return (isLeaving) => {
-    const present = [...new Set(members())].filter((node) => !(isLeaving && node === options.self));
+  return (isLeaving, leavers) => {
+    const stays = (node: NodeId): boolean => !(isLeaving && node === options.self) && !leavers?.has(node);
+    const present = [...new Set(members())].filter(stays);
     const before = last.members;
     const isSame = present.length === before.length && present.every((node, i) => node === before[i]);
     if (!isSame) last = last.with(present);

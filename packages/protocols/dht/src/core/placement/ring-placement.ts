@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { distance, type Identifier, identifierBits, identifierOf, isUpTo } from "../identifiers.ts";
-import { type Arc, arc, type Placement, type PlacementOptions } from "./member-placement.ts";
+import { type Arc, arc, type CurrentPlacement, type Placement, type PlacementOptions } from "./member-placement.ts";
 import { RangeSet } from "./range-set.ts";
 
 /** The neighbours of a node on its ring, nearest first. Both lists are empty if the node is not a member. */
@@ -89,11 +89,13 @@ function inOrder(nodes: readonly NodeId[], far: (node: NodeId) => number): reado
 export function placementByNeighbours(
   options: RingOptions,
   neighbours: () => Neighbours,
-): (isLeaving: boolean) => Placement {
+): CurrentPlacement {
   let last = new RingPlacement(options, { before: [], after: [] }, false);
   let lastState = "";
-  return (isLeaving) => {
-    const now = neighbours();
+  return (isLeaving, leavers) => {
+    const { before, after } = neighbours();
+    const stays = (node: NodeId): boolean => !leavers?.has(node);
+    const now = { before: before.filter(stays), after: after.filter(stays) };
     const state = JSON.stringify([now.before, now.after, isLeaving]);
     if (state !== lastState) last = new RingPlacement(options, now, isLeaving);
     lastState = state;

@@ -4,6 +4,7 @@ import type { Arc } from "../placement/member-placement.ts";
 import type { Patience, Requests } from "../requests.ts";
 import { batches, bytesOf, isNewer, stampOf } from "../storage/entry.ts";
 import type { Replica } from "../storage/replica.ts";
+import { TransferWindow } from "./transfer-window.ts";
 
 export type Question = Extract<DhtMessage["kind"], { $case: "write" | "read" | "compare" }>;
 export type Answer = Extract<DhtMessage["kind"], { $case: "written" | "held" | "compared" }>;
@@ -48,6 +49,7 @@ export class RangeSync {
   #tasks: Task[] = [];
   /** Pending requests of the current round. */
   #asked = new Set<Task>();
+  #window = new TransferWindow();
   #at = Number.NEGATIVE_INFINITY;
   /** Nodes that did not reply or had no room. They are not asked again in this round. */
   silent: Set<NodeId> = new Set();
@@ -68,7 +70,9 @@ export class RangeSync {
 
   /** When the next request can be sent. */
   get deadline(): number {
-    return this.#tasks.length > 0 && this.#asked.size < askedMax ? this.#at : Number.POSITIVE_INFINITY;
+    const next = this.#tasks.at(-1)?.question.$case;
+    const isFree = next !== undefined && this.#asked.size < askedMax;
+    return isFree && (next === "compare" || this.#window.hasRoom) ? this.#at : Number.POSITIVE_INFINITY;
   }
 
   /** Starts a new round. Replies to earlier requests are ignored. */
@@ -76,6 +80,7 @@ export class RangeSync {
     this.silent = new Set();
     this.isShortOfRoom = false;
     this.#asked = new Set();
+    this.#window = new TransferWindow();
     const arcsOf = (of: readonly ArcComparison[]): Arc[] => of.map(({ arc }) => arc);
     this.#tasks = [...byPeer].map(([peer, of]) => this.#compare(peer, of, arcsOf(of)));
   }
@@ -102,8 +107,10 @@ export class RangeSync {
 
   #ask(task: Task, now: number): void {
     this.#asked.add(task);
+    const end = task.question.$case === "compare" ? undefined : this.#window.begin(now);
     const settle = (answer: Answer | undefined, then: number): void => {
       if (!this.#asked.delete(task)) return;
+      end?.(then);
       if (answer === undefined || (answer.$case === "written" && answer.value.full))
         this.silent.add(task.peer);
       else this.#answered(task, answer, then);
@@ -167,8 +174,10 @@ export class RangeSync {
     if (of.isOwned)
       this.#fetch(peer, isBelieved ? versions : versions.filter(({ key }) => store.get(key) !== undefined));
     if (!of.arc.owners.includes(peer)) return;
-    // A peer that is still copying, or whose table was founded again, does not know about deletions.
     const foundedAt = status?.foundedAt ?? 0;
+    // An owner that is still copying fetches the values from the other owners itself, unless they were away for long.
+    if (of.isOwned && foundedAt === 0 && !peerIsStale && !isStale) return;
+    // A peer that is still copying, or whose table was founded again, does not know about deletions.
     const knowsDeletions =
       foundedAt > 0 && !peerIsStale && (state.foundedAt === 0 || foundedAt <= state.foundedAt);
     const theirs = new Map(versions.map(({ key, stamp }) => [key, stamp!]));

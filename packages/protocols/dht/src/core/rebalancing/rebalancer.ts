@@ -87,6 +87,7 @@ export class Rebalancer {
   change(placement: Placement, now: number): void {
     this.#placement = placement;
     this.#synced.keepMembers(placement.members);
+    this.#learned = [];
     this.#isRunning = false;
     this.#retries = 0;
     this.#at = now;
@@ -135,8 +136,13 @@ export class Rebalancer {
 
   /** A complete arc is compared with its owners. For an incomplete arc, all nodes that may have its values are asked. */
   #peersOf({ arc, isOwned }: ArcComparison): readonly NodeId[] {
-    if (isOwned && !this.#hasAll(arc)) return arc.others;
-    return arc.owners.filter((node) => node !== this.#placement.self);
+    if (!isOwned || this.#hasAll(arc)) return arc.owners.filter((node) => node !== this.#placement.self);
+    return this.#intact.covers(arc.after, arc.upTo) ? [...arc.others, ...this.#beyond(arc)] : arc.others;
+  }
+
+  /** If none of the usual nodes is complete, the next round asks these too. */
+  #beyond(arc: Arc): readonly NodeId[] {
+    return this.#replica.isStale ? [] : (this.#placement.beyond?.(arc) ?? []);
   }
 
   #hasAll({ after, upTo }: Arc): boolean {
@@ -179,6 +185,7 @@ export class Rebalancer {
   #end(now: number): void {
     this.#isRunning = false;
     const { state } = this.#replica;
+    const intact = this.#intact;
     const { wall, repairIntervalMs, retryIntervalMs } = this.#options;
     const foundedAt = oldest(this.#comparisons.flatMap(({ compared }) => [...compared.values()]));
     // This table was founded separately from an older table, which may have values that are missing here.
@@ -193,7 +200,8 @@ export class Rebalancer {
     this.#recordContact(wall());
     if (this.#isOfAll) this.#allAt = now + repairIntervalMs;
     this.#synced.replace(this.#placement.arcs.filter((arc) => this.#isSynced(arc)));
-    const isCalm = this.#sync.silent.size === 0 && !this.#sync.isShortOfRoom && this.#replica.state === state;
+    const isSame = this.#replica.state === state && this.#intact === intact;
+    const isCalm = this.#sync.silent.size === 0 && !this.#sync.isShortOfRoom && isSame;
     this.#retries = isCalm ? 0 : this.#retries + 1;
     this.#at = isCalm ? this.#allAt : Math.min(this.#allAt, now + retryIntervalMs * 2 ** (this.#retries - 1));
     if (this.#learned.length > 0) this.#at = now;
@@ -234,11 +242,13 @@ export class Rebalancer {
     const said = this.#said(of, others);
     const foundedAt = oldest(said);
     const needed = majority(this.#replica.state.members);
+    const isIntact = this.#intact.covers(after, upTo);
+    if (foundedAt === 0 && !isIntact && this.#beyond(of.arc).length > 0) return false;
     if (said.length === others.length) return true;
     // An owner that founded an arc alone could not serve it, and a later owner could not tell this from the loss of its own disk.
     if (foundedAt === 0)
       return this.#isUnfounded(of) && this.#said(of, owners).length + 1 >= majority(owners.length);
-    if (this.#intact.covers(after, upTo) && others.length - said.length < needed) return true;
+    if (isIntact && others.length - said.length < needed) return true;
     return said.filter((one) => one === foundedAt).length >= needed;
   }
 
