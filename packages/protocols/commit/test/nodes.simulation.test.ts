@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./coordinator-node.simulation.cases.ts";
 import "./crash-points.simulation.cases.ts";
+import "./full-disk.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./leaks.simulation.cases.ts";
 import "./non-blocking.simulation.cases.ts";

@@ -1,6 +1,6 @@
 import type { Cancel } from "@coterie/host";
 import { FastWriter, type Host, journalExtent } from "@coterie/host";
-import { openRecordJournal, type RecordJournal } from "@coterie/storage";
+import { diskRoomOf, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { setLimited } from "../core/maps.ts";
 import { startOf, type TransactionId } from "../core/transaction-id.ts";
 import { type Commit, type Heuristic, LogRecord, type Membership } from "../gen/commit.ts";
@@ -43,6 +43,7 @@ export class CoordinatorLog implements AsyncDisposable {
       recordBytesMax,
       pendingBytesMax: 2 ** 31 - 1,
       extent: journalExtent(host),
+      room: diskRoomOf(host),
       replay: (record) => log.#apply(record),
       onFailure: (error) => host.fail(error),
       writer: new FastWriter(),

@@ -1,4 +1,5 @@
 import { type Host, nextOpening } from "@coterie/host";
+import { diskRoomOf } from "@coterie/storage";
 import { CommitCore } from "../core/commit-core.ts";
 import { decisionMachine } from "../core/replicated/decision-machine.ts";
 import { Message } from "../gen/commit.ts";
@@ -49,6 +50,7 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
       firstSerial: host.epoch * serialsPerStart + skipped,
       resendIntervalMs: chosen.resendIntervalMs,
       roundTripMs: () => partners.roundTripMs,
+      isDiskFull: () => diskRoomOf(host)?.isFull === true,
       alone: new Set(participants.filter((one) => one.commitAlone !== undefined).map(({ name }) => name)),
       undelivered: [...log.commits.values()],
       incarnation,

@@ -31,6 +31,7 @@ export interface CoordinatorCoreOptions extends Pace {
   readonly firstSerial: number;
   /** Participants of this node that support one-phase commit. */
   readonly alone: ReadonlySet<string>;
+  readonly isDiskFull?: () => boolean;
   /** The nodes that decide in place of the coordinator, if configured. They report through `learned`. */
   readonly arbiters: Arbiters;
   /** The group that decides new transactions. Transaction ids contain this group. */
@@ -259,7 +260,11 @@ export class CoordinatorCore {
       this.#emit({ type: "ended", ending: committed(open) });
       return;
     }
-    if (open.members.length > 0 && participants.length > 0) {
+    if (!acceptorsDecide(open) && superior === "" && this.#options.isDiskFull?.()) {
+      // The participants would keep their locks until the disk has room for the decision.
+      const error = new Error(`The disk of node ${this.#options.node} is full. Make room, and try again.`);
+      this.#abort(open, { status: "aborted", transaction: id, reason: "refused", error });
+    } else if (open.members.length > 0 && participants.length > 0) {
       this.#enter(open, "proposing");
       this.#options.arbiters.propose(id, open.members, now);
     } else this.#write(open);
