@@ -56,7 +56,9 @@ export class TableFullError extends Error {
   readonly mayCommit = true;
 
   constructor() {
-    super("The holders of this key have no room. Delete values, add nodes, or raise bytesMax. If a node reports a full disk, make room on it.");
+    super(
+      "The holders of this key have no room. Delete values, add nodes, or raise bytesMax. If a node reports a full disk, make room on it.",
+    );
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(

@@ -122,7 +122,8 @@ for (const kind of Object.keys(kinds)) {
     const { world, members, put } = tableOf(kind, { nodes: 3, running: 2, network: thin(0.5) });
     members.pop();
     await world.runFor(1_000);
-    for (let i = 0; i < 16; i++) await world.call("n1", (table) => table.put(`v${i}`, new Uint8Array(100_000)));
+    for (let i = 0; i < 16; i++)
+      await world.call("n1", (table) => table.put(`v${i}`, new Uint8Array(100_000)));
     await world.runFor(60_000);
     members.push("n3");
     world.start("n3");

@@ -3,7 +3,13 @@ import type { DhtMessage, DhtRecord, ReplicaStatus } from "../gen/dht.ts";
 import { ClientCalls } from "./calls/client-calls.ts";
 import type { QuorumCall } from "./calls/quorum-call.ts";
 import { type Identifier, identifierOf } from "./identifiers.ts";
-import { type Arc, arc, type CurrentPlacement, majority, type Placement } from "./placement/member-placement.ts";
+import {
+  type Arc,
+  arc,
+  type CurrentPlacement,
+  majority,
+  type Placement,
+} from "./placement/member-placement.ts";
 import { RangeSet } from "./placement/range-set.ts";
 import type { Answer, Question } from "./rebalancing/range-sync.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalancing/rebalancer.ts";
@@ -317,7 +323,11 @@ export class DhtCore implements TableCore<DhtMessage> {
 
   /** A write is acknowledged once it is on disk. Reads may return it earlier. */
   #reply(to: NodeId, number: number, kind: Answer): void {
-    const reply: DhtEffect = { type: "send", to, message: { number, kind, ...(this.isLeaving && { leaving: true }) } };
+    const reply: DhtEffect = {
+      type: "send",
+      to,
+      message: { number, kind, ...(this.isLeaving && { leaving: true }) },
+    };
     if (kind.$case === "held") this.#effects.push(reply);
     else this.#effects.push(...this.replica.persist([reply]));
   }

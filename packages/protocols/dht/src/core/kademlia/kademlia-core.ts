@@ -258,7 +258,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     this.#router.search(call.id, 2 * this.#options.copies, call.entry ? "" : call.key, (search) => {
       if (call.entry) this.#store(call, search.nearest);
       else if (!this.#mayHaveMissed(call, search)) this.#readOut(call, search);
-      else this.#router.search(call.id, this.#options.contacts, call.key, (wider) => this.#readOut(call, wider));
+      else
+        this.#router.search(call.id, this.#options.contacts, call.key, (wider) => this.#readOut(call, wider));
     });
   }
 

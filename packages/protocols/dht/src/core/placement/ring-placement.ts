@@ -1,6 +1,12 @@
 import type { NodeId } from "@coterie/host";
 import { distance, type Identifier, identifierBits, identifierOf, isUpTo } from "../identifiers.ts";
-import { type Arc, arc, type CurrentPlacement, type Placement, type PlacementOptions } from "./member-placement.ts";
+import {
+  type Arc,
+  arc,
+  type CurrentPlacement,
+  type Placement,
+  type PlacementOptions,
+} from "./member-placement.ts";
 import { RangeSet } from "./range-set.ts";
 
 /** The neighbours of a node on its ring, nearest first. Both lists are empty if the node is not a member. */
@@ -86,10 +92,7 @@ function inOrder(nodes: readonly NodeId[], far: (node: NodeId) => number): reado
 }
 
 /** Returns a function that computes the placement. It returns the same object until the neighbours change. */
-export function placementByNeighbours(
-  options: RingOptions,
-  neighbours: () => Neighbours,
-): CurrentPlacement {
+export function placementByNeighbours(options: RingOptions, neighbours: () => Neighbours): CurrentPlacement {
   let last = new RingPlacement(options, { before: [], after: [] }, false);
   let lastState = "";
   return (isLeaving, leavers) => {
