@@ -152,3 +152,10 @@ test("Kademlia: a new node whose seed falls silent does not answer alone", async
   world.pause("n1");
   await t.throwsAsync(countMissing("n2", 1), { code: "DHT_TOO_FEW_HOLDERS" });
 });
+
+test("Kademlia: the first node needs a majority as soon as it knows other nodes", async (t) => {
+  const { world, put } = tableOf("Kademlia", { nodes: 3 });
+  await world.until(() => world.node("n1")?.metrics().contacts === 2, 1_000);
+  const [{ holders }] = await put("n1", 1);
+  t.is(holders.length, 2);
+});

@@ -236,7 +236,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     const entry = content && this.#calls.entry(key, content);
     const { copies } = this.#options;
     this.#router.now = now;
-    const needed = majority(Math.max(1, this.replica.state.members));
+    const known = Math.min(copies, 1 + this.#router.table.size);
+    const needed = majority(Math.max(known, this.replica.state.members));
     const call = this.#calls.begin(key, entry, needed, entry ? copies : 2 * copies);
     this.#whenJoined(
       () => this.#calls.isOpen(call),
