@@ -21,7 +21,8 @@ export interface Codec<T> {
 export type ServerCall = Pick<
   Call,
   "headers" | "certificate" | "isClosed" | "onClosed" | "listen" | "write" | "close"
->;
+> &
+  Partial<Pick<Call, "backlog" | "setPaused">>;
 
 // biome-ignore lint/suspicious/noExplicitAny: each call has messages of its own.
 type AnyCodec = Codec<any>;
@@ -41,7 +42,7 @@ export interface RequestStream<In, Out> {
   readonly signal: AbortSignal;
 }
 
-/** The largest number of unprocessed requests in one stream. */
+/** While a stream has more unprocessed requests than this, its client must wait. */
 const waitingMax = 10_000;
 /** With a later deadline, the log's own timeout applies. */
 const timeoutMsMax = 10_000;
@@ -64,12 +65,13 @@ export class Calls {
     return this.#codecs.get(path);
   }
 
-  /** Adds a call with one request and one response. */
+  /** Adds a call with one request and one response. `isRead` tells whether a request changes nothing, and so can be repeated. */
   unary<In, Out>(
     path: string,
     requests: Codec<In>,
     responses: Codec<Out>,
     handle: (request: In, caller: Caller, call: ServerCall) => Promise<NoInfer<Out>>,
+    isRead: (request: In) => boolean = () => false,
   ): void {
     this.#codecs.set(path, { requests, responses, isStream: false });
     this.#handlers.set(path, async (call, caller) => {
@@ -79,8 +81,20 @@ export class Calls {
       if (request === undefined) return;
       const election = requiresLeader(call) && this.#leaderless.waitForLeader();
       if (election) await election;
-      const response = await handle(decodeLeniently(requests, request), caller, call);
-      void call.write(responses.encode(response).finish());
+      const asked = decodeLeniently(requests, request);
+      /** Resolves with false if it has dropped the response for lack of room. */
+      const respond = async (): Promise<boolean> => {
+        const response = await handle(asked, caller, call);
+        if (call.isClosed) return true;
+        const bytes = responses.encode(response).finish();
+        if (call.backlog?.add(call, bytes.length, isRead(asked)) === false) return false;
+        void call.write(bytes);
+        return true;
+      };
+      if (await respond()) return;
+      if (!isRead(asked)) throw errors.unreadResponses();
+      if (!call.isClosed) await call.backlog!.waitForTurn(call);
+      if (!call.isClosed) await respond();
     });
   }
 
@@ -170,8 +184,7 @@ async function* requestsOf<In>(call: ServerCall, codec: Codec<In>, closed: Abort
   closed.addEventListener("abort", () => wake(), { once: true });
   call.listen(
     (message) => {
-      if (waiting.push(message) > waitingMax)
-        call.close(statusOf("ResourceExhausted"), "etcdserver: too many requests");
+      if (waiting.push(message) > waitingMax) call.setPaused?.(true);
       wake();
     },
     () => {
@@ -182,6 +195,7 @@ async function* requestsOf<In>(call: ServerCall, codec: Codec<In>, closed: Abort
   for (;;) {
     const messages = waiting;
     waiting = [];
+    call.setPaused?.(false);
     for (const message of messages) yield decodeLeniently(codec, message);
     if (waiting.length > 0) continue;
     if (isEnded || call.isClosed) return;

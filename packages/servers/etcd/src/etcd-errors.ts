@@ -36,6 +36,10 @@ export const leaseExists: ErrorFactory = define("FailedPrecondition", "lease alr
 export const leaseTooLong: ErrorFactory = define("OutOfRange", "too large lease TTL");
 export const tooMany: ErrorFactory = define("ResourceExhausted", "too many requests");
 export const timedOut: ErrorFactory = define("Unavailable", "request timed out");
+export const unreadResponses: ErrorFactory = define(
+  "Unavailable",
+  "the request was carried out, but too many responses wait for this client: read them before sending more",
+);
 export const noLeader: ErrorFactory = define("Unavailable", "no leader");
 export const stopped: ErrorFactory = define("Unavailable", "server stopped");
 

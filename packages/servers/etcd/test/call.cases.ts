@@ -24,6 +24,7 @@ test("messages of any size arrive in order within the client's windows, and a fu
     initialWindow: 100,
     frameBytesMax: 64,
     isFull: false,
+    enqueue() {},
     removeCall() {},
     send(frame) {
       const stream = frame.readUInt32BE(5);

@@ -97,19 +97,6 @@ test("a stream that is cancelled at any time ends its handler, and leaves no tim
     }
 });
 
-test("a stream with too many requests that wait is ended", async (t) => {
-  const { calls, open } = await start();
-  calls.stream("KV/Slow", wire.Empty, wire.Empty, async ({ requests }) => {
-    for await (const _ of requests) await new Promise(() => {});
-  });
-  const call = open("KV/Slow", [Buffer.alloc(0)]);
-  await turns();
-  for (let i = 0; i < 10_000; i++) call.onMessage(Buffer.alloc(0));
-  t.is(call.status, undefined);
-  call.onMessage(Buffer.alloc(0));
-  t.is(call.status, 8);
-});
-
 test("a renewal that fails ends its stream at once, and so does a store that stops", async (t) => {
   const { cluster, backend, open } = await start();
   const watch = open("Watch/Watch", [watching]);

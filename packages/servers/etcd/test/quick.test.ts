@@ -15,6 +15,7 @@ import "./maintenance.cases.ts";
 import "./meanwhile.cases.ts";
 import "./members.cases.ts";
 import "./model.cases.ts";
+import "./slow-clients.cases.ts";
 import "./snapshot-files.cases.ts";
 import "./stored.cases.ts";
 import "./wait-queue.cases.ts";

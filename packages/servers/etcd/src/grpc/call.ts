@@ -1,3 +1,4 @@
+import type { Backlog } from "./backlog.ts";
 import { flags, frameHeadBytes, frameOf, numbersFrame, frameTypes as types, writeHead } from "./frames.ts";
 import { decompress } from "./gzip.ts";
 import { type Headers, writeHeaders } from "./headers.ts";
@@ -5,6 +6,8 @@ import { statusOf } from "./status.ts";
 
 /** Each message has a prefix of this size: a compression flag and the message's length. */
 const messageHeadBytes = 5;
+/** The flow-control window of each stream, for data from the client. */
+export const streamWindow: number = 1 << 20;
 
 const responseHeaders: Buffer = writeHeaders({ ":status": "200", "content-type": "application/grpc" });
 const okTrailers: Buffer = writeHeaders({ "grpc-status": "0" });
@@ -16,7 +19,10 @@ export interface CallConnection {
   readonly initialWindow: number;
   readonly frameBytesMax: number;
   readonly isFull: boolean;
+  readonly backlog: Backlog;
   send(frame: Buffer): void;
+  /** Calls `flush` when the connection has room, in turn with the other calls. */
+  enqueue(call: Call): void;
   removeCall(stream: number): void;
 }
 
@@ -48,6 +54,7 @@ export class Call {
   #window: number;
   #isOpened = false;
   #isEnded = false;
+  #isPaused = false;
   isClosed = false;
   /** Messages that do not fit into the client's flow-control window yet. */
   #waiting: Buffer[] = [];
@@ -65,6 +72,10 @@ export class Call {
     this.#window = connection.initialWindow;
   }
 
+  get backlog(): Backlog {
+    return this.#connection.backlog;
+  }
+
   listen(onMessage: (message: Buffer) => void, onEnd: () => void = () => {}): void {
     this.#onMessage = onMessage;
     this.#onEnd = onEnd;
@@ -72,15 +83,14 @@ export class Call {
 
   /** `size`: how many bytes of the flow-control window the frame takes up, including padding. */
   receive(chunk: Buffer, size: number): void {
-    if (this.isClosed) return;
+    if (this.isClosed || this.#trailers !== undefined) return;
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
     this.#unreported += size;
     // Enlarges the flow-control window while a message is incomplete, because large messages exceed the initial window.
-    if (this.#unreported > 1 << 19) {
-      this.#connection.send(numbersFrame(types.window, this.#stream, this.#unreported));
-      this.#unreported = 0;
-    }
+    this.#report();
+    if (this.#unreported > streamWindow)
+      return this.close(statusOf("ResourceExhausted"), "the client has ignored the flow-control window");
     while (!this.isClosed && this.#bytes >= messageHeadBytes) {
       const head = this.#chunks[0]!.length >= messageHeadBytes ? this.#chunks[0]! : this.#whole();
       const length = head.readUInt32BE(1);
@@ -99,6 +109,18 @@ export class Call {
       if (!(message instanceof Uint8Array)) return this.close(...message);
       this.#onMessage?.(message);
     }
+  }
+
+  #report(): void {
+    if (this.#isPaused || this.isClosed || this.#unreported <= streamWindow / 2) return;
+    this.#connection.send(numbersFrame(types.window, this.#stream, this.#unreported));
+    this.#unreported = 0;
+  }
+
+  /** While a call is paused, the client can send only what its flow-control window still allows. */
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    this.#report();
   }
 
   #whole(): Buffer {
@@ -136,7 +158,7 @@ export class Call {
     framed.set(message, messageHeadBytes);
     this.#waiting.push(framed);
     this.flush();
-    if (this.#waiting.length === 0 && !this.#connection.isFull) return undefined;
+    if (this.#waiting.length === 0) return undefined;
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
@@ -146,12 +168,13 @@ export class Call {
     this.#connection.send(frameOf(types.headers, flags.endHeaders, this.#stream, responseHeaders));
   }
 
-  /** Sends as much as the flow-control windows allow. */
+  /** Sends as much as the flow-control windows and the socket allow. */
   flush(): void {
     while (this.#waiting.length > 0) {
+      if (this.#window <= 0) return;
+      if (this.#connection.isFull || this.#connection.window <= 0) return this.#connection.enqueue(this);
       const [next] = this.#waiting as [Buffer];
       const room = Math.min(this.#window, this.#connection.window, this.#connection.frameBytesMax);
-      if (room <= 0) return;
       const part = next.subarray(0, room);
       const frame = Buffer.allocUnsafe(frameHeadBytes + part.length);
       frame.set(part, writeHead(frame, 0, part.length, types.data, 0, this.#stream));
@@ -168,7 +191,7 @@ export class Call {
       // If the client is still sending, tells it to stop.
       if (!this.#isEnded) this.#connection.send(numbersFrame(types.reset, this.#stream, 0));
       this.#finish();
-    } else if (!this.#connection.isFull) for (const go of this.#waiters.splice(0)) go();
+    } else for (const go of this.#waiters.splice(0)) go();
   }
 
   growWindow(bytes: number): void {

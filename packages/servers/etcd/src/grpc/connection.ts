@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
-import { Call, type CallConnection, type CallSettings } from "./call.ts";
+import { Backlog } from "./backlog.ts";
+import { Call, type CallConnection, type CallSettings, streamWindow } from "./call.ts";
 import {
   contentOf,
   type Frame,
@@ -19,13 +20,14 @@ const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 /** The default limits in RFC 9113. */
 const defaultWindow = 65_535;
 const defaultFrameBytes = 16_384;
-/** Flow-control windows for data from clients: per stream, and for the whole connection. */
-const streamWindow = 1 << 20;
+/** The flow-control window of the whole connection, for data from the client. */
 const ownWindow = 1 << 24;
 const streamsMax = 10_000;
 const headerBytesMax = 65_536;
 const windowMax = 2 ** 31 - 1;
-/** A client is disconnected if it has not read more than this many bytes of responses. */
+/** A call gives way to the next one after this many bytes, so that a large response does not hold back a lease's renewal. */
+const turnBytes = 65_536;
+/** A client is disconnected if it has not read more than this many bytes of frames without flow control, such as pings. */
 const unreadMax = 1 << 26;
 
 export interface ConnectionSettings extends CallSettings {
@@ -42,6 +44,9 @@ export class Connection implements CallConnection {
   readonly #frames: FrameReader = new FrameReader(defaultFrameBytes);
   readonly #headers: HeaderReader = new HeaderReader();
   readonly #calls: Map<number, Call> = new Map();
+  /** Calls that wait for room in the socket or in the connection's window, in the order of their turns. */
+  readonly #queue: Set<Call> = new Set();
+  readonly backlog: Backlog = new Backlog();
   #greeting: number = preface.length;
   #lastStream = 0;
   /** Incomplete headers, which continue in the next frame. */
@@ -55,6 +60,7 @@ export class Connection implements CallConnection {
   /** Bytes received since the last window update. */
   #received = 0;
   #out: Buffer[] = [];
+  #outBytes = 0;
 
   constructor(socket: Duplex, settings: ConnectionSettings) {
     this.#socket = socket;
@@ -77,21 +83,32 @@ export class Connection implements CallConnection {
   }
 
   get isFull(): boolean {
-    return this.#socket.writableNeedDrain;
+    return this.#outBytes >= turnBytes || this.#socket.writableNeedDrain;
   }
 
   /** Combines the frames of one turn of the event loop into one write. */
   send(frame: Buffer): void {
+    this.#outBytes += frame.length;
     if (this.#out.push(frame) > 1) return;
     process.nextTick(() => {
       const out = this.#out;
       this.#out = [];
+      this.#outBytes = 0;
       if (this.#socket.writable) this.#socket.write(out.length === 1 ? out[0] : Buffer.concat(out));
       if (this.#socket.writableLength > unreadMax) this.#socket.destroy();
+      else this.#flush();
     });
   }
 
+  enqueue(call: Call): void {
+    this.#queue.add(call);
+  }
+
   removeCall(stream: number): void {
+    const call = this.#calls.get(stream);
+    if (call === undefined) return;
+    this.#queue.delete(call);
+    this.backlog.remove(call);
     this.#calls.delete(stream);
   }
 
@@ -178,7 +195,9 @@ export class Connection implements CallConnection {
 
   #applySettings(payload: Buffer): void {
     for (const [id, value] of readSettings(payload)) {
-      if (id === settingIds.frameBytesMax) this.frameBytesMax = Math.max(defaultFrameBytes, value);
+      // Some clients accept frames of several megabytes, which other calls would have to wait for.
+      if (id === settingIds.frameBytesMax)
+        this.frameBytesMax = Math.min(turnBytes, Math.max(defaultFrameBytes, value));
       if (id !== settingIds.initialWindow) continue;
       const more = value - this.initialWindow;
       this.initialWindow = value;
@@ -188,6 +207,10 @@ export class Connection implements CallConnection {
   }
 
   #flush(): void {
-    for (const call of this.#calls.values()) call.flush();
+    for (const call of this.#queue) {
+      if (this.isFull || this.window <= 0) return;
+      this.#queue.delete(call);
+      call.flush();
+    }
   }
 }

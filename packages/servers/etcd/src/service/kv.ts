@@ -32,7 +32,7 @@ export function done(result: Result): Done {
 
 /** Adds the calls of etcd's service KV. */
 export function addKeys(calls: Calls, backend: Backend): void {
-  calls.unary("KV/Range", wire.RangeRequest, wire.RangeResponse, async (request, caller) => {
+  const range = async (request: wire.RangeRequest, caller: Caller): Promise<wire.RangeResponse> => {
     const asked: wire.RequestOp = { request: { $case: "requestRange", value: request } };
     const { operations, toResponse } = planOf(asked, true);
     const query = { revision: 0, if: [], do: operations, else: [] };
@@ -40,7 +40,8 @@ export function addKeys(calls: Calls, backend: Backend): void {
     const result = done(await backend.read(query, request.serializable, caller, check));
     const response = toResponse(result.answers)!.value as wire.RangeResponse;
     return { ...response, header: backend.header(result.revision) };
-  });
+  };
+  calls.unary("KV/Range", wire.RangeRequest, wire.RangeResponse, range, () => true);
 
   const change = async (request: wire.RequestOp, caller: Caller): Promise<Done> => {
     const { operations } = planOf(request);
@@ -49,8 +50,7 @@ export function addKeys(calls: Calls, backend: Backend): void {
   };
   const txn = async (request: wire.TxnRequest, caller: Caller): Promise<wire.TxnResponse> => {
     checkOperationCount(request, backend.txnOpsMax);
-    const isQuery = leavesOf(request).every((leaf) => leaf?.$case === "requestRange");
-    const branches = branchesOf(request, isQuery);
+    const branches = branchesOf(request, isQuery(request));
     for (const requests of [request.success, request.failure]) checkDuplicateKeys(requests);
     const whole = [{ type: "nested", ...branches.transaction }] as const;
     const check = checkFor(backend, [...request.success, ...request.failure], whole);
@@ -79,7 +79,7 @@ export function addKeys(calls: Calls, backend: Backend): void {
     const result = await change({ request: { $case: "requestDeleteRange", value } }, caller);
     return { ...deleteResponse(result.answers), header: backend.header(result.revision) };
   });
-  calls.unary("KV/Txn", wire.TxnRequest, wire.TxnResponse, txn);
+  calls.unary("KV/Txn", wire.TxnRequest, wire.TxnResponse, txn, isQuery);
   calls.unary("KV/Compact", wire.CompactionRequest, wire.Acknowledged, async ({ revision }, caller) => {
     const check: PermissionCheck = (rights) => rights.requireRoot();
     await backend.catchUp();
@@ -92,6 +92,10 @@ export function addKeys(calls: Calls, backend: Backend): void {
     );
     return { header: backend.header(result.revision) };
   });
+}
+
+function isQuery(request: wire.TxnRequest): boolean {
+  return leavesOf(request).every((leaf) => leaf?.$case === "requestRange");
 }
 
 /** Checks the permissions for requests. They are the same inside and outside of a transaction. */
