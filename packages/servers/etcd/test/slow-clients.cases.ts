@@ -25,7 +25,7 @@ function connect() {
   const calls = new Calls(new CallCounts(), () => true, {});
   const reader = new FrameReader(1 << 24);
   const heard = [];
-  let unread;
+  let unread: (() => void) | undefined;
   const write = (chunk, _, done) => {
     unread = () => {
       for (const { type, stream, flags: flag, payload } of reader.read(chunk))
