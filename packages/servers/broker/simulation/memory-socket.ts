@@ -53,6 +53,7 @@ export class MemorySocket extends EventEmitter {
   }
 
   setNoDelay(): void {}
+  setKeepAlive(): void {}
   pause(): void {}
   resume(): void {}
 

@@ -40,7 +40,11 @@ export class HeldNode {
     node.host = { id: "a", epoch: 1, clock, random: node.random, failed: new AbortController().signal };
     const settings = settingsOf({ log: async (_, given) => node.#log(given), voters: ["a"], ...options });
     const overflow = { ...memoryOverflow, async [Symbol.asyncDispose]() {} };
-    node.server = new Server(node.host, { ...settings, heartbeatSeconds: 0 }, overflow);
+    node.server = new Server(
+      node.host,
+      { ...settings, heartbeatSeconds: options.heartbeatSeconds ?? 0 },
+      overflow,
+    );
     await node.server.join();
     await node.settle();
     return node;
@@ -136,6 +140,7 @@ export class HeldNode {
       remoteAddress: "127.0.0.1",
       remotePort: 1,
       setNoDelay() {},
+      setKeepAlive: (isOn) => Object.assign(socket, { hasKeepAlive: isOn }),
       catchUp() {
         const { unread } = socket;
         Object.assign(socket, { isStalled: false, unread: undefined });

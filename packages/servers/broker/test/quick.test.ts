@@ -24,6 +24,7 @@ import "./replicas.cases.ts";
 import "./requests.cases.ts";
 import "./restored.cases.ts";
 import "./routing.cases.ts";
+import "./silence.cases.ts";
 import "./stored.cases.ts";
 import "./streams.cases.ts";
 import "./traffic.cases.ts";

@@ -18,6 +18,7 @@ import type { ClientConnection } from "../node/client-connection.ts";
 import { clusterName, serverProperties } from "../node/login.ts";
 import { type Login, ownLogin } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
+import { Silence } from "../node/silence.ts";
 import type { LinkAddress } from "./addresses.ts";
 import { ConsumerLink } from "./consumer-link.ts";
 import { isCoordinator, markCoordinators } from "./coordinators.ts";
@@ -68,6 +69,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   readonly #socket: Socket;
   readonly #amqp: Connection;
   readonly #guard: FrameGuard;
+  readonly #silence: Silence;
   readonly #management: Management = new Management(this);
   readonly #links: Map<number, Link> = new Map();
   readonly #channels: Map<Sender | Receiver, number> = new Map();
@@ -88,6 +90,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
     this.number = number;
     this.#server = server;
     this.#socket = socket;
+    this.#silence = new Silence(server, socket);
     this.#salt = server.newSalt();
     this.#ownNames = `link-${this.#salt}-`;
     this.#guard = new FrameGuard(socket, frameMax, () => this.#sent());
@@ -113,6 +116,8 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
         max_message_size: settings.messageBytesMax,
       },
     } as never);
+    // rhea's own timer would blame a paused client, and stops for good if a client vanishes in the middle of a frame.
+    Object.assign(this.#amqp, { idle() {} });
     this.#listen();
     (this.#amqp as unknown as { accept(socket: FrameGuard): void }).accept(this.#guard);
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
@@ -142,6 +147,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   }
 
   #onData(chunk: Buffer): void {
+    this.#silence.heard();
     this.#guard.input(chunk);
     if (this.#server.isBusy) this.#server.pause(this);
     else if (this.#server.isFull && [...this.#links.values()].some((link) => link instanceof PublisherLink))
@@ -240,11 +246,19 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
     const description = logins.refusal(this.#user!, vhost)?.message;
     if (description !== undefined) return this.#amqp.close({ condition: "amqp:not-allowed", description });
     this.#cancel();
+    this.#cancel = this.#silence.watch(2_000 * this.settings.heartbeatSeconds, () => this.#onSilent());
     this.#vhost = vhost;
     this.#phase = "running";
     const name = `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;
     const client = { vhost, salt: this.#salt, name, hearsCancel: true, protocol: "AMQP 1.0" };
     this.#submit([{ connection: this.number, channel: 0, method: logins.enter(this.#user!, client) }]);
+  }
+
+  #onSilent(): void {
+    this.#leave();
+    const description = "The client was silent for twice the idle timeout.";
+    this.#amqp.close({ condition: "amqp:resource-limit-exceeded", description });
+    this.#waitForEnd();
   }
 
   #attach(link: Sender | Receiver, create: (channel: number) => Link): void {
@@ -381,10 +395,12 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   }
 
   pause(): void {
+    this.#silence.hold();
     this.#socket.pause();
   }
 
   resume(): void {
+    this.#silence.release();
     this.#socket.resume();
   }
 

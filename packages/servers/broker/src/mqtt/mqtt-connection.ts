@@ -6,6 +6,7 @@ import { type Arguments, type MethodName, methodBytes, methodId } from "../amqp/
 import { type Content, costOf } from "../core/model.ts";
 import type { ClientConnection } from "../node/client-connection.ts";
 import type { Server } from "../node/server.ts";
+import { Silence } from "../node/silence.ts";
 import type { ClientLink } from "./client-link.ts";
 import { logIn, type SessionRequest, sessionRequest } from "./connect.ts";
 import { PacketReader } from "./packet-reader.ts";
@@ -51,15 +52,14 @@ export class MqttConnection implements ClientConnection, ClientLink {
   readonly #early: (Packet | MqttRefusal)[] = [];
   #clientBytesMax: number = packetBytesMax;
   #cancel: Cancel = () => {};
-  #heardAt = 0;
-  /** Whether the server has paused reading. */
-  #isHeld = false;
+  readonly #silence: Silence;
   #cost = 0;
 
   constructor(server: Server, socket: Socket, sessionSecondsMax: number) {
     this.number = server.newNumber();
     this.#server = server;
     this.#socket = socket;
+    this.#silence = new Silence(server, socket);
     this.#sessionSecondsMax = sessionSecondsMax;
     this.#reader = new PacketReader(connectBytesMax, this.#packetBytesMax);
     this.#after(handshakeMs, () =>
@@ -95,7 +95,7 @@ export class MqttConnection implements ClientConnection, ClientLink {
 
   #onData(chunk: Buffer): void {
     if (this.#phase === "closed") return;
-    this.#heardAt = this.#server.clock.now();
+    this.#silence.heard();
     for (const packet of this.#reader.read(chunk)) this.#take(packet);
     if (this.#server.isBusy) this.#server.pause(this);
     this.#updateReading();
@@ -104,7 +104,7 @@ export class MqttConnection implements ClientConnection, ClientLink {
   #updateReading(): void {
     const isBacklogged = this.#socket.writableLength > unsentBytesMax;
     const isEarly = this.#phase === "connecting" && (this.#early.length > 0 || this.#reader.isInPacket);
-    const mustWait = this.#isHeld || isBacklogged || isEarly;
+    const mustWait = this.#silence.isHeld || isBacklogged || isEarly;
     if (mustWait && this.#phase !== "closed") this.#socket.pause();
     else this.#socket.resume();
   }
@@ -185,13 +185,10 @@ export class MqttConnection implements ClientConnection, ClientLink {
     this.#end();
   }
 
-  /** A client that the server does not read from cannot be blamed for its silence. */
-  #watch(limitMs: number): void {
-    const now = this.#server.clock.now();
-    if (this.#isHeld) this.#heardAt = now;
-    const left = this.#heardAt + limitMs - now;
-    if (left > 0) this.#after(left, () => this.#watch(limitMs));
-    else this.#close(reason.keepAliveTimeout, "The client was silent for longer than its Keep Alive.");
+  #onSilent(): void {
+    // A blocked client may have left with DISCONNECT, which withdraws its will. Reading emits the buffered packets.
+    if (this.#silence.isHeld) this.#socket.read();
+    this.#close(reason.keepAliveTimeout, "The client was silent for longer than its Keep Alive.");
   }
 
   // --- To the log and the client -------------------------------------------------------------------------------------------
@@ -295,8 +292,7 @@ export class MqttConnection implements ClientConnection, ClientLink {
       return this.#close(reason.packetTooLarge, "");
     this.#phase = "running";
     this.#cancel();
-    this.#heardAt = this.#server.clock.now();
-    if (packet.keepalive) this.#watch(packet.keepalive * 1_500);
+    this.#cancel = this.#silence.watch((packet.keepalive ?? 0) * 1_500, () => this.#onSilent());
     subscriber.resume(machine.state.vhost(vhost));
     for (const early of this.#early.splice(0)) this.#take(early);
     if (this.#socket.destroyed) this.destroy();
@@ -334,13 +330,12 @@ export class MqttConnection implements ClientConnection, ClientLink {
   }
 
   pause(): void {
-    this.#isHeld = true;
+    this.#silence.hold();
     this.#updateReading();
   }
 
   resume(): void {
-    this.#isHeld = false;
-    this.#heardAt = this.#server.clock.now();
+    this.#silence.release();
     this.#updateReading();
   }
 

@@ -23,6 +23,7 @@ import { credentialsOf, greeting } from "./login.ts";
 import type { Login } from "./logins.ts";
 import { isAmqp1, olderProtocolHeader, protocolHeader } from "./protocol-headers.ts";
 import type { Server } from "./server.ts";
+import { Silence } from "./silence.ts";
 import { Tally } from "./tally.ts";
 
 const channelMax = 2_047;
@@ -65,15 +66,13 @@ class Connection implements ClientConnection {
   /** Whether frames wait until a login is decided. */
   #isDeciding = false;
   #capabilities: Table = new Map();
-  #heardAt: number;
+  readonly #silence: Silence;
   #heartbeatMs = 0;
   #cancel: Cancel;
   /** Whether the client was sent `connection.close`. */
   #isRefused = false;
   /** Whether the time in which the client must close its socket is running. */
   #isEnding = false;
-  /** Whether reading is paused. */
-  #isHeld = false;
 
   constructor(server: Server, socket: Socket, number: number) {
     this.#server = server;
@@ -81,8 +80,8 @@ class Connection implements ClientConnection {
     this.number = number;
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
     this.#output = new FrameWriter(socket, (bytes) => this.#report("client.drain", { bytes }));
-    this.#heardAt = server.clock.now();
-    this.#cancel = server.clock.wake(this.#heardAt + handshakeMs, () => this.destroy());
+    this.#silence = new Silence(server, socket);
+    this.#cancel = server.clock.wake(server.clock.now() + handshakeMs, () => this.destroy());
     socket.setNoDelay(true);
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
     socket.on("error", () => socket.destroy());
@@ -115,7 +114,7 @@ class Connection implements ClientConnection {
   // --- From the client -----------------------------------------------------------------------------------------------------
 
   #onData(chunk: Buffer): void {
-    this.#heardAt = this.#server.clock.now();
+    this.#silence.heard();
     this.#frames.add(chunk);
     if (this.#phase === "greeting" && !this.#onProtocolHeader()) return;
     this.#readFrames();
@@ -381,6 +380,7 @@ class Connection implements ClientConnection {
     this.#phase = "running";
     this.#cancel();
     if (this.#heartbeatMs > 0) this.#scheduleHeartbeat();
+    else this.#silence.relyOnTcp();
   }
 
   /** Sends two heartbeats per interval, and closes the connection after three silent intervals. */
@@ -388,10 +388,9 @@ class Connection implements ClientConnection {
     const { clock } = this.#server;
     const at = clock.now() + this.#heartbeatMs / 2;
     this.#cancel = clock.wake(at, () => {
-      const now = clock.now();
-      // Data may be unread after the process was suspended or reading was paused, so the silence is counted from now on.
-      if (now - at > this.#heartbeatMs / 2 || this.#isHeld) this.#heardAt = now;
-      if (now - this.#heardAt > 3 * this.#heartbeatMs) return this.destroy();
+      // Data may be unread after the process was suspended, so the silence is counted from now on.
+      if (clock.now() - at > this.#heartbeatMs / 2) this.#silence.heard();
+      if (this.#silence.measure() > 3 * this.#heartbeatMs) return this.destroy();
       this.#output.heartbeat();
       this.#scheduleHeartbeat();
     });
@@ -400,12 +399,12 @@ class Connection implements ClientConnection {
   // --- While publishers are blocked ----------------------------------------------------------------------------------------
 
   pause(): void {
-    this.#isHeld = true;
+    this.#silence.hold();
     this.#socket.pause();
   }
 
   resume(): void {
-    this.#isHeld = false;
+    this.#silence.release();
     this.#socket.resume();
   }
 

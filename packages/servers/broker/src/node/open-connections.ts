@@ -50,12 +50,13 @@ export class OpenConnections {
     connection.pause();
   }
 
-  unblockAll(): void {
+  unblock(mayPublish: (connection: ClientConnection) => boolean): void {
     for (const connection of this.#blocked) {
+      if (!mayPublish(connection)) continue;
+      this.#blocked.delete(connection);
       connection.notifyBlocked(false);
       if (!this.#paused.has(connection)) connection.resume();
     }
-    this.#blocked.clear();
   }
 
   disconnectAll(reason: string): void {

@@ -47,6 +47,8 @@ const rulesMs = 2_000;
 const tidyDiskMs = 1_000;
 /** A checkpoint is saved after this many bytes of log. A restart can replay them within a second. */
 const logBytes = 33_554_432;
+/** How far the clients that hold unacknowledged messages may fill the queues beyond `bytesMax`. */
+const reserveBytes = 134_217_728;
 
 export class Server implements BrokerHandle, ClientOutput {
   readonly settings: Chosen<BrokerOptions>;
@@ -73,7 +75,8 @@ export class Server implements BrokerHandle, ClientOutput {
   #keptAliveAt = 0;
   #removeMetrics: () => void = () => {};
   #closing: Promise<void> | undefined;
-  #isOverLimit = false;
+  /** The size of all queued messages at the last tick. */
+  #bytes = 0;
   #tidiedAt = 0;
   #isRaising = false;
   /** When this node's first entry was applied. */
@@ -256,12 +259,24 @@ export class Server implements BrokerHandle, ClientOutput {
 
   /** Stops reading from a publisher until there is room for messages. */
   block(connection: ClientConnection): void {
-    this.#connections.block(connection);
+    if (!this.#mayPublish(connection)) this.#connections.block(connection);
+  }
+
+  /** A worker often publishes its result before it acknowledges. If it were blocked, it could never make room. */
+  #mayPublish({ number }: ClientConnection): boolean {
+    if (!this.isFull) return true;
+    if (this.#isDiskFull || this.#bytes > this.settings.bytesMax + reserveBytes) return false;
+    const channels = this.machine.state.nodes.get(this.id)?.connections.get(number)?.channels.values() ?? [];
+    return [...channels].some(({ unacked }) => unacked.size > 0);
   }
 
   /** Whether the memory or disk limit is reached. Publishers are then blocked, but consumers are still served. */
   get isFull(): boolean {
-    return this.#isOverLimit || (this.#overflow instanceof DiskOverflow && this.#overflow.isFull);
+    return this.#bytes > this.settings.bytesMax || this.#isDiskFull;
+  }
+
+  get #isDiskFull(): boolean {
+    return this.#overflow instanceof DiskOverflow && this.#overflow.isFull;
   }
 
   #tidyDisk(): void {
@@ -275,9 +290,9 @@ export class Server implements BrokerHandle, ClientOutput {
     let { bytes } = this.machine.state.delayed;
     for (const { queues } of this.machine.state.vhosts.values())
       for (const queue of queues.values()) bytes += queue.bytes;
-    this.#isOverLimit = bytes > this.settings.bytesMax;
+    this.#bytes = bytes;
     this.#tidyDisk();
-    if (!this.isFull) this.#connections.unblockAll();
+    this.#connections.unblock((connection) => this.#mayPublish(connection));
   }
 
   /** Checks the memory and disk limits, activates new rules, and renews the node's lease. */
