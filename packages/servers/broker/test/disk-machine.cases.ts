@@ -182,6 +182,28 @@ async function* snapshotOf({ machine }: Member): AsyncIterable<Uint8Array> {
   yield* machine.snapshot();
 }
 
+test("a snapshot that does not fit frees the old state's space, and can be restored again later", async (t) => {
+  for (const fullFile of [/waiting/, /checkpoints/]) {
+    let isFull = false;
+    const disk = beforeWrites(
+      memoryDisk(),
+      (path) => isFull && fullFile.test(path) && Promise.reject(new DiskFullError()),
+    );
+    const [member, other] = [await Member.start(disk), await Member.start(memoryDisk())];
+    member.put("old");
+    await member.keep(1);
+    other.put("new");
+    isFull = true;
+    const { machine } = member;
+    await t.throwsAsync(machine.restore(snapshotOf(other), new Map()), { code: "DISK_FULL" });
+    t.deepEqual([machine.fullDisk.bytes(), (await machine.fullDisk.reopen()).size], [0, 0]);
+    t.deepEqual(await disk.list("broker/checkpoints"), []);
+    isFull = false;
+    await machine.restore(snapshotOf(other), new Map());
+    t.is((await Member.start(disk)).take(), all("new"));
+  }
+});
+
 test("a damaged message is found, is never delivered or skipped, and is replaced by a snapshot", async (t) => {
   const disk = memoryDisk();
   const [member, other] = [await Member.start(disk), await Member.start(memoryDisk())];

@@ -6,7 +6,7 @@ import {
   type ReplicaRecords,
   values,
 } from "@coterie/state-machine";
-import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
+import { DiskFullError, isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import type { Entry } from "../core/entries.ts";
 import { BrokerMachine } from "../core/machine.ts";
 import type { ClientOutput } from "../core/model.ts";
@@ -15,17 +15,22 @@ import { readSnapshot } from "../core/snapshot-reader.ts";
 import { State } from "../core/state.ts";
 import { type DiskOverflow, isDiskFull } from "./disk-overflow.ts";
 
+type OnDisk = OnDiskStateMachine<Entry, null, null, null>;
+
 /** While more bytes than this are being written, no further entries are applied. */
 const inFlightMax = 67_108_864;
 
 const allRecords = values<ReplicaRecords>();
+
+const noRoom = (): Error =>
+  new DiskFullError("The disk is full: there is no room for the snapshot that another node has sent. Free some space.");
 
 function releaseSegments({ vhosts }: State): void {
   for (const { queues } of vhosts.values()) for (const queue of queues.values()) queue.clear();
 }
 
 /** Keeps queued messages on disk and the rest in checkpoints, so that a restart replays only the latest log entries. */
-export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Entry, null, null, null> {
+export class DiskMachine extends BrokerMachine implements OnDisk {
   readonly isOnDisk = true;
   readonly path = "broker";
   readonly #disk: Host["disk"];
@@ -40,6 +45,18 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
   #isStored = false;
   #hasFailedToOpen = false;
   #tidying: Promise<void> | undefined;
+  /** Whether the state was deleted to make room, and has not changed since. */
+  #isDiscarded = false;
+  /** Only `open`, `restore` and `clear` report a full disk. The log then repeats them until there is room. */
+  readonly fullDisk: NonNullable<OnDisk["fullDisk"]> = {
+    bytes: () => this.#overflow.fileBytes,
+    reopen: async () => {
+      if (this.#checkpoints === undefined) return this.open();
+      if (this.#isStored || this.#isDiscarded) return this.#records;
+      throw new Error("The broker's state is incomplete, and must come from another node.");
+    },
+    discard: () => this.#discard(),
+  };
   /** Tells the log about damage that was found outside its calls. */
   onDamage: (error: Error) => void = () => {};
 
@@ -69,6 +86,7 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
 
   override apply(entry: Entry, position: LogPosition): null {
     this.#isStored = false;
+    this.#isDiscarded = false;
     return super.apply(entry, position);
   }
 
@@ -152,34 +170,58 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
   }
 
   async #replace(fill: (empty: State) => Promise<State>, records: ReplicaRecords): Promise<void> {
-    this.#isStored = false;
-    if (this.#hasFailedToOpen) {
-      await this.#overflow.written();
-      this.#overflow.freeAll();
-      this.#hasFailedToOpen = false;
-    }
+    await this.#beginReplacing();
     const next = new State(this.#overflow, this.#output);
     const previous = this.state;
-    this.state = await fill(next).catch((error) => {
+    this.state = await fill(next).catch(async (error) => {
       releaseSegments(next);
+      if (isDiskFull(error)) await this.#discard();
       throw error;
     });
     releaseSegments(previous);
     this.#records.clear();
     this.#note(records);
-    if (!(await this.sync()))
-      throw new Error(
-        "The disk is full: there is no room for the snapshot that another node has sent. Free some space.",
-      );
+    if (!(await this.sync())) {
+      await this.#discard();
+      throw noRoom();
+    }
     this.#isStored = true;
+    this.#isDiscarded = false;
     this.#output.stateReplaced();
     this.onChange();
+  }
+
+  async #beginReplacing(): Promise<void> {
+    this.#isStored = false;
+    if (!this.#hasFailedToOpen) return;
+    await this.#overflow.written();
+    this.#overflow.freeAll();
+    this.#hasFailedToOpen = false;
+  }
+
+  /** Deletes the state, which a newer one is about to replace, and gives its space back. */
+  async #discard(): Promise<void> {
+    if (this.#checkpoints === undefined) await this.open();
+    await this.#beginReplacing();
+    await this.close();
+    // No checkpoint may refer to pages that are reused.
+    await this.#checkpoints.clear();
+    releaseSegments(this.state);
+    this.state = new State(this.#overflow, this.#output);
+    this.#records.clear();
+    if (!this.#isDiscarded) this.#output.stateReplaced();
+    this.#isDiscarded = true;
+    await this.#overflow.written();
+    await this.#overflow.retry();
+    await this.#overflow.sync(async () => {});
   }
 
   /** Passes on the chunks no faster than their contents can be written to the disk. */
   async *#paced(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     for await (const chunk of chunks) {
       if (this.#overflow.bytesInFlight > inFlightMax) await this.#overflow.written();
+      // The rest would stay in memory.
+      if (this.#overflow.isFull) throw noRoom();
       yield chunk;
     }
   }

@@ -126,6 +126,10 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
     return segment;
   }
 
+  get fileBytes(): number {
+    return this.#length * pageBytes;
+  }
+
   get isMostlyUnused(): boolean {
     return this.#length > 2 * this.#usedPages + (spareSegments * this.segmentBytes) / pageBytes;
   }
