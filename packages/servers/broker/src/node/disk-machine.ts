@@ -1,5 +1,6 @@
 import { errorText, type Host } from "@coterie/host";
 import {
+  type FullDiskSteps,
   type LogPosition,
   type OnDiskStateMachine,
   type ReplicaChanges,
@@ -15,8 +16,6 @@ import { readSnapshot } from "../core/snapshot-reader.ts";
 import { State } from "../core/state.ts";
 import { type DiskOverflow, isDiskFull } from "./disk-overflow.ts";
 
-type OnDisk = OnDiskStateMachine<Entry, null, null, null>;
-
 /** While more bytes than this are being written, no further entries are applied. */
 const inFlightMax = 67_108_864;
 
@@ -30,7 +29,7 @@ function releaseSegments({ vhosts }: State): void {
 }
 
 /** Keeps queued messages on disk and the rest in checkpoints, so that a restart replays only the latest log entries. */
-export class DiskMachine extends BrokerMachine implements OnDisk {
+export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Entry, null, null, null> {
   readonly isOnDisk = true;
   readonly path = "broker";
   readonly #disk: Host["disk"];
@@ -48,7 +47,7 @@ export class DiskMachine extends BrokerMachine implements OnDisk {
   /** Whether the state was deleted to make room, and has not changed since. */
   #isDiscarded = false;
   /** Only `open`, `restore` and `clear` report a full disk. The log then repeats them until there is room. */
-  readonly fullDisk: NonNullable<OnDisk["fullDisk"]> = {
+  readonly fullDisk: FullDiskSteps = {
     bytes: () => this.#overflow.fileBytes,
     reopen: async () => {
       if (this.#checkpoints === undefined) return this.open();
@@ -104,6 +103,10 @@ export class DiskMachine extends BrokerMachine implements OnDisk {
 
   /** Saves a checkpoint. Resolves with false if the disk is full. The log then continues and calls `sync` again later. */
   async sync(): Promise<boolean> {
+    return !this.#isDiscarded && this.#save();
+  }
+
+  async #save(): Promise<boolean> {
     if (this.#overflow.isFull) return false;
     for (const { queues } of this.state.vhosts.values())
       for (const { lanes } of queues.values()) for (const lane of lanes) lane.packTail();
@@ -181,7 +184,7 @@ export class DiskMachine extends BrokerMachine implements OnDisk {
     releaseSegments(previous);
     this.#records.clear();
     this.#note(records);
-    if (!(await this.sync())) {
+    if (!(await this.#save())) {
       await this.#discard();
       throw noRoom();
     }
