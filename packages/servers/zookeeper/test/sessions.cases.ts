@@ -257,3 +257,34 @@ test("a watch fires before the reply to the write that changes its node", async 
   const [{ xid, record }] = client.replies;
   t.deepEqual([xid, record.int(), record.int(), record.text()], [-1, 3, 3, "/"]);
 });
+
+test("a session lasts while its client reads replies, although its pings are not read, and ends when it stops", async (t) => {
+  const held = await HeldServer.start();
+  const client = await held.connect(600);
+  await client.call(op.create, creating("/a", "x".repeat(100_000)));
+  client.isStalled = true;
+  for (let i = 0; i < 1_100; i++) client.send(op.getData, reading("/a"));
+  for (let i = 0; i < 20; i++) {
+    await held.settle(100);
+    client.unread?.();
+  }
+  t.deepEqual([client.socket.isPaused(), client.socket.destroyed], [true, false]);
+  await wait(held, 900);
+  t.true(client.socket.destroyed);
+});
+
+test("a failed renewal is repeated without another ping, but not beyond the session's timeout", async (t) => {
+  for (const failures of [2, 8]) {
+    const held = await HeldServer.start();
+    const client = await held.connect(600);
+    await wait(held, 200);
+    client.send(op.ping);
+    const renewals = () => held.calls.filter(({ command }) => command.sessions?.length > 0);
+    for (let i = 0; i < failures; i++) {
+      await held.pass(100);
+      for (const call of renewals()) held.calls.splice(held.calls.indexOf(call), 1)[0].reject(new Error("busy"));
+    }
+    await held.pass(100);
+    t.is(renewals().length, failures === 2 ? 1 : 0);
+  }
+});

@@ -62,8 +62,8 @@ test("requests of any size and number are answered in order, however slow the lo
           client.socket.push(bytes.subarray(from, at));
         }
         situations.reach("the server stops reading", client.socket.isPaused());
-        situations.reach("the server stops answering", client.socket.writableLength > 4 << 20);
-        ok(client.socket.writableLength < (4 << 20) + 400_000, "unsent replies are bounded");
+        situations.reach("the server stops answering", client.socket.writableLength > 65_536);
+        ok(client.socket.writableLength < 65_536 + 400_000, "unsent replies are bounded");
       }
       await held.pass(0);
       for (const { command, finish, reject } of held.calls.splice(between(0, 1))) {

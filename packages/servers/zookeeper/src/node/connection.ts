@@ -42,8 +42,11 @@ interface Request {
 
 /** While more requests than this are pending, the server stops reading from the client. */
 const requestsMax = 1_000;
-/** While more bytes of replies than this are unsent, the server processes no further request of the client. */
-const unsentBytesMax = 4 << 20;
+/**
+ * While more bytes of replies than this are unsent, the server processes no further request of the client. A socket reports
+ * progress only when it is empty, which must happen several times in a session's timeout, also on a thin link.
+ */
+const unsentBytesMax = 65_536;
 /** The largest number of operations per log entry. */
 const operationsMax = 200;
 const noRecord = new Uint8Array(0);
@@ -129,8 +132,13 @@ class Connection implements ClientConnection {
       return this.close();
     }
     if (this.#waiting.length > requestsMax) this.#socket.pause();
-    if (this.session !== 0n) this.#server.sessionActive(this.session);
+    if (this.session !== 0n) this.#server.counters.received++;
+    this.#renew();
     void this.#serve();
+  }
+
+  #renew(): void {
+    if (this.session !== 0n) this.#server.sessionActive(this.session, this.timeoutMs);
   }
 
   /** Processes the pending requests one after the other. Consecutive writes go into the log together. */
@@ -142,7 +150,11 @@ class Connection implements ClientConnection {
         if (this.session === 0n) await this.#connect(new JuteReader(this.#waiting.shift()!.frame));
         else {
           const answering = this.#processNext();
-          if (answering !== undefined) await answering;
+          if (answering !== undefined) {
+            await answering;
+            // The client's pings are not read during a pause.
+            if (this.#socket.isPaused()) this.#renew();
+          }
         }
         if (this.#socket.writableLength > unsentBytesMax) await this.#drained();
         if (this.#socket.isPaused() && this.#waiting.length < requestsMax / 2) this.#socket.resume();
@@ -161,6 +173,8 @@ class Connection implements ClientConnection {
     return new Promise((resolve) => {
       const done = (): void => {
         socket.off("drain", done).off("close", done);
+        // A client that reads is alive. Its pings may wait behind its requests, and some clients send none while they read.
+        if (!socket.destroyed) this.#renew();
         resolve();
       };
       socket.on("drain", done).on("close", done);
@@ -294,8 +308,6 @@ class Connection implements ClientConnection {
     const { replies, refused } = await writeShares.measure(cost, written);
     // The session has expired, or has moved to another connection.
     if (refused) return this.close();
-    // The client's pings are not read during a pause.
-    if (this.#socket.isPaused()) this.#server.sessionActive(this.session);
     const now = this.#server.clock.now();
     for (const [i, reply] of replies.entries()) {
       this.#reply(asked[i]!.xid, reply);

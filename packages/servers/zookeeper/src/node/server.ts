@@ -93,8 +93,8 @@ export class Server implements ZooKeeper, Listener {
   /** Proposes a client's writes. */
   readonly write: (write: ClientWrite, timeoutMs: number) => Promise<Result>;
   readonly #bySession: Map<bigint, ClientConnection> = new Map();
-  /** Sessions that were active since the last `touch` entry. */
-  readonly #activeSessions: Set<bigint> = new Set();
+  /** Sessions that wait for a `touch` entry, each with the time after which that would be too late. */
+  #activeSessions: Map<bigint, number> = new Map();
   readonly startedAt: number;
   /** When this server last knew a leader. Read-only mode does not start during a short election. */
   #leaderSeenAt: number;
@@ -289,9 +289,8 @@ export class Server implements ZooKeeper, Listener {
     this.#bySession.set(session, connection);
   }
 
-  sessionActive(session: bigint): void {
-    this.#activeSessions.add(session);
-    this.counters.received++;
+  sessionActive(session: bigint, timeoutMs: number): void {
+    this.#activeSessions.set(session, this.clock.now() + timeoutMs);
   }
 
   // --- The log -----------------------------------------------------------------------------------------------------------
@@ -337,12 +336,15 @@ export class Server implements ZooKeeper, Listener {
       if (one.timeoutMs === 0 && this.now - one.openedAt > handshakeMs) one.close();
     if (leader === id) void this.#sweep();
     if (this.#activeSessions.size === 0) return;
-    const sessions = [...this.#activeSessions];
-    this.#activeSessions.clear();
+    const active = this.#activeSessions;
+    this.#activeSessions = new Map();
     try {
-      await this.propose({ type: "touch", sessions }, this.settings.tickMs);
+      await this.propose({ type: "touch", sessions: [...active.keys()] }, this.settings.tickMs);
     } catch {
-      // There is no leader, so log time stops and no session expires. Sessions are renewed when their clients are active again.
+      // Log time may go on at the other servers, and the clients have got their replies, so they will not ping again soon.
+      for (const [session, until] of active)
+        if (this.clock.now() < until && !this.#activeSessions.has(session))
+          this.#activeSessions.set(session, until);
     }
   }
 
