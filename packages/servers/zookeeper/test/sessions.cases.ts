@@ -282,7 +282,8 @@ test("a failed renewal is repeated without another ping, but not beyond the sess
     const renewals = () => held.calls.filter(({ command }) => command.sessions?.length > 0);
     for (let i = 0; i < failures; i++) {
       await held.pass(100);
-      for (const call of renewals()) held.calls.splice(held.calls.indexOf(call), 1)[0].reject(new Error("busy"));
+      for (const call of renewals())
+        held.calls.splice(held.calls.indexOf(call), 1)[0].reject(new Error("busy"));
     }
     await held.pass(100);
     t.is(renewals().length, failures === 2 ? 1 : 0);

@@ -22,7 +22,9 @@ const inFlightMax = 67_108_864;
 const allRecords = values<ReplicaRecords>();
 
 const noRoom = (): Error =>
-  new DiskFullError("The disk is full: there is no room for the snapshot that another node has sent. Free some space.");
+  new DiskFullError(
+    "The disk is full: there is no room for the snapshot that another node has sent. Free some space.",
+  );
 
 function releaseSegments({ vhosts }: State): void {
   for (const { queues } of vhosts.values()) for (const queue of queues.values()) queue.clear();
