@@ -1,4 +1,5 @@
 import { Opening, type OpeningSettings, type Progress } from "./opening.ts";
+import type { Siblings } from "./pace.ts";
 import { Window, type WindowLimits } from "./window.ts";
 
 /** A link counts as unused after this time without a message. */
@@ -48,6 +49,7 @@ export class OutgoingLink {
   window: Window;
   readonly opening: Opening;
   readonly #wallOffsetMs: number;
+  readonly #siblings: Siblings;
   /** When the peer last replied. */
   heardAt: number = Number.NEGATIVE_INFINITY;
   /** The longest piece that the peer wants. 0 if it neither accepts pieces nor reports progress. */
@@ -55,9 +57,10 @@ export class OutgoingLink {
   /** How long the data may have needed that was in flight when the last connection broke. The next one gets that long. */
   stalledMs = 0;
 
-  constructor(settings: OutgoingSettings, wallOffsetMs = 0) {
+  constructor(settings: OutgoingSettings, wallOffsetMs = 0, siblings: Siblings = {}) {
     this.opening = new Opening(settings);
     this.#wallOffsetMs = wallOffsetMs;
+    this.#siblings = siblings;
     this.#settings = settings;
     this.#pauseMs = settings.pauseMs;
     this.window = new Window(settings.window);
@@ -83,7 +86,7 @@ export class OutgoingLink {
       this.#begunAt = now;
       this.opening.begin(now);
       this.deadline = this.opening.deadline;
-      this.window = new Window(this.#settings.window, this.#wallOffsetMs);
+      this.window = new Window(this.#settings.window, this.#wallOffsetMs, this.#siblings);
       return "connect";
     }
     if (this.phase === "opening") return "break";

@@ -14,6 +14,12 @@ export interface Rate {
   readonly at: number;
 }
 
+/** What the connections of one sender know about each other. They may share its uplink. */
+export interface Siblings {
+  /** The connection with the highest rate among those that fill their windows. */
+  fastest?: { readonly pace: Pace; readonly bytesPerMs: number; readonly until: number };
+}
+
 /** How long data may wait in the buffers of the network, in addition to half a round trip. */
 const queueMs = 40;
 const windowBytesMin = 4 * 1024;
@@ -22,6 +28,8 @@ const firstWindowBytes = 16 * 1024;
 const restingBytesPerMs = 125;
 /** A window grows to at most this multiple of what the link has carried. */
 const growth = 4;
+/** A connection that is slower than a sibling keeps up to this multiple of its window in flight. */
+const claimMax = 1.25;
 const roundMsMin = 100;
 /** After this many rounds without a queue, the link counts as underused. */
 const emptyRoundsMin = 3;
@@ -66,6 +74,8 @@ class RecentMinimum {
 export class Pace {
   readonly #bytesMax: number;
   readonly #wallOffsetMs: number;
+  readonly #siblings: Siblings;
+  #claim = 1;
   #bytes: number = firstWindowBytes;
   #round: Round | undefined;
   #emptyRounds: number = emptyRoundsMin;
@@ -88,7 +98,8 @@ export class Pace {
   windowBytes: number;
 
   /** Periods follow the wall clock, `now + wallOffsetMs`, so that all links through one bottleneck drain it together. */
-  constructor(bytesMax: number, wallOffsetMs: number) {
+  constructor(bytesMax: number, wallOffsetMs: number, siblings: Siblings) {
+    this.#siblings = siblings;
     this.#bytesMax = bytesMax;
     this.#wallOffsetMs = wallOffsetMs;
     this.windowBytes = Math.min(bytesMax, this.#bytes);
@@ -118,8 +129,9 @@ export class Pace {
     return this.#rate !== undefined && now - this.#rate.at < rateLifeMs ? this.#rate : undefined;
   }
 
-  /** The peer has acknowledged `bytes` of the bytes in flight, at `peerNow` on its own clock. */
-  acknowledged(now: number, peerNow: number, bytes: number, inFlight: number, sample?: Sample): void {
+  /** The peer has acknowledged `bytes` of the bytes in flight, at `peerClock` on its own clock, if it tells that. */
+  acknowledged(now: number, peerClock: number | undefined, bytes: number, inFlight: number, sample?: Sample): void {
+    const peerNow = peerClock ?? now;
     const isBusy = inFlight >= this.windowBytes / 2;
     if (sample !== undefined) this.#measureDelays(now, peerNow, sample.roundTripMs, isBusy);
     this.#round ??= new Round(now);
@@ -129,10 +141,12 @@ export class Pace {
     if (isBusy) round.wasEverBusy = true;
     else round.wasAlwaysBusy = false;
     let justified = this.#measureBurst(peerNow, bytes);
+    // Without the peer's clock, a burst on a long and full link more likely shows a queue on the way back.
+    if (peerClock === undefined && this.#emptyRounds < emptyRoundsMin && this.roundTripMs! > queueMs) justified = 0;
     if (sample !== undefined) {
       round.roundTripMs = Math.min(round.roundTripMs, sample.roundTripMs);
       const tookMs = Math.max(sample.roundTripMs, sample.sendingMs, sample.arrivingMs, spanMs / growth);
-      justified = Math.max(justified, (sample.bytes / tookMs) * spanMs);
+      justified = Math.max(justified, (sample.bytes / tookMs) * spanMs * this.#claim);
       // The link has become so slow that a part of the window fills it.
       if (sample.roundTripMs > spanMs && sample.bytes > this.#restingBytes) round.wasEverBusy = true;
     }
@@ -190,6 +204,21 @@ export class Pace {
     this.#bytes = Math.min(this.#bytes, Math.max(kept, round.windowBytes, this.#justifiedBytes));
     this.#justifiedBytes = round.windowBytes;
     this.#round = new Round(now);
+    this.#compare(now, hadQueue && round.wasEverBusy);
+  }
+
+  /**
+   * In a common queue, each connection measures just the rate that its window gives it, so any split of an uplink would last.
+   * The slower connection therefore claims a little more, until the rates are even. On a link of its own, that only lengthens
+   * its queue a little.
+   */
+  #compare(now: number, isLimited: boolean): void {
+    const { fastest } = this.#siblings;
+    const bytesPerMs = this.#bytes / this.#spanMs;
+    const rival = fastest && fastest.pace !== this && now < fastest.until ? fastest.bytesPerMs : 0;
+    this.#claim = Math.min(claimMax, Math.sqrt(Math.max(1, rival / bytesPerMs)));
+    if (isLimited && bytesPerMs > rival)
+      this.#siblings.fastest = { pace: this, bytesPerMs, until: now + 3 * Math.max(this.#spanMs, roundMsMin) };
   }
 
   #measureRate(now: number, measured: number, isSaturated: boolean): void {

@@ -1,4 +1,4 @@
-import { Pace } from "./pace.ts";
+import { Pace, type Siblings } from "./pace.ts";
 
 /** How much may be in flight on one connection, however fast it is. */
 export interface WindowLimits {
@@ -57,10 +57,10 @@ export class Window {
   #arrivedAt: number | undefined;
   readonly pace: Pace;
 
-  /** `wallOffsetMs` is the difference between the wall clock and `now`. */
-  constructor(limits: WindowLimits, wallOffsetMs = 0) {
+  /** `wallOffsetMs` is the difference between the wall clock and `now`. All windows of one sender get the same `siblings`. */
+  constructor(limits: WindowLimits, wallOffsetMs = 0, siblings: Siblings = {}) {
     this.#limits = limits;
-    this.pace = new Pace(limits.bytes, wallOffsetMs);
+    this.pace = new Pace(limits.bytes, wallOffsetMs, siblings);
   }
 
   /** All bytes that the peer has acknowledged. */
@@ -145,15 +145,16 @@ export class Window {
   }
 
   /** The peer has reported, without a question, how many bytes have arrived. */
-  progressed(receivedBytes: number, now: number, peerNow: number = now): void {
+  progressed(receivedBytes: number, now: number, peerClock?: number): void {
     const bytes = Math.min(receivedBytes - this.#bytesTaken, this.bytesBeforeAnswer);
     if (bytes <= 0) return;
-    this.pace.acknowledged(now, peerNow, bytes, this.bytes);
+    this.pace.acknowledged(now, peerClock, bytes, this.bytes);
     this.#bytesTaken += bytes;
   }
 
-  /** A question was answered, at `peerNow` on the peer's clock. Returns the buffers whose frames have all arrived. */
-  answered(now: number, peerNow: number = now): readonly Buffer[] {
+  /** A question was answered, at `peerClock` on the peer's clock. Returns the buffers whose frames have all arrived. */
+  answered(now: number, peerClock?: number): readonly Buffer[] {
+    const peerNow = peerClock ?? now;
     const question = this.#questions.shift();
     if (question === undefined) return [];
     const sample = {
@@ -162,7 +163,7 @@ export class Window {
       sendingMs: question.sendingMs,
       arrivingMs: peerNow - (question.arrivedAt ?? peerNow),
     };
-    this.pace.acknowledged(now, peerNow, question.bytes - this.#bytesTaken, this.bytes, sample);
+    this.pace.acknowledged(now, peerClock, question.bytes - this.#bytesTaken, this.bytes, sample);
     this.#arrivedAt = this.#questions.length > 0 ? peerNow : undefined;
     this.#overdraftTaken = question.overdraft;
     this.#bytesTaken = question.bytes;

@@ -1,5 +1,6 @@
 import type { Clock, NodeId } from "@coterie/ports";
 import type { FlushQueue } from "../flush-queue.ts";
+import type { Siblings } from "../link/pace.ts";
 import type { PeerLocation } from "../link/peer-location.ts";
 import type { Counters } from "../metrics.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
@@ -38,6 +39,7 @@ export interface LinkParts {
   readonly settings: ZmqSettings;
   readonly clock: Clock;
   readonly flushQueue: FlushQueue;
+  readonly siblings: Siblings;
   readonly counters: Counters;
   readonly refused: RefusedPeers;
   readonly warnings: LinkWarnings;

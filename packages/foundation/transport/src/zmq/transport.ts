@@ -167,6 +167,7 @@ export class ZmqTransport implements Transport, MessageSender {
         if (peer !== undefined && !this.#closed) (peer.links[lane] ?? this.#openLink(peer, lane))?.moved();
       },
       nextConnection: () => ++this.#connections,
+      siblings: {},
       unreachable: new Set(),
       ending: new Set(),
     };

@@ -110,6 +110,44 @@ test("a window that a long queue has inflated shrinks as soon as the round trip 
   t.true(exchange(100, 15_000, 15_050) < 30_000);
 });
 
+test("a link that begins later gets its share of a common uplink", async (t) => {
+  const { sockets, a, data, flood } = pair({ mbit: 4, roundTripMs: 200 });
+  const c = sockets.node("c");
+  a.transport.connect("c", c.address);
+  c.transport.connect("a", a.address);
+  c.transport.open("data", bytesCodec, { lend: true }).receive(() => {});
+  const both = () => {
+    flood();
+    while (data.send("c", body));
+  };
+  const delivered = () => [..."bc"].map((id) => a.transport.link(id).deliveredBytes);
+  data.send("c", new Uint8Array(1));
+  await sockets.run(3_000, flood, 20);
+  await sockets.run(5_000, both, 20);
+  const before = delivered();
+  await sockets.run(3_000, both, 20);
+  const [toB, toC] = delivered().map((bytes, i) => bytes - before[i]);
+  t.true(Math.min(toB, toC) > 0.4 * 500 * 3_000, `${toB} and ${toC} bytes`);
+});
+
+test("without the peer's clock, answers that bunch up on their way back do not inflate the window", (t) => {
+  const window = new Window({ bytes: 4 << 20, frames: 1_000 });
+  const answers = [];
+  let [freeAt, largest] = [0, 0];
+  // The link carries 250 bytes a millisecond at a round trip of 300 ms. Later, the way back opens only twice a second.
+  for (let now = 0; now < 20_000; now += 10) {
+    for (; answers[0] <= now && (now < 8_000 || now % 500 === 0); answers.shift()) window.answered(now);
+    while (window.open) {
+      window.sent(5_000, now);
+      window.asked(now);
+      freeAt = Math.max(freeAt, now) + 20;
+      answers.push(freeAt + 300);
+    }
+    if (now > 8_000) largest = Math.max(largest, window.bytes);
+  }
+  t.true(largest < 250_000, `${largest} bytes`);
+});
+
 test("after a connection has broken with data in flight, the kernel gives the next one the time for that data", async (t) => {
   const { sockets, a, flood } = pair({ mbit: 100 });
   await sockets.run(500, flood);

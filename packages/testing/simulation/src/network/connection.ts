@@ -263,7 +263,7 @@ export class Connection {
     this.#answers.length = 0;
     this.#reports.length = 0;
     this.#askAt = never;
-    this.window = new Window(limits);
+    this.window = new Window(limits, 0, this.#there.uplink.siblings);
   }
 
   #beat(at: number): void {
@@ -332,7 +332,7 @@ export class Connection {
     this.#incarnation = this.#back.sender.incarnation;
     if (isHandshake) {
       // The first question precedes all data, so it measures the bare round trip.
-      this.window = new Window(limits);
+      this.window = new Window(limits, 0, this.#there.uplink.siblings);
       return this.#ask(at);
     }
     this.window.answered(at, Math.min(at, arrivesAt));

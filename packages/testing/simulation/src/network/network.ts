@@ -77,7 +77,7 @@ export class Network {
     for (const machine of machines) {
       this.#machines.set(machine.id, machine);
       this.#links[machine.index] = [];
-      this.#uplinks[machine.index] = { freeAt: 0, connections: 0 };
+      this.#uplinks[machine.index] = { freeAt: 0, connections: 0, siblings: {} };
     }
   }
 

@@ -12,6 +12,8 @@ export interface Uplink {
   freeAt: number;
   /** How many connections the machine has used. */
   connections: number;
+  /** What the windows of these connections know about each other. */
+  readonly siblings: object;
 }
 
 /**
