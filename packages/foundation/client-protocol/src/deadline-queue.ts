@@ -13,6 +13,8 @@ export interface Place<Item> {
 export interface QueueOwner<Item> {
   /** The cost that has left the queue, but is not done yet. */
   underWay(): number;
+  /** Set if room for more items may come only once in this time. */
+  roundMs?(): number;
   /** Gets an item that is not in the queue, because it would miss its deadline. */
   refuse(item: Item, neededMs: number): void;
 }
@@ -48,6 +50,11 @@ export class DeadlineQueue<Item> {
 
   constructor(owner: QueueOwner<Item>) {
     this.#owner = owner;
+  }
+
+  /** How long the cost that is under way still needs. 0 while the rate is unknown. */
+  get underWayMs(): number {
+    return this.#neededMs(0);
   }
 
   /** Returns undefined if it has refused the item. An empty queue takes any item, so that it measures again. */
@@ -102,7 +109,7 @@ export class DeadlineQueue<Item> {
     // What leaves without a wait says nothing about the limit.
     if (now === this.#filledAt) return;
     this.#rate.resume(this.#filledAt);
-    this.#rate.add(cost, now, 0);
+    this.#rate.add(cost, now, this.#owner.roundMs?.() ?? 0);
     this.#measuredAt = now;
     if (this.#rate.perMs !== undefined && now - this.#reviewedAt >= reviewMs) this.#refuseLate(now);
   }

@@ -48,6 +48,9 @@ export class Wire<Sent extends Parcel> {
   readonly #arriving: Map<number, { readonly value: Uint8Array; length: number }> = new Map();
   /** How many more bytes the side lane has sent than the main lane, while both had parcels. */
   #sideLead = 0;
+  /** When the probes without a receipt were sent, and how long the last receipt took. */
+  readonly #probedAt: number[] = [];
+  #roundMs = 0;
   #isHeld = false;
   #cancelFlush: Cancel | undefined;
 
@@ -61,6 +64,7 @@ export class Wire<Sent extends Parcel> {
   #newLane(): DeadlineQueue<Sent> {
     return new DeadlineQueue({
       underWay: () => this.#window.inFlight,
+      roundMs: () => this.#roundMs,
       refuse: (parcel, neededMs) => {
         this.#forget(parcel.number);
         this.#owner.refuse(parcel, neededMs);
@@ -94,6 +98,7 @@ export class Wire<Sent extends Parcel> {
   /** Asks the other end for a receipt. */
   probe(now: number): void {
     this.#window.probed(now);
+    this.#probedAt.push(now);
     this.#writer.add({ kind: kinds.probe, number: 0 });
     this.flush();
   }
@@ -154,14 +159,16 @@ export class Wire<Sent extends Parcel> {
       const from = item.value.length - left;
       if (main.first && side.first) this.#sideLead += lane === side ? bytes : -bytes;
       if (bytes === left) this.#places.delete(item.number);
-      this.#write(item, item.value.subarray(from, from + bytes), bytes === left, now);
+      this.#write(item, item.value.subarray(from, from + bytes), bytes === left, now, lane.underWayMs);
       lane.drain(now, bytes);
     }
   }
 
-  #write(parcel: Sent, value: Uint8Array, isLast: boolean, now: number): void {
+  /** `travelMs` comes off the time limit. Otherwise the other end would begin work whose answer comes too late. */
+  #write(parcel: Sent, value: Uint8Array, isLast: boolean, now: number, travelMs = 0): void {
     const { kind, number } = parcel;
-    const timeoutMs = this.#owner.sending?.(parcel, now) ?? 0;
+    const leftMs = this.#owner.sending?.(parcel, now) ?? 0;
+    const timeoutMs = Number.isFinite(parcel.refuseAt) ? Math.max(0, leftMs - travelMs) : leftMs;
     if (isLast) this.#writer.add({ kind, number, timeoutMs, value });
     else this.#writer.add({ kind: kinds.piece, number, timeoutMs: parcel.value.length, value });
     if (kind === kinds.urgentCall) this.#hurry();
@@ -177,7 +184,10 @@ export class Wire<Sent extends Parcel> {
     if (kind === kinds.receipt || kind === kinds.hold) {
       const now = this.#clock.now();
       if (kind === kinds.hold) this.#isHeld = number === 1;
-      else this.#window.confirmed(now);
+      else {
+        this.#window.confirmed(now);
+        this.#roundMs = now - this.#probedAt.shift()!;
+      }
       return void this.#pump(now);
     }
     if (kind === kinds.cancel) this.#arriving.delete(number);

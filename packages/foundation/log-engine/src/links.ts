@@ -19,7 +19,7 @@ const messageMs = 50;
 const messageBytesMin = 4_096;
 /** Beyond the local network, a link whose rate is unknown may be slow. */
 const localRoundTripMs = 2;
-const cautiousBytes = 65_536;
+const cautiousBytes = { min: 16_384, max: 65_536 } as const;
 /** Data is arriving if the rate over at least `arrivalMs` is at least this high. Heartbeats alone stay below it. */
 const arrivingBytesPerMs = 16;
 /** TLS hands over 16 KB at a time. At 0.5 Mbit/s, a shorter interval may contain no record. */
@@ -83,7 +83,16 @@ export class Links {
   messageBytes(peer: NodeId, bytesMax: number, now: number): number {
     const bytes = this.#bytesIn(messageMs, peer, now);
     const mayBeSlow = bytes === Number.POSITIVE_INFINITY && this.roundTripMs(peer, now) > localRoundTripMs;
-    return Math.min(bytesMax, mayBeSlow ? cautiousBytes : Math.max(messageBytesMin, bytes));
+    return Math.min(bytesMax, mayBeSlow ? this.#cautiousBytes(peer, now) : Math.max(messageBytesMin, bytes));
+  }
+
+  /** A link is at least as fast as it has just been. Larger messages would bunch the commands, and leave a long link idle. */
+  #cautiousBytes(peer: NodeId, now: number): number {
+    if (this.roundTripMs(peer, now) < messageMs) return cautiousBytes.max;
+    const { latest, older } = this.#peer(peer, now);
+    const delivered = (latest.status?.deliveredBytes ?? 0) - (older.status?.deliveredBytes ?? 0);
+    const bytes = Math.ceil((delivered * messageMs) / Math.max(arrivalMs, latest.at - older.at));
+    return Math.min(cautiousBytes.max, Math.max(cautiousBytes.min, bytes));
   }
 
   #bytesIn(ms: number, peer: NodeId, now: number): number {

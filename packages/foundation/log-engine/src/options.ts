@@ -64,7 +64,16 @@ export interface ProposeOptions extends Wait {
    */
   readonly answerBytesMax?: number | undefined;
   /** For servers, where a signal for each command would cost too much. A command that has waited is dropped if `isAborted` is set. */
-  readonly caller?: { readonly isAborted?: boolean } | undefined;
+  readonly caller?:
+    | {
+        readonly isAborted?: boolean;
+        /**
+         * The same object for all calls of one client.
+         * @internal
+         */
+        readonly caller?: object;
+      }
+    | undefined;
 }
 
 export interface OnceOptions {

@@ -41,3 +41,14 @@ test("data explains a silence only while it moves, and not once the heartbeats o
   t.deepEqual(waits(trickling), [1, 1, 1]);
   t.deepEqual(waits(failed), [1, 1, 1]);
 });
+
+test("while a long link's rate is unknown, messages grow with what it has just delivered", (t) => {
+  const bytesAt = (bytesPerMs) => {
+    let deliveredBytes = 0;
+    const links = new Links({ link: () => ({ roundTripMs: 100, deliveredBytes }) });
+    links.status("b", 0);
+    deliveredBytes = 1_000 * bytesPerMs;
+    return links.messageBytes("b", 1e6, 1_000);
+  };
+  t.deepEqual([125, 500, 20_000].map(bytesAt), [16_384, 25_000, 65_536]);
+});

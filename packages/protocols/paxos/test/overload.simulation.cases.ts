@@ -111,6 +111,15 @@ test("a window accepts a base latency above a second once the round trips explai
   t.is(baseAfter(2_100), 2_000);
 });
 
+test("one delay shrinks a window only once", (t) => {
+  const window = new SendWindow();
+  window.complete(window.send(10_000, 0), 800);
+  const flights = many(30, () => window.send(10_000, 1_000));
+  window.complete(flights.shift(), 1_800);
+  for (const flight of flights) window.complete(flight, 3_400);
+  t.true(window.size > 125_000, `${window.size}`);
+});
+
 test("on a long link, old commands give way to younger ones before the rate is known", async (t) => {
   const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
   const calls = await steadily([follower], 12, 14_000, (node) => node.propose(work(50_000)));

@@ -95,6 +95,7 @@ export class Proposer<Result> {
       number: this.#total + 1,
       data,
       caller: urgency ? undefined : options.caller,
+      client: options.caller?.caller,
       hasSession: command?.kind === "once",
       isRepeated: false,
       cost,

@@ -23,6 +23,8 @@ const unseenMs = 1_000;
 const fullWindowFactor = 2.5;
 /** A line is long if it can fill the window this many times. */
 const longLineWindows = 2;
+/** The default timeout of a client's call. */
+const clientTimeoutMs = 10_000;
 
 /** @internal */
 export interface BacklogCall {
@@ -30,6 +32,8 @@ export interface BacklogCall {
   readonly since: number;
   /** Infinite if the call must not be refused. */
   readonly timeoutMs: number;
+  /** The client that has sent the call. `timeoutMs` is then only what the client's own queue has left of the timeout. */
+  readonly client?: object | undefined;
 }
 
 /** @internal */
@@ -67,11 +71,14 @@ export class Backlog<Call extends BacklogCall> {
   #missedCost = 0;
   /** The longest timeout among the calls that have failed. */
   #missedTimeoutMs = 0;
+  /** The clients whose calls have failed. When their own queues shrink, their calls only seem more patient. */
+  #missedClients: WeakSet<object> = new WeakSet();
   /** When a caller has last given up, and after how long. A signal does not tell its deadline in advance. */
   #abandonedAt = Number.NEGATIVE_INFINITY;
   #patienceMs = Number.POSITIVE_INFINITY;
   /** The shortest latency since the last time that no call ran. */
   #fastestMs = 0;
+  #latestMs = 0;
   #pause: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
 
@@ -102,11 +109,11 @@ export class Backlog<Call extends BacklogCall> {
     if (perMs === undefined) return undefined;
     const aheadMs = (this.#parts.running() + this.#cost) / perMs;
     const isAdmitted = this.#isOverloadedFor(call, now)
-      ? aheadMs <= this.#safeMs(call) && this.#cost / perMs <= Math.min(shortMs, this.#patienceMs / 5)
+      ? aheadMs <= this.#safeMs(call) && this.#cost / perMs <= this.#shortLineMs
       : aheadMs <= call.timeoutMs;
     if (isAdmitted || aheadMs === 0) return undefined;
     // A refusal that overload itself has caused must not extend it to more patient callers.
-    this.#miss(call.cost, aheadMs > call.timeoutMs ? call.timeoutMs : 0, now);
+    this.#miss(call, aheadMs > call.timeoutMs ? call.timeoutMs : 0, now);
     this.#pause ??= new Promise<void>((resolve) => {
       this.#endPause = resolve;
       this.#clock.wake(this.#clock.now() + refusalMs, resolve);
@@ -119,6 +126,11 @@ export class Backlog<Call extends BacklogCall> {
   /** Delivers the refusals now. Call this before the clock stops. */
   endPause(): void {
     this.#endPause?.();
+  }
+
+  /** On a long link, room may come only once per round. The line must be able to fill it. */
+  get #shortLineMs(): number {
+    return Math.min(Math.max(shortMs, this.#parts.baseMs?.() ?? 0), this.#patienceMs / 5);
   }
 
   /** The rate is optimistic, so a call that barely fits would often be wasted work. */
@@ -144,9 +156,10 @@ export class Backlog<Call extends BacklogCall> {
   }
 
   /** Call this when the caller of a waiting or running call has given up. */
-  abandoned({ cost, since, timeoutMs }: Call, now: number): void {
+  abandoned(call: Call, now: number): void {
+    const { since, timeoutMs } = call;
     if (this.#rate.perMs === undefined || timeoutMs === Number.POSITIVE_INFINITY) return;
-    this.#miss(cost, timeoutMs, now);
+    this.#miss(call, timeoutMs, now);
     this.#abandonedAt = now;
     this.#patienceMs = now - since;
   }
@@ -155,6 +168,7 @@ export class Backlog<Call extends BacklogCall> {
   completed(cost: number, startedAt: number, now: number): void {
     const isIdle = this.#parts.running() === 0;
     if (isIdle || now - startedAt < this.#fastestMs) this.#fastestMs = now - startedAt;
+    this.#latestMs = now - startedAt;
     if (this.#isCalm(now)) return this.#rate.reset();
     this.#rate.add(cost, now, this.#baseMs);
     if (this.#line.size === 0 && isIdle) this.#rate.pause(now);
@@ -179,7 +193,7 @@ export class Backlog<Call extends BacklogCall> {
         perMs === undefined ? !this.#givesWay(call, runningMs, now) : this.#isInTime(call, runningMs, now);
       if (mayStart) start(call);
       else {
-        this.#miss(call.cost, call.timeoutMs, now);
+        this.#miss(call, call.timeoutMs, now);
         this.#parts.refuse(call, reasonOf(now - call.since + runningMs));
       }
     }
@@ -198,6 +212,8 @@ export class Backlog<Call extends BacklogCall> {
 
   #isInTime(call: Call, runningMs: number, now: number): boolean {
     const waitedMs = now - call.since;
+    // Where calls end in bunches, the best interval overstates the rate, and only their latency shows the time that is needed.
+    if (runningMs > 0 && waitedMs + this.#latestMs > call.timeoutMs) return false;
     if (!this.#isOverloadedFor(call, now)) return waitedMs + runningMs <= call.timeoutMs;
     const patienceMs = now - this.#abandonedAt <= calmMs ? this.#patienceMs : call.timeoutMs;
     return waitedMs + 1.5 * runningMs <= Math.min(call.timeoutMs, patienceMs);
@@ -222,23 +238,28 @@ export class Backlog<Call extends BacklogCall> {
   }
 
   #isMissing(now: number): boolean {
-    return now - this.#missedAt <= calmMs + this.#baseMs;
+    // A window that has just grown takes new calls for a whole round, although the overload goes on.
+    const roundMs = Math.max(this.#baseMs, Math.min(this.#latestMs, 3 * this.#baseMs));
+    return now - this.#missedAt <= calmMs + roundMs;
   }
 
   #isCalm(now: number): boolean {
     return this.#line.size === 0 && !this.#isMissing(now);
   }
 
-  #isOverloadedFor({ timeoutMs }: Call, now: number): boolean {
+  #isOverloadedFor({ timeoutMs, client }: Call, now: number): boolean {
     const isOverloaded = this.#isMissing(now) && this.#missedCost > missedMsMax * this.#rate.perMs!;
-    return isOverloaded && timeoutMs <= 1.5 * this.#missedTimeoutMs;
+    const clientMs = client && this.#missedClients.has(client) ? clientTimeoutMs : 0;
+    return isOverloaded && timeoutMs <= 1.5 * Math.max(this.#missedTimeoutMs, clientMs);
   }
 
-  #miss(cost: number, timeoutMs: number, now: number): void {
+  #miss({ cost, client }: Call, timeoutMs: number, now: number): void {
     if (!this.#isMissing(now)) {
       this.#missedCost = this.#missedTimeoutMs = 0;
       this.#patienceMs = Number.POSITIVE_INFINITY;
+      this.#missedClients = new WeakSet();
     }
+    if (client) this.#missedClients.add(client);
     this.#missedAt = now;
     this.#missedCost += cost;
     this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs);

@@ -51,6 +51,8 @@ export class SendWindow {
   #passedCount = 0;
   #train: Train = { at: Number.NEGATIVE_INFINITY, cost: 0 };
   #lastTookMs = 0;
+  /** The `load` of the latest command. */
+  #lastLoad = 0;
   /** The latency without a queue, and the load with which it was measured. */
   #baseMs: number | undefined;
   #baseLoad = 0;
@@ -85,6 +87,7 @@ export class SendWindow {
     if (now - this.#train.at > 1 + this.baseMs / 8) this.#train = { at: now, cost: 0 };
     this.#count++;
     this.#cost += cost;
+    this.#lastLoad = this.#cost;
     this.#train.cost += cost;
     return {
       cost,
@@ -125,7 +128,8 @@ export class SendWindow {
     const share = shareMin * (this.#passedCost - flight.passedCost);
     const scale = Math.min(growthMax, this.#targetMs / tookMs);
     if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * scale + flight.cost, now);
-    this.#size = Math.min(this.#size, Math.max(load, share) * Math.min(scale, 0.7));
+    // One delay makes all commands on the way late. If each shrank the window by what is left of them, the links would run dry.
+    this.#size = Math.min(this.#size, Math.max(load, this.#lastLoad, share) * Math.min(scale, 0.7));
     this.#sizedAt = now;
   }
 
