@@ -130,7 +130,13 @@ export class Pace {
   }
 
   /** The peer has acknowledged `bytes` of the bytes in flight, at `peerClock` on its own clock, if it tells that. */
-  acknowledged(now: number, peerClock: number | undefined, bytes: number, inFlight: number, sample?: Sample): void {
+  acknowledged(
+    now: number,
+    peerClock: number | undefined,
+    bytes: number,
+    inFlight: number,
+    sample?: Sample,
+  ): void {
     const peerNow = peerClock ?? now;
     const isBusy = inFlight >= this.windowBytes / 2;
     if (sample !== undefined) this.#measureDelays(now, peerNow, sample.roundTripMs, isBusy);
@@ -142,7 +148,8 @@ export class Pace {
     else round.wasAlwaysBusy = false;
     let justified = this.#measureBurst(peerNow, bytes);
     // Without the peer's clock, a burst on a long and full link more likely shows a queue on the way back.
-    if (peerClock === undefined && this.#emptyRounds < emptyRoundsMin && this.roundTripMs! > queueMs) justified = 0;
+    if (peerClock === undefined && this.#emptyRounds < emptyRoundsMin && this.roundTripMs! > queueMs)
+      justified = 0;
     if (sample !== undefined) {
       round.roundTripMs = Math.min(round.roundTripMs, sample.roundTripMs);
       const tookMs = Math.max(sample.roundTripMs, sample.sendingMs, sample.arrivingMs, spanMs / growth);
@@ -218,7 +225,11 @@ export class Pace {
     const rival = fastest && fastest.pace !== this && now < fastest.until ? fastest.bytesPerMs : 0;
     this.#claim = Math.min(claimMax, Math.sqrt(Math.max(1, rival / bytesPerMs)));
     if (isLimited && bytesPerMs > rival)
-      this.#siblings.fastest = { pace: this, bytesPerMs, until: now + 3 * Math.max(this.#spanMs, roundMsMin) };
+      this.#siblings.fastest = {
+        pace: this,
+        bytesPerMs,
+        until: now + 3 * Math.max(this.#spanMs, roundMsMin),
+      };
   }
 
   #measureRate(now: number, measured: number, isSaturated: boolean): void {

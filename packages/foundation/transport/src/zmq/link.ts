@@ -58,7 +58,11 @@ export class ZmqLink implements ConnectionUser {
     this.#target = target;
     this.#parts = parts;
     this.outbox = new Outbox(parts.settings.limits);
-    this.#state = new OutgoingLink(parts.settings.link, parts.clock.wall() - parts.clock.now(), parts.siblings);
+    this.#state = new OutgoingLink(
+      parts.settings.link,
+      parts.clock.wall() - parts.clock.now(),
+      parts.siblings,
+    );
     this.#direction = new Direction(target.peer, target.lane, target.ways, parts.carriers);
     this.wayBack = new WayBack(target.ways, parts.carried);
     this.usedAt = parts.clock.now();
