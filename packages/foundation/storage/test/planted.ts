@@ -84,8 +84,8 @@ export const planted = [
     name: "unsynced-append",
     what: "does not sync appended records",
     file: "src/journal/committer.ts",
-    find: "file.sync()",
-    replace: "Promise.resolve()",
+    find: "synced = file.sync()",
+    replace: "synced = Promise.resolve()",
     test: "test/journal.crash.cases.ts",
   },
   {

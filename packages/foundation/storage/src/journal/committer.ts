@@ -280,16 +280,25 @@ export class GroupCommitter implements FolderWriter {
       this.#marked = false;
       const bytes = batch.bytes(from, to);
       const begun = this.#syncs.begin();
-      let isSynced = false;
+      let synced: Promise<void> | undefined;
       try {
-        await Promise.all([file.write(offset, [bytes]), file.sync()]);
-        isSynced = true;
+        try {
+          const written = file.write(offset, [bytes]);
+          synced = file.sync();
+          await Promise.all([written, synced]);
+          this.#syncs.end(begun, true);
+        } catch (error) {
+          this.#syncs.end(begun, false);
+          // A failed sync is final.
+          await synced;
+          await this.#segments.writeAgain(error, () => file.write(offset, [bytes]));
+          await file.sync();
+        }
         this.#counts.bytes += bytes.length;
         if (this.#needsNext && !this.#isBroken) this.#segments.prepare();
       } catch (error) {
         this.#rejectAll(error as Error);
       }
-      this.#syncs.end(begun, isSynced);
     }
     if (this.#unanswered > 1) await earlier;
     this.#unanswered--;
@@ -341,7 +350,8 @@ export class GroupCommitter implements FolderWriter {
     const mark = encodeMark(this.#segment.base + offset, this.#durable, this.#identity);
     this.#offset += mark.length;
     this.#marked = true;
-    return this.#files[0]!.write(offset, [mark]);
+    const write = (): Promise<void> => this.#files[0]!.write(offset, [mark]);
+    return write().catch((error: unknown) => this.#segments.writeAgain(error, write));
   }
 
   #rejectAll(error: Error): void {

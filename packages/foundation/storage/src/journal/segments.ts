@@ -163,6 +163,13 @@ export class Segments {
     return trimmed;
   }
 
+  /** A copy-on-write file system needs room even to overwrite a segment. Throws `error` unless the journal can wait for room. */
+  async writeAgain(error: unknown, write: () => Promise<void>): Promise<void> {
+    const { room } = this.#settings;
+    if (room === undefined || !isDiskFull(error)) throw error;
+    await room.retry(write, this.#patience.signal);
+  }
+
   /** Ends the wait for room, and all later ones. */
   stopWaiting(): void {
     this.#stopListening?.();
