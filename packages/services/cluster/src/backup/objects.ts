@@ -28,6 +28,8 @@ export const objectBytes: number = 8 * 2 ** 20;
 const requestMs = 10_000;
 /** A request gets more time for its bytes, as if the link had this speed. */
 const bytesPerMs = 100;
+/** After uploads have timed out, their bytes count up to this many times. */
+const slownessMax = 16;
 const triesMin = 4;
 const patienceMs = 600_000;
 const firstContactMs = 20_000;
@@ -38,6 +40,8 @@ const readsAheadMax = 16;
 const heldBytes = 4 * objectBytes;
 const rememberedMax = 256;
 const probe = "probe";
+
+const timeLimitOf = (bytes: number): number => requestMs + Math.round(bytes / bytesPerMs);
 
 /** The bucket has failed, so the object may be intact. */
 export class BucketError extends ClusterBackupError {}
@@ -55,6 +59,7 @@ export class Objects {
   readonly #options: ObjectsOptions;
   readonly #remembered: Map<string, Uint8Array> = new Map();
   #hasReached = false;
+  #slowness = 1;
   #toldAt = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -76,7 +81,7 @@ export class Objects {
     { bytes = 0, isPatient = this.#options.isPatient, signal = this.#signal } = {},
   ): Promise<Value> {
     const [clock, began] = [this.#clock, this.#clock.now()];
-    let timeoutMs = requestMs + Math.round(bytes / bytesPerMs);
+    let timeoutMs = timeLimitOf(bytes);
     for (let tries = 1; ; tries++) {
       signal.throwIfAborted();
       const request = new AbortController();
@@ -116,8 +121,18 @@ export class Objects {
     const compresses = this.#options.compresses?.() ?? true;
     const data = compresses ? await compress(this.#clock, Buffer.concat(chunks)) : chunks;
     const bytes = this.#encryption.seal(name, data, compresses);
-    const options = { bytes: bytes.length, isPatient };
-    if (await this.#request((signal) => this.#bucket.create(name, bytes, signal), options)) return true;
+    const options = { bytes: bytes.length * this.#slowness, isPatient };
+    const promptUntil = this.#clock.now() + timeLimitOf(bytes.length);
+    try {
+      const isCreated = await this.#request((signal) => this.#bucket.create(name, bytes, signal), options);
+      if (this.#clock.now() < promptUntil) this.#slowness = 1;
+      if (isCreated) return true;
+    } catch (error) {
+      // The next try has the same bytes or more, so a thin link would never carry it within the same time.
+      if (error instanceof BucketError && error.cause instanceof TimeoutError)
+        this.#slowness = Math.min(slownessMax, 4 * this.#slowness);
+      throw error;
+    }
     // A try that seemed to fail may have succeeded.
     const found = await this.#request((signal) => this.#bucket.read(name, signal), options);
     return found !== undefined && bytes.equals(found);
