@@ -231,7 +231,7 @@ test("a branch keeps the segments before its first base for the retention", asyn
   const hasFirstAfter = async (ms) => {
     kept.now += ms;
     const last = { ...kept.last, header: { ...kept.last.header, branch: {} } };
-    await kept.upkeep.start(kept.archive, last, kept.base, kept.needed);
+    await kept.upkeep.start(kept.archive, last, kept.base, kept.needed, { merges: true, ownFrom: 0 });
     return kept.bucket.objects.has("log/000000000/001");
   };
   t.deepEqual([await hasFirstAfter(7 * dayMs), await hasFirstAfter(dayMs)], [true, false]);

@@ -10,6 +10,7 @@ import "./cluster-node.cases.ts";
 import "./costs.cases.ts";
 import "./write-order.cases.ts";
 import "./backup-upkeep.cases.ts";
+import "./backup-room.cases.ts";
 import "./backup-branches.cases.ts";
 import "./continuous-backup.cases.ts";
 import "./damage.cases.ts";

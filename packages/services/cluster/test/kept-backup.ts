@@ -63,7 +63,8 @@ export class KeptBackup {
   async round(ms, data?) {
     this.now += ms;
     if (data || this.upkeep.isPointDue(this.last)) await this.append(data);
-    if (this.upkeep.isDue) await this.upkeep.start(this.archive, this.last, this.base, this.needed);
+    if (this.upkeep.isDue)
+      await this.upkeep.start(this.archive, this.last, this.base, this.needed, { merges: true, ownFrom: 0 });
     if (!this.upkeep.isBaseDue(this.base, this.last)) return;
     await this.append(undefined, 0);
     const { number, header } = this.last;

@@ -16,6 +16,17 @@ export class BaseUpload {
     chunks: AsyncIterable<Uint8Array>,
     progress: (text: string) => void,
   ): Promise<Omit<Base, "point" | "time">> {
+    try {
+      await this.#addParts(chunks, progress);
+      return this.#base;
+    } catch (error) {
+      // The parts may have filled the bucket, which then takes no segments either.
+      await this.discard();
+      throw error;
+    }
+  }
+
+  async #addParts(chunks: AsyncIterable<Uint8Array>, progress: (text: string) => void): Promise<void> {
     const base = this.#base;
     let part: Uint8Array[] = [];
     let bytes = 0;
@@ -35,12 +46,13 @@ export class BaseUpload {
       }
     }
     if (bytes > 0) await store();
-    return base;
   }
 
-  /** Deletes the parts of an upload that has failed. */
+  /** Deletes the parts of an upload that has failed. Never rejects, because pruning deletes them later. */
   async discard(): Promise<void> {
     const base = this.#base;
-    for (; base.parts > 0; base.parts--) await this.#archive.remove(partName(base, base.parts - 1));
+    try {
+      for (; base.parts > 0; base.parts--) await this.#archive.remove(partName(base, base.parts - 1));
+    } catch {}
   }
 }

@@ -29,13 +29,23 @@ export async function prune(archive: Archive, bases: readonly BaseName[], first:
   if (errors.length > 0) throw errors[0];
 }
 
-async function* unneeded(archive: Archive, first: number): AsyncIterable<string> {
+/** Deletes the parts whose base has a `first` from `lowest` to `highest`. */
+export async function removeParts(archive: Archive, lowest: number, highest: number): Promise<void> {
+  for await (const name of partsBetween(archive, lowest, highest)) await archive.remove(name);
+}
+
+async function* partsBetween(archive: Archive, lowest: number, highest: number): AsyncIterable<string> {
+  if (lowest > highest) return;
   for await (const name of archive.names(folders.parts)) {
     const number = numberIn(name);
-    if (number === undefined) continue;
-    if (number >= first) break;
+    if (number === undefined || number < lowest) continue;
+    if (number > highest) break;
     yield name;
   }
+}
+
+async function* unneeded(archive: Archive, first: number): AsyncIterable<string> {
+  yield* partsBetween(archive, 0, first - 1);
   const merged = await listMerged(archive, 0);
   yield* merged.filter(({ last }) => last < first).map(mergedName);
   let at = 0;

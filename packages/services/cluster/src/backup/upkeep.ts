@@ -2,13 +2,20 @@ import { errorText } from "@coterie/host";
 import { offerOf } from "../node/quota/capacity.ts";
 import type { Archive } from "./archive.ts";
 import { Inventory, type Loss } from "./inventory.ts";
-import type { Base, Link } from "./layout.ts";
+import { type Base, type Link, parseBaseName } from "./layout.ts";
 import { Merger } from "./merger.ts";
-import { prune } from "./pruning.ts";
+import { prune, removeParts } from "./pruning.ts";
 import { doubtMs, isBaseDue, oldestNeeded, SteadyClock, steadyTimeOf } from "./retention.ts";
 import type { UploaderParts } from "./uploader-parts.ts";
 
 type UpkeepParts = Pick<UploaderParts, "host" | "settings" | "tell" | "membership">;
+
+interface UpkeepWork {
+  /** False while uploads fail, because merging needs them. */
+  readonly merges: boolean;
+  /** Parts from this `first` on may belong to an upload of the caller that still runs. */
+  readonly ownFrom: number;
+}
 
 const everyMsMax = 600_000;
 const hourMs = 3_600_000;
@@ -74,16 +81,28 @@ export class Upkeep {
   }
 
   /** The caller must have made sure just now that the branch is its own. Another branch continues the segment `needed`. Never rejects. */
-  start(archive: Archive, last: Link, base: Base | undefined, needed: number): Promise<void> {
+  start(
+    archive: Archive,
+    last: Link,
+    base: Base | undefined,
+    needed: number,
+    work: UpkeepWork,
+  ): Promise<void> {
     [this.#isRunning, this.#dueAt] = [true, this.#parts.host.clock.now() + this.#everyMs];
-    return this.#run(archive, last, base, needed)
+    return this.#run(archive, last, base, needed, work)
       .catch((error: unknown) => this.#warn("The node cannot check the backup for missing objects.", error))
       .finally(() => {
         this.#isRunning = false;
       });
   }
 
-  async #run(archive: Archive, last: Link, base: Base | undefined, needed: number): Promise<void> {
+  async #run(
+    archive: Archive,
+    last: Link,
+    base: Base | undefined,
+    needed: number,
+    { merges, ownFrom }: UpkeepWork,
+  ): Promise<void> {
     const { host, settings } = this.#parts;
     const { url } = archive;
     if (this.#branch?.url !== url) {
@@ -95,6 +114,11 @@ export class Upkeep {
     const { bases, complete, losses } = await inventory.take(archive, last);
     this.#note(losses);
     this.#toldLosses = new Set(losses.map(({ text }) => text));
+    // An earlier uploader may have ended in the middle of a base. A later one begins its bases after `last`.
+    const newest = Math.max(
+      ...[bases.at(-1), base, parseBaseName(last.header.base ?? "")].map((one) => one?.first ?? 0),
+    );
+    await this.#delete(removeParts(archive, newest + 1, Math.min(last.number, ownFrom - 1)));
     if (!bases[0] || !base) return;
     const usable = complete.filter(({ point }) => point <= needed);
     const oldest = oldestNeeded(usable, now, settings.retentionMs);
@@ -103,7 +127,7 @@ export class Upkeep {
     await merger
       .merge(archive, {
         ...{ first, last: last.number, until: now.steadyTime - singleMs },
-        hasTime: () => host.clock.now() < endAt,
+        hasTime: () => merges && host.clock.now() < endAt,
         onDamage: (number, { message }) => {
           this.#note([{ number, text: message }]);
           // Until a base has mended the damage, the next uploader must find it too.
@@ -115,7 +139,11 @@ export class Upkeep {
       );
     inventory.forgetBefore(first);
     // The segments before a branch's first base are restorable through its parent.
-    await prune(archive, bases, last.header.branch && !oldest ? 0 : first).catch((error: unknown) =>
+    await this.#delete(prune(archive, bases, last.header.branch && !oldest ? 0 : first));
+  }
+
+  #delete(deleting: Promise<void>): Promise<void> {
+    return deleting.catch((error: unknown) =>
       this.#warn(
         "The backup cannot delete old objects, so it keeps growing. Restores are not affected. Check that the credentials allow deletes.",
         error,

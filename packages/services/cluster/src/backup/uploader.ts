@@ -3,7 +3,7 @@ import { allowingForLinks, Deadline } from "@coterie/host";
 import type { ClusterRecord } from "../core/record.ts";
 import { countsOf, groupsOf } from "../core/shard-nodes.ts";
 import { readsCompressedBackup } from "../node/metadata.ts";
-import { Archive } from "./archive.ts";
+import { Archive, BucketError } from "./archive.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
 import { CutLogs, type Slice } from "./cut-logs.ts";
@@ -61,6 +61,8 @@ export class Uploader implements Disposable {
   #task: { readonly done: Promise<void>; readonly stop: AbortController } | undefined;
   #uploaded: Omit<Base, "point" | "time"> | undefined;
   #abandoned: BaseUpload | undefined;
+  /** The lowest `first` of the bases that this uploader has begun. */
+  #ownFrom = Number.POSITIVE_INFINITY;
   #taskFailures = 0;
   #taskAt = 0;
   /** Why the last upload of a base has failed. */
@@ -124,23 +126,26 @@ export class Uploader implements Disposable {
     try {
       if (!this.#confirmed || isUpkeepDue || this.#ownership.isCheckDue) await this.#open();
       found = this.#last;
+      if (!this.#hasProbed) await this.#root.demandSupport();
+      this.#hasProbed = true;
       if ((await this.#hasNews()) || (await this.#ownership.isAnswerDue())) {
         await this.#confirm();
         await this.#appendPoint();
       }
     } catch (error) {
       this.#confirmed = undefined;
+      // A bucket that is full takes uploads again only once old objects are deleted.
+      if (isUpkeepDue && found && error instanceof BucketError) this.#startUpkeep(found, false);
       throw error;
     }
-    if (isUpkeepDue)
-      void this.#upkeep.start(
-        this.#archive,
-        found ?? this.#last!,
-        this.#base,
-        this.#ownership.neededIn(this.#branch),
-      );
+    if (isUpkeepDue) this.#startUpkeep(found ?? this.#last!, true);
     this.#startTask();
     return this.hasBase || this.#isCovered;
+  }
+
+  #startUpkeep(last: Link, merges: boolean): void {
+    const needed = this.#ownership.neededIn(this.#branch);
+    void this.#upkeep.start(this.#archive, last, this.#base, needed, { merges, ownFrom: this.#ownFrom });
   }
 
   get #isFree(): boolean {
@@ -168,8 +173,6 @@ export class Uploader implements Disposable {
     await this.#ownership.survey(this.#branch, this.#last);
     const state = structuredClone(await record.read(null, this.#deadline().rest()));
     const { own, fork, isCovered } = await this.#ownership.standing(state, this.#marks);
-    if (!this.#hasProbed) await this.#root.demandSupport();
-    this.#hasProbed = true;
     const known = fork || (own && own.id !== this.#branch) ? undefined : this.#last;
     const last = own?.head;
     // The record forgets old writers, but must keep the one that proves this cluster's right.
@@ -427,8 +430,8 @@ export class Uploader implements Disposable {
     stopped: AbortSignal,
     onTaken?: (taken: Taken) => void,
   ): Promise<Omit<Base, "point" | "time">> {
-    // Pruning deletes the parts later if this fails.
-    await this.#abandoned?.discard().catch(() => {});
+    this.#ownFrom = Math.min(this.#ownFrom, first);
+    await this.#abandoned?.discard();
     const upload = new BaseUpload(this.#archive, { run, first, id: this.#writer.newId() });
     this.#abandoned = upload;
     const signal = AbortSignal.any([this.#stop.signal, stopped]);
