@@ -1,5 +1,5 @@
 import { close, closeSync, constants, fsync, openSync, read, readSync, renameSync, statSync } from "node:fs";
-import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { type FileHandle, mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
@@ -85,8 +85,20 @@ async function createFolder(path: string): Promise<void> {
   if ((await readdir(path)).length === 0) await fileDisk(path).createFolder("");
 }
 
+/** A burst of connections may take all file descriptors for a moment. */
+async function openPatiently(path: string, flags: string | number): Promise<FileHandle> {
+  for (;;)
+    try {
+      return await open(path, flags);
+    } catch (error) {
+      if (!["EMFILE", "ENFILE"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+      // This call warns, and waits up to a minute for a descriptor.
+      await fileDisk(dirname(path)).list("");
+    }
+}
+
 async function openWriter(path: string): Promise<StateWriter> {
-  const file = await open(path, constants.O_WRONLY | constants.O_CREAT);
+  const file = await openPatiently(path, constants.O_WRONLY | constants.O_CREAT);
   return {
     async write(bytes) {
       for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
@@ -97,7 +109,7 @@ async function openWriter(path: string): Promise<StateWriter> {
 }
 
 async function sync(path: string, flags: string): Promise<void> {
-  const file = await open(path, flags);
+  const file = await openPatiently(path, flags);
   try {
     // Under Yarn's Plug'n'Play, file handles have no working `sync`.
     await promisify(fsync)(file.fd);
