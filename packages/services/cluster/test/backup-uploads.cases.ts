@@ -2,7 +2,7 @@ import test from "ava";
 import { objectBytes } from "../src/backup/archive.ts";
 import { ChangedDocuments } from "../src/backup/changed-documents.ts";
 import { backupTo, problemOf, put, restored, single, TestBucket } from "./backups.ts";
-import { greeting } from "./nodes.ts";
+import { began, founders, greeting, together } from "./nodes.ts";
 import "./long-restore.cases.ts";
 
 test("each kind of data is uploaded again after a failure, without a further change or base", async (t) => {
@@ -56,3 +56,21 @@ test("each changed document is exported once, also if one alone uses up a segmen
     for (const name of ["d", "a", "b", "c", ""]) t.is(await take(), name);
   }
 });
+
+for (const [what, settingsOf, text] of [
+  ["folder", () => backupTo(new TestBucket()), /is missing/],
+  ["key", (bucket) => backupTo(bucket, { key: "another key" }), /another key/],
+])
+  test(`a node with another ${what} than the uploader reports that`, async (t) => {
+    const bucket = new TestBucket();
+    const nodes = await began("shared", founders, backupTo(bucket));
+    const { leader } = nodes.world.node("a").status().groups.cluster;
+    const [odd, other] = founders.filter((id) => id !== leader);
+    nodes.world.crash(odd);
+    await nodes.start(odd, { ...together, ...settingsOf(bucket) });
+    await nodes.up(odd);
+    await nodes.world.runFor(6_000);
+    t.regex(problemOf(nodes, odd), /same bucket or shared folder/);
+    t.regex(problemOf(nodes, odd), text);
+    t.deepEqual([problemOf(nodes, leader), problemOf(nodes, other)], [undefined, undefined]);
+  });

@@ -8,7 +8,8 @@ import { ClusterBackupError } from "../errors.ts";
 import { recordGroup } from "../node/groups.ts";
 import { moveLeader } from "../node/members/leaders.ts";
 import { Archive, BucketError } from "./archive.ts";
-import type { SegmentHeader } from "./layout.ts";
+import type { Place, SegmentHeader } from "./layout.ts";
+import { SameBackupCheck } from "./same-backup.ts";
 import { type Age, BranchClock } from "./times.ts";
 import { Uploader } from "./uploader.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
@@ -21,6 +22,8 @@ interface Progress {
   readonly hasBucketFailed: boolean;
   /** With this, the next uploader notices that its wall clock differs. */
   readonly branchAge?: Age | undefined;
+  /** The last segment. */
+  readonly last?: Place | undefined;
 }
 
 const progress: Method<null, Progress> = nodeCall("backup-progress");
@@ -42,6 +45,7 @@ export class ContinuousBackup implements Disposable {
   readonly #parts: UploaderParts;
   readonly #writer: Writer;
   readonly #stop: AbortController = new AbortController();
+  readonly #sameBackup: SameBackupCheck;
   #uploader: Uploader | undefined;
   /** The backup can restore all writes that were acknowledged before this time. */
   #safeAt: number;
@@ -72,10 +76,15 @@ export class ContinuousBackup implements Disposable {
       gaps: 0,
     };
     this.#safeAt = clock.now();
+    this.#sameBackup = new SameBackupCheck(
+      clock,
+      () => new Archive(parts.settings, clock, this.#stop.signal),
+    );
     parts.rpc.serve(progress, () => ({
       ...{ ageMs: this.#ageMs, ends: this.#ends, problem: this.#problem },
       hasBucketFailed: this.#error instanceof BucketError,
       branchAge: this.#writer.clock.read(clock.now()),
+      last: this.#uploader?.lastPlace,
     }));
   }
 
@@ -93,10 +102,10 @@ export class ContinuousBackup implements Disposable {
     const error = this.#error ?? this.#uploader?.taskError;
     if (error instanceof ClusterBackupError) return `The backup is failing. ${error.message}`;
     if (!this.#isStale)
-      return (
-        this.#uploader?.documentProblem?.replace(/^/, "The backup is incomplete. ") ??
-        this.#uploader?.upkeepProblem
-      );
+      return this.#uploader
+        ? (this.#uploader.documentProblem?.replace(/^/, "The backup is incomplete. ") ??
+            this.#uploader.upkeepProblem)
+        : this.#sameBackup.problem;
     const reason = error === undefined ? "An upload has not ended yet." : errorText(error);
     return `The backup at ${this.#parts.settings.bucket.url} lacks the latest writes. ${reason}`;
   }
@@ -230,6 +239,7 @@ export class ContinuousBackup implements Disposable {
     if (answer?.branchAge && host.clock.now() < began + promptMs)
       this.#writer.clock.set(answer.branchAge, host.clock.now());
     if (leader === null) throw new Error("The cluster has no leader.");
+    if (answer?.last) void this.#sameBackup.check(leader, answer.last);
     if (this.#isStale && (answer?.hasBucketFailed ?? true)) await this.#takeOver();
     if (!answer) throw new Error(`The leader ${leader} does not answer, or has no option backup.`);
   }

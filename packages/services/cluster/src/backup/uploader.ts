@@ -13,12 +13,14 @@ import {
   type BranchStart,
   baseName,
   type Link,
+  type Place,
   type Run,
   type SegmentHeader,
 } from "./layout.ts";
 import { News } from "./news.ts";
 import { type Fork, Ownership } from "./ownership.ts";
 import { timeText } from "./points.ts";
+import { placeOf } from "./policy.ts";
 import { progressTo } from "./progress.ts";
 import type { Segment } from "./segment.ts";
 import type { Taken } from "./take-backup.ts";
@@ -86,6 +88,11 @@ export class Uploader implements Disposable {
   /** The last entry of each group that the backup has. */
   get ends(): SegmentHeader["ends"] {
     return (this.#last ?? this.#fork?.link)?.header.ends ?? {};
+  }
+
+  /** The last segment, if the bucket has confirmed it. */
+  get lastPlace(): Place | undefined {
+    return this.#confirmed && this.#last && !this.#beginning ? placeOf(this.#branch, this.#last) : undefined;
   }
 
   get #archive(): Archive {
