@@ -1,4 +1,5 @@
 import type { StateDisk, StateReader, StateWriter } from "@coterie/host";
+import { readerErrorOf } from "./sqlite-errors.ts";
 import { SqliteFile } from "./sqlite-file.ts";
 
 const chunkBytes = 262_144;
@@ -37,7 +38,11 @@ export class FileCopies {
     if (busy !== 0 || log !== checkpointed) return undefined;
     const bytes = pages * pragma("page_size");
     file.demandInPlace();
-    this.#descriptor ??= SqliteFile.diskOf(file).openReader(file.path);
+    try {
+      this.#descriptor ??= SqliteFile.diskOf(file).openReader(file.path);
+    } catch (error) {
+      throw readerErrorOf(error);
+    }
     const reader = file.reader();
     this.#readers = [...this.#readers.filter(({ isOpen }) => isOpen), reader];
     return { chunks: this.#read(this.#descriptor, reader, bytes), bytes };

@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import type { StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/host";
 import { fileDisk } from "@coterie/storage";
 import { checkpointInThread } from "./checkpoint-thread.ts";
+import { lacksDescriptor } from "./sqlite-errors.ts";
 
 /** The machine's file system and `node:sqlite`. Services use it on each host that has no `stateDisk`. */
 export const realStateDisk: StateDisk = {
@@ -82,7 +83,7 @@ function renameNow(from: string, to: string): void {
 async function createFolder(path: string): Promise<void> {
   await mkdir(path, { recursive: true });
   // This syncs the path to the folder. If the folder has files, an earlier call has done so.
-  if ((await readdir(path)).length === 0) await fileDisk(path).createFolder("");
+  if ((await fileDisk(path).list("")).length === 0) await fileDisk(path).createFolder("");
 }
 
 /** A burst of connections may take all file descriptors for a moment. */
@@ -91,7 +92,7 @@ async function openPatiently(path: string, flags: string | number): Promise<File
     try {
       return await open(path, flags);
     } catch (error) {
-      if (!["EMFILE", "ENFILE"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+      if (!lacksDescriptor(error)) throw error;
       // This call warns, and waits up to a minute for a descriptor.
       await fileDisk(dirname(path)).list("");
     }

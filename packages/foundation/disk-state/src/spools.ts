@@ -1,6 +1,7 @@
 import { BusyError, type StateDisk, type StateWriter } from "@coterie/host";
 import { crc32 } from "@coterie/storage";
 import { DiskFullError } from "@coterie/storage/errors";
+import { readerErrorOf } from "./sqlite-errors.ts";
 import { freeBytesAt, logBytesMaxOf, SqliteFile } from "./sqlite-file.ts";
 
 type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
@@ -127,7 +128,7 @@ class Spool implements AsyncIterator<Uint8Array> {
   /** A failure ends the copy, and its receiver gets the error. */
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     this.hasBegun = true;
-    const turn = this.#turn.then(work).catch((error: unknown) => this.#end(error));
+    const turn = this.#turn.then(work).catch((error: unknown) => this.#end(readerErrorOf(error)));
     this.#turn = turn;
     return turn;
   }

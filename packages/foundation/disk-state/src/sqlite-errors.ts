@@ -1,5 +1,5 @@
 // Tells what an error of node:sqlite says about a file. The codes are listed at https://sqlite.org/rescode.html.
-import type { StateDisk, StateReader } from "@coterie/host";
+import { BusyError, type StateDisk, type StateReader } from "@coterie/host";
 import { DiskError, DiskFullError } from "@coterie/storage/errors";
 
 export interface SqliteError extends Error {
@@ -8,13 +8,13 @@ export interface SqliteError extends Error {
   readonly errcode?: number;
 }
 
-const [genericCode, readOnlyCode, fullCode] = [1, 8, 13];
+const [genericCode, readOnlyCode, fullCode, cannotOpenCode] = [1, 8, 13, 14];
 /** CORRUPT and NOTADB. Also CONSTRAINT, because only an outdated page can contain a row that a service inserts as new. */
 const damageCodes = [11, 26, 19];
 /** The extended codes of IOERR for a part of a file that cannot be read: READ, SHORT_READ, DATA, CORRUPTFS. */
 const unreadableCodes = [266, 522, 8_202, 8_458];
 /** PERM, READONLY, CANTOPEN. */
-const accessCodes = [3, readOnlyCode, 14];
+const accessCodes = [3, readOnlyCode, cannotOpenCode];
 /** PERM, BUSY, LOCKED, CANTOPEN, TOOBIG. */
 const harmlessCodes = [3, 5, 6, 14, 18];
 /** A changed header or schema has no code of its own. */
@@ -52,6 +52,19 @@ function headerForbidsWrites(disk: StateDisk, path: string): boolean {
 /** After all other errors, SQLite may have rolled back the open transaction, even in a read. */
 export function keepsTransaction({ errcode = 0 }: SqliteError): boolean {
   return harmlessCodes.includes(errcode & 0xff);
+}
+
+/** Whether the process or the whole system has no free file descriptor. */
+export const lacksDescriptor = (error: unknown): boolean =>
+  ["EMFILE", "ENFILE"].includes((error as NodeJS.ErrnoException).code ?? "");
+
+/** The error for a failure to open a file once more. Without a free descriptor it is a `BusyError`, after which the log tries again. */
+export function readerErrorOf(error: unknown): unknown {
+  const { message, cause } = error as Error;
+  const { errcode = 0 } = (cause ?? {}) as SqliteError;
+  return lacksDescriptor(error) || (errcode & 0xff) === cannotOpenCode
+    ? new BusyError(message, { cause: error })
+    : error;
 }
 
 /** Describes an error that is no damage. */

@@ -2,7 +2,13 @@ import { dirname } from "node:path";
 import { type StateDatabase, type StateDisk, type StateStatement, StoppedError } from "@coterie/host";
 import { DiskFullError } from "@coterie/storage/errors";
 import { realStateDisk } from "./real-state-disk.ts";
-import { diskErrorOf, keepsTransaction, provesDamage, type SqliteError } from "./sqlite-errors.ts";
+import {
+  diskErrorOf,
+  keepsTransaction,
+  provesDamage,
+  readerErrorOf,
+  type SqliteError,
+} from "./sqlite-errors.ts";
 
 /** A string in which each character stands for one byte. */
 export type Bytes = string;
@@ -109,14 +115,15 @@ export class SqliteFile {
   /** Opens a second connection, which sees the committed data without later changes. */
   reader(): SqliteFile {
     this.demandInPlace();
-    const reader = new SqliteFile(this.#disk, this.path, this.#errors);
-    reader.onDamage = (error) => this.#report(error);
+    let reader: SqliteFile | undefined;
     try {
+      reader = new SqliteFile(this.#disk, this.path, this.#errors);
+      reader.onDamage = (error) => this.#report(error);
       // The query starts the read transaction.
       reader.exec("PRAGMA query_only = ON; BEGIN; SELECT 1 FROM sqlite_schema LIMIT 1");
     } catch (error) {
-      reader.close();
-      throw error;
+      reader?.close();
+      throw readerErrorOf(error);
     }
     this.#readers.add(reader);
     reader.#onClose = () => this.#readers.delete(reader);
