@@ -263,6 +263,20 @@ for (const [what, errors, restarts] of [
     for (const [value, at] of times) t.is(await site.read({ at }), value);
   });
 
+test("revisions do not repeat although the clock was ahead at the previous restore", async (t) => {
+  const { site } = await running();
+  const rightMs = Date.UTC(2027, 0) - site.now();
+  site.world.crash("a");
+  site.clockErrorMs = rightMs + 24 * hourMs;
+  await site.restore("b");
+  site.clockErrorMs = rightMs;
+  await site.write("b", "second");
+  const lost = await put(site.nodes, "lost", "b");
+  site.world.crash("b");
+  await site.restore("c", { branch: 1 });
+  t.true((await put(site.nodes, "new", "c")) > lost);
+});
+
 test("an uploader that has caught up from a snapshot gets the missing entries from another node", async (t) => {
   const bucket = new TestBucket();
   const snapshots = { snapshotEntries: 5, trailingEntries: 0 };

@@ -5,7 +5,7 @@ import type { Archive } from "./archive.ts";
 import { type Branch, openBranches } from "./branches.ts";
 import type { Base, Link } from "./layout.ts";
 import { foreignSegment, noBase, pointAt, pointBefore, type Route, routesTo, timeText } from "./points.ts";
-import { type BackupRights, defaultBranch, lookEveryMs, placeOf, withoutRival } from "./policy.ts";
+import { type BackupRights, defaultBranch, idTimeOf, lookEveryMs, placeOf, withoutRival } from "./policy.ts";
 import type { Segment } from "./segment.ts";
 
 export interface PathRequest {
@@ -21,6 +21,8 @@ export interface PathRequest {
 export interface RestorePath extends Link {
   readonly base: Base;
   readonly restoredAfter: BackupRights["restoredAfter"];
+  /** The restored cluster's numbers begin no earlier than at this time. */
+  readonly idTime: number;
   /** What the operator must learn if this path is restored. */
   readonly warnings: readonly string[];
   /** Whether the backup has later points, to which no intact path leads. */
@@ -71,6 +73,7 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
       const detour = cause === undefined ? [] : [`${cause} The restore has reached ${time} without it.`];
       yield {
         ...{ number, header, isShort, base: route.base },
+        idTime: Math.max(header.time, ...branches.map(idTimeOf)),
         restoredAfter: {
           parent: placeOf(branch.id, point),
           replaces: { branch: usual.id, number: usual.last },

@@ -3,6 +3,8 @@ import type { Author, BranchStart, Link, Place } from "./layout.ts";
 
 /** How often an idle cluster looks for a new branch. */
 export const lookEveryMs = 5_000;
+const idsPerMs = 100;
+const idsBegin = Date.UTC(2026, 0);
 
 /** What a cluster's record says about its continuous backup. */
 export interface BackupRights {
@@ -92,4 +94,8 @@ export function defaultBranch<End extends BranchEnd>(
  * ids or fencing tokens that fast, so this is beyond those of the lost cluster, and of earlier restores of the same backup.
  */
 export const firstRevisionAt = (wallMs: number): number =>
-  100 * Math.max(0, Math.floor(wallMs) - Date.UTC(2026, 0));
+  idsPerMs * Math.max(0, Math.floor(wallMs) - idsBegin);
+
+/** The time whose numbers a branch may have used by its last segment. It is in the future if the clock was ahead at its restore. */
+export const idTimeOf = ({ head }: BranchEnd): number =>
+  head?.header.idsFrom ? idsBegin + head.header.idsFrom / idsPerMs + (head.header.ageMs ?? 0) : 0;

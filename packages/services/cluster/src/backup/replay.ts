@@ -71,7 +71,7 @@ export class Replay implements AsyncDisposable {
 
   async run({ paused, skipsDocuments }: RestoreSettings): Promise<void> {
     const { host, raft, origin, options, tell } = this.#parts;
-    const [folder, { base, number, header, restoredAfter }] = [this.#folder, this.#path];
+    const [folder, { base, number, header, restoredAfter, idTime }] = [this.#folder, this.#path];
     if ((folder.checkpoint.merged ?? 0) > number) throw otherRestore();
     for (const name of groupsOf(origin.restored ?? [], origin.restoredCounts)) await raft.destroy(name);
     if (!(await this.#resume())) await this.#reset();
@@ -80,7 +80,7 @@ export class Replay implements AsyncDisposable {
       ...{
         restored: header.services,
         restoredCounts: header.counts,
-        restoredTime: header.time,
+        restoredTime: idTime,
         isFromBackup: true,
       },
       afterReplay: { time: header.time, pausesQueues: paused === true, restoredAfter },

@@ -125,7 +125,7 @@ export class Origin {
     return this.#stored.restoredCounts;
   }
 
-  /** The time of that backup. */
+  /** The time of that backup, or the later one whose ids and revisions the lost cluster may have used. */
   get restoredTime(): number | undefined {
     return this.#stored.restoredTime;
   }
