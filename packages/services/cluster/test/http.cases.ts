@@ -6,6 +6,7 @@ import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RequestMemory } from "@coterie/client-protocol/internal";
 import { Gateway } from "@coterie/client-protocol/internal/gateway";
+import { StoppedError } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { ManualClock, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
@@ -472,4 +473,26 @@ test.serial("a client on a WebSocket reads COTERIE_TOKEN_FILE again, and keeps i
     t.false(await coordination.withLock("inner", () => signal.aborted));
   });
   t.like(cluster.gateway.clients(), [{ id: client.host.id, token: "new" }]);
+});
+
+test("HTTP: a change that the node's stop interrupts may have happened", async (t) => {
+  const { cluster, ask } = await start(t);
+  const { tasks, queues } = await cluster.services(["tasks", "queues"]);
+  const id = await tasks.add("a", 1);
+  const { get } = queues.history;
+  const cancel = tasks.cancel.bind(tasks);
+  tasks.cancel = async (...args) => {
+    await cancel(...args);
+    queues.history.get = () => Promise.reject(new StoppedError());
+  };
+  t.like(await ask(`DELETE /jobs/a/${id}`), { status: 503, value: { error: { mayHaveHappened: true } } });
+  queues.history.get = get;
+
+  const add = tasks.add.bind(tasks);
+  tasks.add = async (name, input, options) => {
+    await add(name, input, options);
+    await Promise.all([once(options.signal, "abort"), cluster.close()]);
+    throw options.signal.reason;
+  };
+  t.like(await ask("POST /jobs/a", "1"), { status: 503, value: { error: { mayHaveHappened: true } } });
 });

@@ -10,7 +10,7 @@ import {
   optional,
   text,
 } from "@coterie/client-protocol/internal/gateway";
-import { errorText, isBytes, withoutContext } from "@coterie/host";
+import { errorText, isBytes, StoppedError, withoutContext } from "@coterie/host";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -149,8 +149,11 @@ export class HttpApi {
     const { routes, budget } = this.#callers.get(access)!;
     // `AbortSignal.any` would leave a trace of each request in the signals that last.
     const ending = new AbortController();
+    // An aborted call throws the signal's reason, even if its command is in the log already.
+    const stopped = (): Error =>
+      new StoppedError(errorText(closed.reason), { mayCommit: call.method !== "GET" });
     const listeners = [call.signal, closed, access.ended!].map((signal) =>
-      addAbortListener(signal, () => ending.abort(signal.reason)),
+      addAbortListener(signal, () => ending.abort(signal === closed ? stopped() : signal.reason)),
     );
     const header = (name: string): string | undefined => call.headers[name as keyof HttpHead["headers"]];
     const request = {

@@ -13,7 +13,7 @@ import {
 } from "@coterie/server-shell/internal/http";
 import { setLimit } from "@coterie/store/face";
 import type { Cluster } from "../cluster.ts";
-import { malformed } from "./http-values.ts";
+import { afterChange, malformed } from "./http-values.ts";
 import { demandBackup, readableBy } from "./operator-methods.ts";
 
 type Handler = (request: ApiRequest) => Promise<ApiAnswer>;
@@ -31,7 +31,8 @@ export function clusterRoutes(cluster: Cluster, access: Access): Routes {
     };
   const remove = async (id: string, request: ApiRequest): Promise<ApiAnswer> => {
     await cluster.remove(id, request.wait);
-    return json({ members: await clusterMembers(cluster, request, id) });
+    const members = await clusterMembers(cluster, request, id).catch(afterChange(`Node ${id} was removed.`));
+    return json({ members });
   };
   return {
     "/status": { GET: needing("read", (request) => clusterStatus(cluster, request)) },

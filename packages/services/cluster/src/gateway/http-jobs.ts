@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Access } from "@coterie/client-protocol/internal/gateway";
-import { errorText, type Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
 import type { ChildOutcome, LifeState, MessageLife, PutOptions, Queues } from "@coterie/queue";
 import { recordsHistory } from "@coterie/queue/remote";
 import {
@@ -8,7 +8,6 @@ import {
   type ApiRequest,
   json,
   Problem,
-  problemOf,
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
 import { continuing, traceIdIn } from "@coterie/service-blocks/internal";
@@ -17,7 +16,7 @@ import type { Cluster } from "../cluster.ts";
 import { type jobStates, jobStatuses } from "./http-description.ts";
 import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "./http-receipts.ts";
 import { streamPart } from "./http-streams.ts";
-import { idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./http-values.ts";
+import { afterChange, idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./http-values.ts";
 import { isReserved } from "./reserved-queues.ts";
 import { addingService } from "./token-scopes.ts";
 
@@ -84,11 +83,9 @@ export class HttpJobs {
       );
     const waitMs = numberOf(request, "waitMs");
     const id = await this.#add(request);
-    const added = await this.#read(id, waitMs, request).catch((error: unknown) => {
-      const message = `Job ${id} was added, but its status is unknown. ${errorText(error)}`;
-      const { status, code } = problemOf(error, true);
-      throw new Problem(status, code, message, { mayHaveHappened: true, id });
-    });
+    const added = await this.#read(id, waitMs, request).catch(
+      afterChange(`Job ${id} was added, but its status is unknown.`, { id }),
+    );
     // The queue remembers an idempotency key for longer than a short `keepMs`.
     if (added === undefined) throw notFound(name, id);
     return json(added, { location: `${encodeURIComponent(name)}/${id}` }, 201);
@@ -144,8 +141,11 @@ export class HttpJobs {
 
   async #cancelled(id: number, waitMs: number, request: ApiRequest): Promise<ApiAnswer> {
     const { name } = request;
+    const job = await this.#read(id, waitMs, request).catch(
+      afterChange(`Job ${id} was told to stop, but its status is unknown.`),
+    );
     // The queue may keep no ended jobs.
-    return json((await this.#read(id, waitMs, request)) ?? { name, id, ...withStatus("cancelled") });
+    return json(job ?? { name, id, ...withStatus("cancelled") });
   }
 
   async getByCustomId(access: Access, request: ApiRequest): Promise<ApiAnswer> {

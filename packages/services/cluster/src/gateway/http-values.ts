@@ -1,5 +1,11 @@
 import { OptionError, parseExactJson } from "@coterie/host";
-import { type ApiRequest, decodeBody, Problem, wholeNumber } from "@coterie/server-shell/internal/http";
+import {
+  type ApiRequest,
+  decodeBody,
+  Problem,
+  problemOf,
+  wholeNumber,
+} from "@coterie/server-shell/internal/http";
 import { parameters } from "./http-description.ts";
 
 export const malformed = (message: string): Problem => new Problem(400, "MALFORMED_REQUEST", message);
@@ -48,4 +54,12 @@ export function plain(value: unknown): unknown {
     return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
   if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, plain);
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, plain(inner)]));
+}
+
+/** Handles the failure of a read that follows a change. The read's own error would say that nothing has happened. */
+export function afterChange(done: string, details: { readonly id?: number } = {}): (error: unknown) => never {
+  return (error) => {
+    const { status, code, message } = problemOf(error, true);
+    throw new Problem(status, code, `${done} ${message}`, { mayHaveHappened: true, ...details });
+  };
 }
