@@ -229,3 +229,24 @@ test("the calls of one turn share a frame, as do their answers, but an urgent ca
   t.is(frames.near, 2);
   await until(urgent);
 });
+
+for (const code of ["COTERIE_ACCESS_DENIED", "COTERIE_CLUSTER_CHANGED"])
+  test(`a link stops with ${code} only if the other nodes agree`, async (t) => {
+    const { client, connect, until, failure, gateways } = gatewaysOf({ echo }, { count: 2 });
+    gateways[1].host.founderMarks = () => ["b/secret"];
+    let [wire, wrong] = [undefined, 0];
+    const dial = async () => {
+      const isWrong = wrong-- > 0;
+      if (isWrong && code === "COTERIE_ACCESS_DENIED") throw new AccessDeniedError("The token is unknown.");
+      wire = connect(Number(isWrong));
+      return wire.near;
+    };
+    const { link } = client({ dial });
+    for (let i = 0; i < 4; i++) {
+      t.is(await until(link.call("test.echo", i)), i);
+      wire.cut();
+      wrong = i < 3 ? 2 : Number.POSITIVE_INFINITY;
+    }
+    t.like(await failure(link.call("test.echo", 1)), { code });
+    t.like([link.stopped.reason, gateways[1].counts], [{ code }, { calls: 0 }]);
+  });

@@ -8,7 +8,7 @@ export interface LinkOptions {
   readonly random: Random;
   /** The second part of the client's id: at most 32 small letters and digits, which no other client uses. Default: random. */
   readonly name?: string | undefined;
-  /** Connects to a gateway, and to the next one on each call. An `AccessDeniedError` or an `OptionError` stops the link. */
+  /** Connects to a gateway, and to the next one on each call. An `OptionError` stops the link, as do several of `AccessDeniedError`. */
   readonly dial: (signal: AbortSignal) => Promise<Carrier>;
   /** Called when the link begins or ceases to need the process. */
   readonly keepAlive?: (isNeeded: boolean) => void;

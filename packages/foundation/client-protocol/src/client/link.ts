@@ -29,7 +29,7 @@ import { Line, type LineOwner } from "./line.ts";
 import type { LinkOptions } from "./link-options.ts";
 import { Move } from "./move.ts";
 import { type CallOptions, kindOf, type OpenCall, OpenCalls } from "./open-calls.ts";
-import { errorIn, refusal, unsupported } from "./refusals.ts";
+import { demandSameCluster, errorIn, refusal, unsupported } from "./refusals.ts";
 import { Search } from "./search.ts";
 
 export type { CallOptions, LinkOptions };
@@ -40,6 +40,8 @@ const answerBytesMax = 2 ** 30;
 const megabyteMs = 4_000;
 /** A link without a connection warns after this time, and then repeats the warning. */
 const outageMs = { first: 5_000, again: 60_000 };
+/** One node may have other tokens, a wrong clock or another cluster. So only this many refusals stop a link. */
+const refusalsMax = 5;
 /** Ends the wait of a call whose deadline has moved. */
 const extended: Error = new Error("The call has more time.");
 
@@ -74,6 +76,7 @@ export class Link implements Disposable {
   #missing: MissingFeatures | undefined;
   #tripMs: number | undefined;
   #problem = "";
+  #refusals = 0;
   #holds = 0;
 
   constructor(options: LinkOptions) {
@@ -110,7 +113,7 @@ export class Link implements Disposable {
       isHeld: () => this.#holds > 0,
       open: (signal) => this.#open(signal, { lost: this.node }),
       onFound: (line) => this.#use(line),
-      onFailed: (error) => (this.#isFinal(error) ? this.stop(error) : this.#onFailedAttempt(error)),
+      onFailed: (error) => this.#onFailedAttempt(error),
     });
     this.#move = new Move({ clock, open: (signal) => this.#open(signal, { isVisit: true }), onChange });
   }
@@ -129,18 +132,17 @@ export class Link implements Disposable {
 
   /** Replaces the connection between two calls, unless the client would lose something. */
   static reconnect(link: Link): void {
-    if (link.#isConnected && link.#mayLeave(link.#line!))
-      void link.#move.start(({ welcome }) => link.#isSameCluster(welcome));
+    if (link.#isConnected && link.#mayLeave(link.#line!)) void link.#move.start(() => true);
   }
 
   static async commandsEnded(link: Link): Promise<void> {
     if (link.#isConnected) await link.#calls.commandsEnded();
   }
 
-  /** Whether later attempts would be refused too. */
+  /** Whether the same node would refuse later attempts too. */
   #isFinal(error: unknown): error is Error {
     if (error instanceof AccessDeniedError) return !(this.#welcome && this.#options.token?.mayChange);
-    return error instanceof OptionError;
+    return error instanceof OptionError || error instanceof ClusterChangedError;
   }
 
   get #isConnected(): boolean {
@@ -333,6 +335,8 @@ export class Link implements Disposable {
   }
 
   #onFailedAttempt(error: unknown): void {
+    const isLast = this.#options.isLocal || error instanceof OptionError;
+    if (this.#isFinal(error) && (isLast || ++this.#refusals >= refusalsMax)) return this.stop(error);
     this.#problem = errorText(error).replace(/\.$/, "");
     this.#counts.failures++;
     const outage = this.#outage;
@@ -366,8 +370,10 @@ export class Link implements Disposable {
       ...(token?.mayChange && { pass: this.#welcome?.pass ?? null }),
     });
     try {
-      if (this.#welcome && this.#isSameCluster(line.welcome))
+      if (this.#welcome) {
+        demandSameCluster(this.#welcome, line.welcome);
         token?.demandSameClient(this.#welcome, line.welcome);
+      }
     } catch (error) {
       line.close();
       throw error;
@@ -375,26 +381,16 @@ export class Link implements Disposable {
     return line;
   }
 
-  #isSameCluster({ cluster }: Welcome): boolean {
-    return this.marks.length === 0 || this.marks.some((mark) => cluster.includes(mark));
-  }
-
   #use(line: Line): void {
     const { welcome } = line;
     if (line.isClosed) return this.#sendCalls();
     this.#leave();
     this.#line = line;
-    // Sessions, leases and positions mean something else in another cluster.
-    if (!this.#isSameCluster(welcome))
-      return this.stop(
-        new ClusterChangedError(
-          `The client was connected to node ${this.node}, and has now reached node ${welcome.node} of another cluster. If the cluster was restored or recovered, restart the client. Otherwise, make all nodes behind the address one cluster.`,
-        ),
-      );
     this.#welcome = welcome;
     this.#missing = new MissingFeatures(welcome.features);
     this.#options.token?.onConnected(welcome);
     this.#counts.connections++;
+    this.#refusals = 0;
     line.use();
     this.#sendCalls();
   }
@@ -424,7 +420,6 @@ export class Link implements Disposable {
       void this.#move.start(
         ({ welcome }) =>
           welcome.node !== this.node &&
-          this.#isSameCluster(welcome) &&
           !new MissingFeatures(welcome.features).names.some((name) => Link.supports(this, name)) &&
           (welcome.clients ?? Infinity) < clients,
       );

@@ -1,6 +1,12 @@
 import { BusyError } from "@coterie/log-engine";
-import { type ErrorClasses, receivedError, type SentError, UnsupportedError } from "../errors.ts";
-import { decode, kinds, type Message } from "../frames.ts";
+import {
+  ClusterChangedError,
+  type ErrorClasses,
+  receivedError,
+  type SentError,
+  UnsupportedError,
+} from "../errors.ts";
+import { decode, kinds, type Message, type Welcome } from "../frames.ts";
 
 const causes = {
   window: "The client makes calls faster than the cluster answers them",
@@ -31,4 +37,12 @@ export function errorIn(
   if (kind === kinds.busyGateway) return refusal("gateway", timeoutMs);
   if (kind === kinds.busyConnection) return refusal("download", timeoutMs);
   return kind === kinds.error ? receivedError(decode(value) as SentError, classes) : undefined;
+}
+
+/** Sessions, leases and positions mean something else in another cluster. Throws `ClusterChangedError`. */
+export function demandSameCluster(earlier: Welcome, next: Welcome): void {
+  if (earlier.cluster.length === 0 || earlier.cluster.some((mark) => next.cluster.includes(mark))) return;
+  throw new ClusterChangedError(
+    `The client was connected to node ${earlier.node}, and has now reached node ${next.node} of another cluster. If the cluster was restored or recovered, restart the client. Otherwise, make all nodes behind the address one cluster.`,
+  );
 }
