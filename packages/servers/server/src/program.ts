@@ -6,7 +6,7 @@ import { gatewayCommands } from "./command-line/gateway.ts";
 import { healthCommands } from "./command-line/health.ts";
 import { keyCommands } from "./command-line/keys.ts";
 import { serveCommand } from "./command-line/serve.ts";
-import { note, say, setCommandName } from "./command-line/terminal.ts";
+import { note, onOutputFailure, say, setCommandName } from "./command-line/terminal.ts";
 import { tidyVariables } from "./command-line/variables.ts";
 import type { Shell } from "./commands/completion.ts";
 import type { OtherNodes } from "./commands/other-nodes.ts";
@@ -64,16 +64,9 @@ export function createProgram({ name, version, others, addCommands }: ProgramOpt
   return program;
 }
 
-/** Exits when the output's reader, such as `head`, has closed the pipe. That is not an error. */
-function endWithReader(error: NodeJS.ErrnoException): void {
-  if (error.code !== "EPIPE") throw error;
-  process.exit();
-}
-
 /** Runs the command line, and sets the process's exit code. */
 export async function runProgram(program: Command, args: readonly string[]): Promise<void> {
-  for (const output of [process.stdout, process.stderr])
-    output.off("error", endWithReader).on("error", endWithReader);
+  onOutputFailure("end");
   try {
     checkEncoding(args);
     await program.parseAsync(args, { from: "user" });

@@ -2,4 +2,5 @@ import "./continuous-backup.cases.ts";
 import "./exact-arguments.cases.ts";
 import "./gateway.cases.ts";
 import "./installation.cases.ts";
+import "./lock.cases.ts";
 import "./operating.cases.ts";

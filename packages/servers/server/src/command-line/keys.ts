@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { type Command, Option } from "commander";
 import { pairs, revision, revisionOrNone } from "./arguments.ts";
 import { clientOf, clusterCommand, jsonOption } from "./options.ts";
-import { interrupted, note, say, sayResult } from "./terminal.ts";
+import { interrupted, note, onOutputFailure, say, sayResult } from "./terminal.ts";
 
 /** Converts bytes for JSON output: to text if they are valid UTF-8, otherwise to base64. */
 function jsonValue(value: Uint8Array): { readonly value: string } | { readonly base64: string } {
@@ -80,7 +80,10 @@ export function keyCommands(program: Command): void {
     .option("--now", "exit with 1 at once when another client holds the lock")
     .action(async (name, command, options) => {
       const { lock } = await import("../commands/lock.ts");
-      process.exitCode = await lock(name, { ...options, command, say: note, signal: interrupted() });
+      // If this process ended first, the program would run on without the lock.
+      onOutputFailure("go on");
+      const signal = interrupted(["SIGTERM", "SIGHUP", "SIGQUIT"]);
+      process.exitCode = await lock(name, { ...options, command, say: note, signal });
     });
 
   clusterCommand(

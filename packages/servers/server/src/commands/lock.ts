@@ -1,10 +1,11 @@
-import { spawn } from "node:child_process";
-import { constants } from "node:os";
+import { addAbortListener } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { StoreClient } from "../client/client.ts";
-import { accessTokenVariable } from "../client/gateway.ts";
+import { gatewayToken } from "../client/gateway.ts";
+import { gatewayPath, isGateway } from "../client/http.ts";
 import { aborted } from "../command-line/terminal.ts";
 import { ClusterUnreachableError, RequestRefusedError } from "../errors.ts";
+import { runLocked } from "./locked-program.ts";
 
 interface Held {
   readonly holding: string;
@@ -72,25 +73,22 @@ async function renew(
   }
 }
 
-/** Runs the program. Resolves with its exit code as a shell reports it. */
-function run([file = "", ...args]: readonly string[], token: number, over: AbortSignal): Promise<number> {
-  return new Promise((resolve, reject) => {
-    // Older programs read the fencing token from COTERIE_TOKEN, but a program that is a client needs its access token there.
-    const older = accessTokenVariable() === undefined && { COTERIE_TOKEN: String(token) };
-    const env = { ...process.env, ...older, COTERIE_FENCING_TOKEN: String(token) };
-    const child = spawn(file, args, { stdio: "inherit", env });
-    over.addEventListener("abort", () => child.kill(), { once: true });
-    child.once("error", reject);
-    child.once("close", (code, signal) => resolve(code ?? 128 + constants.signals[signal!]));
-  });
+/** Runs the program, or waits for Ctrl-C. Resolves with the exit code. */
+async function whileHeld(
+  name: string,
+  token: number,
+  lost: AbortSignal,
+  options: LockOptions,
+): Promise<number> {
+  const { command, say, signal } = options;
+  if (command.length > 0) return runLocked(command, token, signal, lost);
+  say(`${name} is held, with the token ${token}, until Ctrl-C`);
+  await aborted(AbortSignal.any([signal, lost]));
+  return 0;
 }
 
-/**
- * Runs a program while holding a lock. Resolves with the program's exit code, or with 1 when the lock was lost. The environment
- * variable `COTERIE_FENCING_TOKEN` has the lock's fencing token, which is greater than every earlier holder's token.
- */
-export async function lock(name: string, options: LockOptions): Promise<number> {
-  const { command, say, signal } = options;
+/** One node of a console holds the lock for this process, so the lock ends with that node. */
+async function lockThroughConsole(name: string, options: LockOptions): Promise<number> {
   const path = `/locks/${encodeURIComponent(name)}`;
   const [node, { holding, token, silenceMs }] = await acquire(path, options);
   const own = `${path}?holding=${holding}`;
@@ -102,18 +100,50 @@ export async function lock(name: string, options: LockOptions): Promise<number> 
     if (reason !== undefined) lost.abort();
     return reason;
   });
-  const over = AbortSignal.any([signal, lost.signal]);
   try {
-    if (command.length > 0)
-      return await run(command, token, over).then((code) => (lost.signal.aborted ? 1 : code));
-    say(`${name} is held, with the token ${token}, until Ctrl-C`);
-    await aborted(over);
-    return lost.signal.aborted ? 1 : 0;
+    const code = await whileHeld(name, token, lost.signal, options);
+    return lost.signal.aborted ? 1 : code;
   } finally {
     done.abort();
     const reason = await renewing;
     const client = clientOf(silenceMs / 2);
     if (reason === undefined) await client.ask(own, { method: "DELETE" }, true).catch(() => {});
-    else say(`${name} was lost: ${reason}`);
+    else options.say(`${name} was lost: ${reason}`);
   }
+}
+
+/** The lock belongs to this process, so it outlasts any one node. */
+async function lockAsClient(name: string, options: LockOptions): Promise<number> {
+  const { nodes, now, say, signal } = options;
+  const { openCluster } = await import("@coterie/cluster");
+  const tell = (_: object, text: string): void => say(text);
+  const cluster = await openCluster({
+    url: nodes.map((node) => node.slice(0, -gatewayPath.length)),
+    // The client reads the variables by itself, and so notices a new token in COTERIE_TOKEN_FILE.
+    token: options.token === gatewayToken() ? undefined : options.token,
+    logger: { info() {}, warn: tell, error: tell },
+    signal,
+  });
+  const waiting = new AbortController();
+  const interrupt = addAbortListener(signal, () => waiting.abort(signal.reason));
+  try {
+    return await (await cluster.coordination({ signal })).withLock(
+      name,
+      ({ token, signal: lost }) => {
+        interrupt[Symbol.dispose]();
+        return whileHeld(name, token, lost, options);
+      },
+      { signal: waiting.signal, timeoutMs: now ? 0 : Number.POSITIVE_INFINITY },
+    );
+  } finally {
+    await cluster.close();
+  }
+}
+
+/**
+ * Runs a program while holding a lock. Resolves with the program's exit code. If the lock was lost, resolves with 1 or throws.
+ * The environment variable `COTERIE_FENCING_TOKEN` has the lock's fencing token, which is greater than every earlier holder's token.
+ */
+export function lock(name: string, options: LockOptions): Promise<number> {
+  return options.nodes.every(isGateway) ? lockAsClient(name, options) : lockThroughConsole(name, options);
 }

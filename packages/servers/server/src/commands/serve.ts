@@ -17,7 +17,7 @@ import {
 import { systemClock } from "@coterie/transport";
 import { gatewayPath } from "../client/http.ts";
 import { parseEndpoint } from "../command-line/endpoint.ts";
-import { aborted, note, say } from "../command-line/terminal.ts";
+import { aborted, note, onOutputFailure, say } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
 
 /** Also from `COTERIE_HTTP`, `COTERIE_VOTERS`, `COTERIE_TLS_CERT`, `COTERIE_TLS_KEY` and `COTERIE_LOG_FORMAT`. */
@@ -49,6 +49,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   // npm and a terminal may both send the same Ctrl-C, so a second signal changes nothing.
   for (const name of ["SIGINT", "SIGTERM"] as const) process.on(name, () => stopping.abort());
   surviveReloadSignal();
+  onOutputFailure("go on");
   setRestoreVariables(flags);
   const { host, port } = parseEndpoint("http", flags.http);
   const logger = flags.logFormat === "json" ? jsonLogger() : undefined;
