@@ -11,6 +11,7 @@ import {
   ListenerCertificates,
   listenOn,
   MetricsText,
+  processMetrics,
   readTlsFiles,
   surviveReloadSignal,
 } from "@coterie/server-shell/internal";
@@ -38,6 +39,9 @@ type Route = (request: IncomingMessage, response: ServerResponse) => unknown;
 /** Longer than the idle limit of common load balancers, so that they never send a request on a connection that is closing. */
 const keepAliveTimeout = 65_000;
 const readyMs = 1_000;
+/** The file descriptors that connections leave for the node's files and links. */
+const ownDescriptors = { min: 100, share: 0.1 };
+const warnAgainMs = 60_000;
 
 const answer = (response: ServerResponse, status: number, text: string): void =>
   void response.writeHead(status, { "content-type": "text/plain; charset=utf-8" }).end(text);
@@ -68,6 +72,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     .on("upgrade", (request, socket, head) => {
       if (!cluster?.upgrade(request, socket, head)) declineUpgrade(request, socket, head);
     });
+  limitConnections(server, (text) => tell("warn", text));
   // The probes must answer while the node waits for the other founders.
   const address = await listenOn(server, port, host).catch((error: unknown) => {
     throw new SettingsError(
@@ -97,6 +102,22 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     await cluster?.close();
     server.closeAllConnections();
   }
+}
+
+/** A node that cannot open a file stops. A client that leaks connections must not cause that. */
+function limitConnections(server: Server, warn: (text: string) => void): void {
+  const { process_max_fds: max } = processMetrics();
+  if (max === undefined) return;
+  const own = Math.max(ownDescriptors.min, ownDescriptors.share * max);
+  server.maxConnections = Math.floor(Math.max(max - own, max / 4));
+  let warnedAt = Number.NEGATIVE_INFINITY;
+  server.on("drop", () => {
+    if (performance.now() < warnedAt + warnAgainMs) return;
+    warnedAt = performance.now();
+    warn(
+      `the node has ${server.maxConnections} connections, and refuses further connections: look for a client that leaks them, or raise the limit for open files (ulimit -n)`,
+    );
+  });
 }
 
 /** Prints one object for each message, with the fields of pino. */
