@@ -4,3 +4,4 @@ import "./gateway.cases.ts";
 import "./installation.cases.ts";
 import "./lock.cases.ts";
 import "./operating.cases.ts";
+import "./outages.cases.ts";

@@ -29,11 +29,22 @@ const attemptMsMax = 60_000;
 
 /** Extra time before a request is aborted, so that the node can report its own timeout. */
 const graceMs = 500;
+const probeMs = 5_000;
 
 /** The result of one attempt: a response for the caller, or the reason for a retry. */
 type Attempt =
   | { readonly response: Response }
   | { readonly retry: string; readonly mayHaveHappened: boolean };
+
+function unanswered(node: string, error: unknown): Attempt {
+  const cause = (error as { cause?: { code?: string; message?: string } }).cause;
+  const why = cause?.code ?? cause?.message ?? (error as Error).message;
+  const { host, origin } = new URL(node);
+  return {
+    retry: isGateway(node) ? `${origin} does not answer (${cause?.message || why}).` : `${host}: ${why}`,
+    mayHaveHappened: !["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"].includes(why),
+  };
+}
 
 function unknownOutcome(route: string): string {
   if (route.startsWith("/members"))
@@ -51,6 +62,7 @@ export class Requester {
   readonly #nodes: readonly string[];
   readonly #options: ClientOptions;
   #current: number;
+  #probed: string | undefined;
 
   constructor(nodes: readonly string[], options: ClientOptions) {
     this.#nodes = nodes;
@@ -71,8 +83,9 @@ export class Requester {
     let effect = "";
     for (let tries = 1; ; tries++) {
       const node = this.#nodes[this.#current % this.#nodes.length]!;
-      const leftMs = waitMs === undefined ? deadline - performance.now() : attemptMs;
-      const attempt = await this.#attempt(node, route, init, leftMs, kind);
+      const leftMs = (): number => (waitMs === undefined ? deadline - performance.now() : attemptMs);
+      const attempt =
+        (await this.#probe(node, init, leftMs())) ?? (await this.#attempt(node, route, init, leftMs(), kind));
       if ("response" in attempt) return attempt.response;
       if (tries === 1 && waitMs !== undefined) deadline = performance.now() + timeoutMs;
       const failure = attempt.retry.replace(/\.$/, "");
@@ -87,6 +100,25 @@ export class Requester {
       this.#moveOnFrom(node);
       if (tries === this.#nodes.length) onWaiting?.(attempt.retry);
       if (tries % this.#nodes.length === 0) await sleep(retryMs);
+    }
+  }
+
+  /**
+   * Returns undefined if the request may go to this node. A write or a download that has gone to a silent node cannot move on, so
+   * one of several gateways must first answer a request that has no effect.
+   */
+  async #probe(node: string, init: RequestInit, leftMs: number): Promise<Attempt | undefined> {
+    if (this.#nodes.length === 1 || !isGateway(node) || node === this.#probed) return undefined;
+    const late = AbortSignal.timeout(Math.max(graceMs, Math.ceil(Math.min(probeMs, leftMs / 3))));
+    try {
+      const signal = AbortSignal.any(init.signal ? [late, init.signal] : [late]);
+      // A gateway answers this path without a token or a majority.
+      await (await fetchRoute(node, "/connect", { signal })).body?.cancel();
+      this.#probed = node;
+      return undefined;
+    } catch (error) {
+      init.signal?.throwIfAborted();
+      return { ...unanswered(node, error), mayHaveHappened: false };
     }
   }
 
@@ -114,13 +146,7 @@ export class Requester {
       if (waitMs !== undefined) await response.clone().arrayBuffer();
     } catch (error) {
       init.signal?.throwIfAborted();
-      const cause = (error as { cause?: { code?: string; message?: string } }).cause;
-      const why = cause?.code ?? cause?.message ?? (error as Error).message;
-      const { host, origin } = new URL(node);
-      return {
-        retry: isGateway(node) ? `${origin} does not answer (${cause?.message || why}).` : `${host}: ${why}`,
-        mayHaveHappened: !["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"].includes(why),
-      };
+      return unanswered(node, error);
     }
     if (response.ok) return { response };
     const { status, statusText } = response;
