@@ -496,3 +496,17 @@ test("HTTP: a change that the node's stop interrupts may have happened", async (
   };
   t.like(await ask("POST /jobs/a", "1"), { status: 503, value: { error: { mayHaveHappened: true } } });
 });
+
+test("HTTP: a change that a client has passed on twice may have happened", async (t) => {
+  const { cluster, url } = await start(t);
+  const { ask } = await serve(t, await openCluster({ url, token: admin }));
+  const tasks = await cluster.tasks();
+  const add = tasks.add.bind(tasks);
+  tasks.add = async (...args) => {
+    await add(...args);
+    cluster.tasks = () => Promise.reject(new StoppedError());
+    cluster.gateway.gateway.dismiss(new StoppedError());
+  };
+  for (const mayHaveHappened of [true, false])
+    t.like(await ask("POST /jobs/a", "1"), { status: 503, value: { error: { mayHaveHappened } } });
+});
