@@ -35,6 +35,7 @@ import "./record.cases.ts";
 import "./restore-everywhere.cases.ts";
 import "./shard-backups.cases.ts";
 import "./shards.cases.ts";
+import "./stuck-node.cases.ts";
 import "./token-renewal.cases.ts";
 import "./token-scopes.cases.ts";
 import "./tokens.cases.ts";

@@ -8,7 +8,15 @@ import {
   type Methods,
   oneOf,
 } from "@coterie/client-protocol/internal/gateway";
-import { BusyError, type Cancel, errorText, StoppedError, type Wait, within } from "@coterie/host";
+import {
+  BusyError,
+  type Cancel,
+  errorText,
+  StoppedError,
+  TimeoutError,
+  type Wait,
+  within,
+} from "@coterie/host";
 import { diskRoomOf } from "@coterie/storage";
 import type { WebSocketServer } from "ws";
 import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
@@ -59,7 +67,7 @@ export class NodeGateway implements Disposable {
   readonly handle: HttpHandler = httpHandler(async (...request) => (await this.http()).serve(...request));
   readonly #parts: GatewayParts;
   readonly #sharers: (() => void)[] = [];
-  readonly #ignoreMembers: readonly Cancel[];
+  readonly #ignoreEvents: readonly (Cancel | undefined)[];
   #gateway: Gateway | undefined;
   #isStopped = false;
   /** The connections that may find another node. */
@@ -67,7 +75,9 @@ export class NodeGateway implements Disposable {
   readonly #origins: WeakMap<Carrier, Pick<ClientView, "address" | "connectedAt">> = new WeakMap();
   #sockets: Promise<WebSocketServer> | undefined;
   #http: Promise<HttpApi> | undefined;
-  #isCutOff = false;
+  /** What the last check has found, if the node cannot serve its clients. */
+  #finding: Error | undefined;
+  #isChecking = false;
   #caughtUp: Promise<unknown> | undefined;
   /** Why the node takes no more clients from other machines. */
   #refusal: Error | undefined;
@@ -76,9 +86,13 @@ export class NodeGateway implements Disposable {
   constructor(parts: GatewayParts) {
     this.#parts = parts;
     this.tokens = tokensThrough(tokenCall(parts.tokens, localAccess));
-    this.#ignoreMembers = (["joined", "updated"] as const).map((event) =>
-      parts.cluster.membership.on(event, () => this.#gateway && Gateway.spread(this.#gateway)),
-    );
+    const { host, membership } = parts.cluster;
+    const spread = (): void => this.#gateway && Gateway.spread(this.#gateway);
+    this.#ignoreEvents = [
+      membership.on("joined", spread),
+      membership.on("updated", spread),
+      host.health?.onProblem(() => this.#onProblem()),
+    ];
   }
 
   /** Created for the first client. */
@@ -160,7 +174,8 @@ export class NodeGateway implements Disposable {
     const { gateway } = this;
     gateway.closed.throwIfAborted();
     if (this.#refusal) throw this.#refusal;
-    if (this.#isCutOff || this.#lacksRoom) throw this.#cutOff();
+    const trouble = this.#trouble;
+    if (trouble) throw trouble;
     if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
     const access = await this.#parts.tokens.accessOf(hash);
     await this.#demandCaughtUp();
@@ -222,42 +237,73 @@ export class NodeGateway implements Disposable {
     this.#gateway?.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
   }
 
-  /** Whether this node's disk is full, and another node can serve its clients. */
-  get #lacksRoom(): boolean {
+  /** Whether another node can serve this node's clients. */
+  get #hasHealthyPeer(): boolean {
     const { host, membership } = this.#parts.cluster;
-    if (!diskRoomOf(host)?.isFull) return false;
     return membership.alive().some(({ id, metadata }) => id !== host.id && problemsOf(metadata).length === 0);
   }
 
-  #cutOff(): Error {
-    if (this.#lacksRoom) return new StoppedError(`The disk of node ${this.gateway.host.id} is full.`);
-    return new StoppedError(`Node ${this.gateway.host.id} cannot reach a majority of the voters.`);
+  /** Why clients should use another node for now. */
+  get #trouble(): Error | undefined {
+    const { host } = this.gateway;
+    if (!diskRoomOf(host)?.isFull || !this.#hasHealthyPeer) return this.#finding;
+    return new StoppedError(`The disk of node ${host.id} is full.`);
   }
 
-  /** A node that is cut off from the others still answers pings, so its clients would stay. */
+  /** A node that is cut off from the others, or whose disk hangs, still answers pings. So its clients would stay. */
   #checkLater(): void {
-    const { clock } = this.gateway.host;
-    if (this.gateway.closed.aborted || (this.#remote.size === 0 && !this.#isCutOff)) return;
-    this.#cancelCheck ??= clock.wake(clock.now() + (this.#isCutOff ? 100 : checkEveryMs), async () => {
-      const reading = this.#parts.barrier({
-        signal: this.gateway.closed,
-        timeoutMs: this.#parts.tokens.majorityMs,
-      });
-      this.#isCutOff = await reading.then(
-        () => false,
-        // An overloaded node has its majority, and other nodes are no better off.
-        (error) => !(error instanceof BusyError),
-      );
-      if (this.#isCutOff || this.#lacksRoom)
-        this.gateway.dismiss(this.#cutOff(), (carrier) => this.#remote.has(carrier));
+    if (this.#remote.size > 0 || this.#finding) this.#checkIn(this.#finding ? 100 : checkEveryMs);
+  }
+
+  #checkIn(ms: number): void {
+    const { closed, host } = this.gateway;
+    if (closed.aborted) return;
+    this.#cancelCheck ??= host.clock.wake(host.clock.now() + ms, async () => {
+      this.#isChecking = true;
+      this.#finding = await this.#examine();
+      this.#isChecking = false;
+      const trouble = this.#trouble;
+      if (trouble) this.gateway.dismiss(trouble, (carrier) => this.#remote.has(carrier));
       this.#cancelCheck = undefined;
       this.#checkLater();
     });
   }
 
+  /** The leases of the clients would not last until the next regular check. */
+  #onProblem(): void {
+    if (this.#gateway === undefined || this.#isChecking) return;
+    this.#cancelCheck?.();
+    this.#cancelCheck = undefined;
+    this.#checkIn(0);
+  }
+
+  async #examine(): Promise<Error | undefined> {
+    const { barrier, catchUp, tokens } = this.#parts;
+    const { closed: signal, host } = this.gateway;
+    try {
+      await barrier({ signal, timeoutMs: tokens.majorityMs });
+    } catch (error) {
+      // An overloaded node has its majority, and other nodes are no better off.
+      if (error instanceof BusyError) return undefined;
+      return new StoppedError(`Node ${host.id} cannot reach a majority of the voters.`);
+    }
+    // The barrier needs no disk while the cluster's record does not change. Some problems do not concern clients.
+    const [problem] = host.health?.problems ?? [];
+    if (problem === undefined || !this.#hasHealthyPeer) return undefined;
+    const wait = { signal, timeoutMs: catchUpMs };
+    const late = (): Error => new TimeoutError("The node is behind.");
+    const isBehind = await within(host.clock, catchUp(wait), wait, late).then(
+      () => false,
+      (error: Error) => error.name === "TimeoutError",
+    );
+    return isBehind
+      ? new StoppedError(`Node ${host.id} cannot keep up with the others. ${problem}`)
+      : undefined;
+  }
+
   [Symbol.dispose](): void {
     this.#isStopped = true;
-    for (const ignore of this.#ignoreMembers) ignore();
+    for (const ignore of this.#ignoreEvents) ignore?.();
     for (const onStopping of this.#sharers.splice(0)) onStopping();
     this.#cancelCheck?.();
     this.#gateway?.[Symbol.dispose]();

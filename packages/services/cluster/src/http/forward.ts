@@ -40,7 +40,8 @@ function forwardTo(link: Link): HttpService {
       // A node that refuses a repeated request does not know what the first one has done.
       const isRefused = answer.status === 429 || answer.status === 503;
       if (!isChange || !isRefused || link.metrics().connections_total === connections) return answer;
-      const message = "The connection to a node has ended before its answer, and the next node could not serve the request.";
+      const message =
+        "The connection to a node has ended before its answer, and the next node could not serve the request.";
       throw new Problem(503, "STORE_UNAVAILABLE", message, { mayHaveHappened: true });
     });
 }
