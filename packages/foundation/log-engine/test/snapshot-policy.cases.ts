@@ -143,3 +143,15 @@ test("a state that is being replaced is not captured, and a member that closes w
   t.is(closed.is, "pending");
   t.deepEqual([await apply(400), closed.is], ["sync, mark 200, drop 200", "done"]);
 });
+
+test("a member takes commands again once its state machine has declined a sync that was to make room", async (t) => {
+  const { clock, policy, replica, apply } = member({ isOnDisk: true });
+  await apply(50);
+  replica.trySync = () => clock.sleep(10).then(() => false);
+  policy.shed();
+  t.true(policy.isShedding);
+  await clock.pass(20);
+  // The back pressure begins the next sync just before each of its checks.
+  policy.applied();
+  t.false(policy.isShedding);
+});

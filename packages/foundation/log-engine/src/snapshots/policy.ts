@@ -198,6 +198,8 @@ export class SnapshotPolicy {
     host.reach(`${name}:before-sync`);
     // A repair may need the log.
     this.#isDeclined = !(await replica.trySync());
+    // The state machine may need further commands to free space, and a member that sheds takes none.
+    if (this.#isDeclined) this.#isShedding = false;
     if (this.#isDeclined || this.#parts.applier.isSuspended) {
       this.#marking = null;
       return;
