@@ -109,7 +109,8 @@ export class HttpJobs {
     const [tasks, queues] = [await this.#cluster.tasks(wait), await this.#cluster.queues(wait)];
     if (!replacing && tags.length === 0 && !(await recordsHistory(queues)))
       return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, sending);
-    const isKey = key !== undefined && !(await isFreedAtEnd(queues, request));
+    const rememberMs = key === undefined ? 0 : await rememberMsOf(queues, request);
+    const isKey = key !== undefined && rememberMs > 0;
     if (isKey && !replacing) {
       const known = (await lifeOfKey(queues, name, key, wait))?.id ?? jobOfReceipt(queues, name, key);
       if (known !== undefined) return known;
@@ -118,7 +119,7 @@ export class HttpJobs {
       id: key && tagOf(key),
       tags,
       keepMs,
-      ...(isKey && { tags: [...tags, tagOf(key)], rememberMs: keyMs }),
+      ...(isKey && { tags: [...tags, tagOf(key)], rememberMs }),
     };
     return tasks.add(name, input, { ...options, ...kept, ...replacing, ...sending, whenFull: "refuse" });
   }
@@ -251,9 +252,9 @@ async function lifeOfKey(
 }
 
 /** `rememberMs: 0` frees the parameter `id`. The header always makes a request safe to repeat. */
-async function isFreedAtEnd(queues: Queues, { name, header, wait }: ApiRequest): Promise<boolean> {
-  if (header("idempotency-key") !== undefined) return false;
-  return (await (await queues.open(name, wait)).options(wait)).rememberMs === 0;
+async function rememberMsOf(queues: Queues, { name, header, wait }: ApiRequest): Promise<number> {
+  const { rememberMs } = await (await queues.open(name, wait)).options(wait);
+  return rememberMs === 0 && header("idempotency-key") === undefined ? 0 : Math.max(keyMs, rememberMs);
 }
 
 async function lifeOf(
