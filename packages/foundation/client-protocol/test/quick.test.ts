@@ -7,3 +7,4 @@ import "./memory.cases.ts";
 import "./polling.cases.ts";
 import "./remote-log.cases.ts";
 import "./slow-links.cases.ts";
+import "./wire.cases.ts";
