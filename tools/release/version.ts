@@ -29,8 +29,10 @@ if (waiting.length === 0) {
   const before = new Map((await publishedPackages(workspace)).map((p) => [p.folder, p.manifest.version]));
   await includeClient(waiting);
   await run("changeset", ["version"], { cwd: workspace });
-  for (const { manifest, folder } of await publishedPackages(workspace)) {
-    if (before.get(folder) === manifest.version) continue;
+  const changed = (await publishedPackages(workspace)).filter(
+    (p) => before.get(p.folder) !== p.manifest.version,
+  );
+  for (const { manifest, folder } of changed) {
     await replaceIn(
       join(folder, "CHANGELOG.md"),
       /^No changes in this release\.$/m,
@@ -41,4 +43,7 @@ if (waiting.length === 0) {
         await replaceIn(join(workspace, file), /(?<="version": ")[^"]+/, manifest.version);
     console.log(`version: ${manifest.name} ${manifest.version}`);
   }
+  // The linter checks the changelogs too, and would reject the release's commit.
+  const changelogs = changed.map(({ folder }) => join(folder, "CHANGELOG.md"));
+  if (changelogs.length > 0) await run("biome", ["format", "--write", ...changelogs], { cwd: workspace });
 }
