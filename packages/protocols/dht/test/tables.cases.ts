@@ -235,6 +235,23 @@ for (const kind of kinds) {
   });
 }
 
+test("kademlia: earlier owners do not bring back a value when its tombstone is dropped", (t) => {
+  const table = new Table(3, { kind: "kademlia", keepDeletedMs: 6_000, bytesMax: 1_000 });
+  const keys = keysOf(4);
+  for (const key of keys) table.put("n1", key, "old");
+  table.run(4_000);
+  for (const id of ["n4", "n5", "n6"]) table.join(id);
+  table.run(8_000);
+  t.true(keys.some((key) => table.holders(key).length > 3));
+  for (const key of keys) table.delete("n1", key);
+  // Later tombstones take the room of these.
+  for (let round = 0; round < 3; round++) {
+    for (const key of keysOf(4, 10 + 4 * round)) table.delete("n1", key);
+    table.run(8_000);
+  }
+  for (const key of keys) t.deepEqual([table.holders(key), table.get("n2", key)], [[], undefined], key);
+});
+
 test("a write that begins after another one was confirmed wins, although its node's clock is behind", (t) => {
   for (const kind of kinds) {
     const table = new Table(5, { kind });

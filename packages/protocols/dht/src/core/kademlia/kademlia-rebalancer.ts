@@ -76,10 +76,7 @@ export class KademliaRebalancer {
         continue;
       }
       const known = this.#knownOf(entry.key, order);
-      if (isAsItWas(id, known)) {
-        if (isDroppable) foreign.push(entry.key);
-        continue;
-      }
+      if (!isDroppable && isAsItWas(id, known)) continue;
       const near = nearest(id, 2 * copies + 1).filter(
         ({ node }) => !(leftWith !== undefined && node === self),
       );
@@ -87,14 +84,15 @@ export class KademliaRebalancer {
       const { nodes } = known;
       // A node that is no longer among the nearest drops the entry.
       for (const node of nodes) if (!near.some((one) => one.node === node)) nodes.delete(node);
-      const missing = owners.filter(({ node }) => node !== self && !nodes.has(node));
+      // Nodes beyond the owners may keep the deleted value, and would bring it back once the tombstone is gone.
+      const receivers = isDroppable ? near : owners;
+      const missing = receivers.filter(({ node }) => node !== self && !nodes.has(node));
       for (const owner of missing) {
         const entries = lacking.get(owner.node) ?? { owner, entries: [] };
         entries.entries.push(entry);
         lacking.set(owner.node, entries);
       }
       if (missing.length > 0) isSettled &&= order > (leftWith ?? Number.POSITIVE_INFINITY);
-      // An owner that has just returned may still have the deleted value, so it gets the tombstone before that is dropped.
       else if (isDroppable) foreign.push(entry.key);
       // A few nodes beyond the owners keep the entry, in case a nearer node leaves.
       else if (owners.length === copies && !near.some(({ node }) => node === self)) foreign.push(entry.key);
