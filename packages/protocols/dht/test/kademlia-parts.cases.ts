@@ -2,6 +2,7 @@ import test from "ava";
 import { identifierOf, xor } from "../src/core/identifiers.ts";
 import { DeletionCheck } from "../src/core/kademlia/deletion-check.ts";
 import { KademliaRebalancer } from "../src/core/kademlia/kademlia-rebalancer.ts";
+import { Peers } from "../src/core/kademlia/peers.ts";
 import { nearestFirst, RoutingTable } from "../src/core/kademlia/routing-table.ts";
 import { entryOf, keysIn, replicaOf } from "./replicas.ts";
 
@@ -44,6 +45,17 @@ test("the nearest contacts are those with the smallest distance", (t) => {
   for (const id of [1, contacts[7].id, identifierOf("x")])
     for (const count of [1, 5, 31])
       t.deepEqual(idsOf(table.nearest(id, count)), idsOf(nearestFirst(contacts, id).slice(0, count)));
+});
+
+test("a node remembers what its contacts have said, but only the latest of the other nodes", (t) => {
+  const table = new RoutingTable(0, 2);
+  const peers = new Peers(table);
+  table.heard(contact(1));
+  const nodes = Array.from({ length: 3_000 }, (_, i) => `n${i + 1}`);
+  for (const node of nodes) peers.set(node, { createdMs: 7 });
+  const kept = nodes.filter((node) => peers.get(node));
+  t.true(kept.length <= 1_025);
+  t.deepEqual([kept[0], kept.slice(-512)], ["n1", nodes.slice(-512)]);
 });
 
 /** A node that was away for too long, with the searches that it has begun. */

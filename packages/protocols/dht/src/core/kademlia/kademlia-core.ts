@@ -9,6 +9,7 @@ import { Replica } from "../storage/replica.ts";
 import type { TableCore, TableCoreOptions, TableEffect } from "../table-core.ts";
 import { DeletionCheck } from "./deletion-check.ts";
 import { KademliaRebalancer } from "./kademlia-rebalancer.ts";
+import { type Peer, Peers } from "./peers.ts";
 import { type Answer, type Kind, type Question, Router, type RouterOptions } from "./router.ts";
 import { nearestFirst } from "./routing-table.ts";
 import type { Search } from "./search.ts";
@@ -30,9 +31,6 @@ const status = { foundedAt: 1, stale: false };
 /** For this many rounds after it began with an empty disk, a node may still be waiting for its values. */
 const newForRounds = 60;
 
-/** What a node has said about itself in its last message. */
-type Peer = Pick<KademliaMessage, "createdMs" | "leaving">;
-
 /** A node of a Kademlia table: stores values and runs its callers' reads and writes. */
 export class KademliaCore implements TableCore<KademliaMessage> {
   readonly replica: Replica;
@@ -44,7 +42,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   readonly #calls: ClientCalls;
   /** Lookups with a waiting caller. */
   readonly #lookups: Set<number> = new Set();
-  readonly #peers: Map<NodeId, Peer> = new Map();
+  readonly #peers: Peers;
   #nextRoundAt = Number.NEGATIVE_INFINITY;
   #rounds = 0;
   /** Identifies the state in which all owners last had their values. Nothing has to be moved until the state changes. */
@@ -77,6 +75,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
         this.#rebalancer.forget(node);
       },
     });
+    this.#peers = new Peers(this.#router.table);
     this.#calls = new ClientCalls({ ...options, pauseMs, tell });
     this.#deletionCheck = new DeletionCheck(this.replica, copies, (key, done) =>
       this.#router.search(identifierOf(key), 2 * copies, key, done),

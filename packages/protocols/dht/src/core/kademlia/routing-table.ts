@@ -70,10 +70,10 @@ export class RoutingTable {
   }
 
   get size(): number {
-    return this.#contacts.length;
+    return this.contacts.length;
   }
 
-  get #contacts(): readonly Contact[] {
+  get contacts(): readonly Contact[] {
     this.#all ??= [...this.#buckets.values()].flatMap(({ contacts }) => contacts);
     return this.#all;
   }
@@ -81,7 +81,7 @@ export class RoutingTable {
   /** The contacts nearest to an identifier, nearest first. */
   nearest(id: Identifier, count: number, willDo?: (contact: Contact) => boolean): readonly Contact[] {
     const chosen: { readonly far: number; readonly contact: Contact }[] = [];
-    for (const contact of this.#contacts) {
+    for (const contact of this.contacts) {
       const far = xor(contact.id, id);
       if (chosen.length === count && far >= chosen[count - 1]!.far) continue;
       if (willDo && !willDo(contact)) continue;
