@@ -62,6 +62,16 @@ test("a message waits for its own channel and stream, unless it is urgent", asyn
   between(t, await time("one", 4), 1_700, 2_300);
 });
 
+test("a link that gets a limit during a run has the defaults for the other fields", async (t) => {
+  const { world, send, time } = await senders({});
+  await time("one", 100_000);
+  world.network.remodel(world.ids, { delay: { minMs: 1, meanMs: 0 }, bytesPerMs: 100 });
+  await send("one", 200_000);
+  t.true(await send("one", 200_001));
+  await world.call("n1", ({ one }) => one.drained("n2"));
+  between(t, await time("one", 1), 3_900, 4_400);
+});
+
 test("even an urgent message waits for the window of a link that has suddenly become slow", async (t) => {
   const { world, send, time, link } = await senders({ bytesPerMs: 12_500 });
   await time("one", 5_000_000);

@@ -23,7 +23,7 @@ import { hashBytes } from "../time/digest.ts";
 import type { Timeline } from "../time/timeline.ts";
 import { anyIncarnation, type Fate, type Machine } from "../world/machine.ts";
 import { Link } from "./link.ts";
-import type { NetworkModel } from "./model.ts";
+import { calmNetwork, type NetworkModel } from "./model.ts";
 import { latecomerFactor, type Uplink, Wire } from "./wire.ts";
 
 export { calmNetwork, type NetworkModel } from "./model.ts";
@@ -122,8 +122,9 @@ export class Network {
     this.remodel(machines, model);
   }
 
-  /** Gives the links between these machines another model. Their disturbances stay. */
-  remodel(machines: readonly NodeId[], model: NetworkModel): void {
+  /** Gives the links between these machines another model. Missing fields get their defaults. Disturbances stay. */
+  remodel(machines: readonly NodeId[], fields: Partial<NetworkModel>): void {
+    const model = { ...calmNetwork, ...fields };
     for (const from of machines)
       for (const to of machines) this.#link([from, to])?.change((wire) => Object.assign(wire, { model }));
   }
