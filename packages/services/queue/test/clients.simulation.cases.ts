@@ -435,6 +435,18 @@ test("a client keeps the order of a key in a full queue, and batches the puts of
   t.is(calls("a") - before, 2);
 });
 
+test("a client that closes sends the puts of a key, and none of them waits for room", async (t) => {
+  const { ask } = await open("closing key");
+  const ends = await ask("a", async (queues) => {
+    const queue = await queues.open("q", { bytesMax: 2_000 });
+    const texts = ["x".repeat(900), "y".repeat(900), "z"];
+    const puts = Promise.all(texts.map((text) => queue.put(text, { key: "k" }).catch(({ name }) => name)));
+    await queues.close();
+    return puts;
+  });
+  t.deepEqual(ends, [1, "StoppedError", 2]);
+});
+
 test("a batch whose answer is lost with its gateway adds each message once", async (t) => {
   const { world, ask, start, calls, state } = await open("lost batch", { gateways: 3 });
   await ask("a", (queues) => queues.open("q"));

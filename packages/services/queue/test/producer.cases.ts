@@ -284,3 +284,18 @@ test("with plenty of room, the puts of a key do not wait for each other", async 
   answer.resolve();
   t.deepEqual(await Promise.all(all), [[1], [2], [3]]);
 });
+
+test("close sends the puts that wait for their turn, unless they are behind one that waits for room", async (t) => {
+  const puts = new Puts();
+  puts.scene.open("q", { bytesMax: 4_000 });
+  await puts.put("x".repeat(2_000));
+  const stuck = ["x".repeat(2_000), "behind"].map((text) =>
+    t.throwsAsync(puts.put(text, { key: "stuck" }), { message: "closed" }),
+  );
+  await idle();
+  const all = ["a", "b", "c"].map((text) => puts.put(text, { key: "k" }));
+  puts.producer.close(() => new Error("closed"));
+  t.deepEqual(await Promise.all(all), [[2], [3], [4]]);
+  await Promise.all(stuck);
+  t.is(puts.clock.alarms.size, 0);
+});

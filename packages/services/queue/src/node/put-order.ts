@@ -222,8 +222,16 @@ export class PutOrder<Call extends OrderedCall> {
     }
   }
 
-  /** Rejects the calls that wait. The last one goes first, so that no other one starts. */
+  /**
+   * Rejects the calls behind one that waits for room, and sends the others in their order. A closed producer repeats no refused
+   * put, so none of them can be overtaken.
+   */
   close(error: () => Error): void {
-    for (const waiter of [...this.#waiters].reverse()) waiter.fail(error());
+    // The last one goes first, so that no other one starts.
+    for (const waiter of [...this.#waiters].reverse()) if (lackIn(waiter.lines)) waiter.fail(error());
+    for (const waiter of this.#waiters) {
+      waiter.start();
+      this.#advance(waiter.lines);
+    }
   }
 }

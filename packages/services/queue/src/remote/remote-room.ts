@@ -12,6 +12,7 @@ export class RemoteRoom {
   readonly #log: GatewayLog;
   readonly #admission: Admission;
   readonly #polls: Set<AbortController> = new Set();
+  #closed: (() => Error) | undefined;
 
   constructor(log: GatewayLog) {
     this.#log = log;
@@ -21,6 +22,7 @@ export class RemoteRoom {
 
   /** Resolves when there may be room. Throws `QueueFullError` after the timeout. */
   async wait(lack: Lack, wait: Wait & { readonly timeoutMs: number }): Promise<void> {
+    if (this.#closed) throw this.#closed();
     try {
       await this.#admission.run((deadline) => this.#poll(lack, deadline, wait.signal), 0, wait);
     } catch (error) {
@@ -46,6 +48,7 @@ export class RemoteRoom {
   }
 
   close(error: () => Error): void {
+    this.#closed = error;
     this.#admission.close(error);
     for (const poll of this.#polls) poll.abort(error());
   }
