@@ -435,6 +435,16 @@ test("a client keeps the order of a key in a full queue, and batches the puts of
   t.is(calls("a") - before, 2);
 });
 
+test("a client's purge does not overtake the puts of a key that it has not awaited", async (t) => {
+  const { ask } = await open("purged key");
+  const ends = await ask("a", async (queues) => {
+    const queue = await queues.open("q");
+    const puts = ["a", "b", "c"].map((text) => queue.put(text, { key: "k" }));
+    return Promise.all([queue.purge(), ...puts]);
+  });
+  t.deepEqual(ends, [3, 1, 2, 3]);
+});
+
 test("a client that closes sends the puts of a key, and none of them waits for room", async (t) => {
   const { ask } = await open("closing key");
   const ends = await ask("a", async (queues) => {

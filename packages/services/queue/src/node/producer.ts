@@ -116,7 +116,7 @@ export class Producer {
       const message = Object.assign(messages[0]!, usesReserve ? { queue, usesReserve } : { queue });
       return this.#batcher.add(message, bytes, options, ticket);
     }
-    this.flush();
+    this.#batcher.flush();
     // Before the log plans its write or the link its frame, so that the puts that follow this one are part of it.
     if (this.#view.takesBatches) this.#batcher.planFlush();
     return this.#whenThereIsRoom(call, options, this.#clock.now(), ticket);
@@ -130,6 +130,7 @@ export class Producer {
 
   /** Sends the puts that are being collected, so that the next command does not overtake them. */
   flush(): void {
+    this.#order.flush();
     this.#batcher.flush();
   }
 

@@ -35,7 +35,8 @@ export interface PutOrderOptions<Call> {
 interface Target {
   calls: number;
   sentBytes: number;
-  spareBytes: number;
+  /** Undefined until a result tells it. */
+  spareBytes: number | undefined;
   /** When a call that held back others has last succeeded. */
   succeededAt: number;
 }
@@ -80,6 +81,8 @@ export class PutOrder<Call extends OrderedCall> {
   readonly #lines: Map<string, Line> = new Map();
   readonly #targets: Map<string, Target> = new Map();
   readonly #waiters: Set<Waiter> = new Set();
+  /** Those of them that have begun to wait before the spare room was known. */
+  readonly #unsure: Map<Waiter, Target> = new Map();
 
   constructor(clock: Clock, options: PutOrderOptions<Call>) {
     this.#clock = clock;
@@ -89,7 +92,12 @@ export class PutOrder<Call extends OrderedCall> {
   /** Sends the call at once, unless an earlier one holds it back. */
   async run(call: Call, bytes: number, options: PutOptions): Promise<readonly number[]> {
     const names = namesOf(call);
-    const target = this.#targets.get(call.name) ?? { calls: 0, sentBytes: 0, spareBytes: 0, succeededAt: -1 };
+    const target = this.#targets.get(call.name) ?? {
+      calls: 0,
+      sentBytes: 0,
+      spareBytes: undefined,
+      succeededAt: -1,
+    };
     if (target.calls++ === 0) this.#targets.set(call.name, target);
     const send = (current: PutOptions, waitedMs: number): Promise<readonly number[]> =>
       this.#send(call, names, target, bytes, (ticket) => this.#options.send(call, current, ticket, waitedMs));
@@ -117,7 +125,7 @@ export class PutOrder<Call extends OrderedCall> {
       return held;
     };
     target.sentBytes += bytes;
-    if (target.sentBytes > (this.#options.spareBytesFor(call) ?? target.spareBytes)) hold();
+    if (target.sentBytes > (this.#options.spareBytesFor(call) ?? target.spareBytes ?? 0)) hold();
     try {
       const numbers = await send({
         onResult({ spareBytes = Number.POSITIVE_INFINITY }: { readonly spareBytes?: number }) {
@@ -161,6 +169,7 @@ export class PutOrder<Call extends OrderedCall> {
       cancel();
       signal?.removeEventListener("abort", onAbort);
       this.#waiters.delete(waiter);
+      this.#unsure.delete(waiter);
       for (const { waiters, impatient } of lines) for (const all of [waiters, impatient]) all.delete(waiter);
     };
     const waiter: Waiter = {
@@ -185,6 +194,7 @@ export class PutOrder<Call extends OrderedCall> {
     let cancel = clock.wake(deadline(), onTime);
     signal?.addEventListener("abort", onAbort);
     this.#waiters.add(waiter);
+    if (target.spareBytes === undefined) this.#unsure.set(waiter, target);
     for (const { waiters, impatient } of lines) {
       waiters.add(waiter);
       if (whenFull === "refuse") impatient.add(waiter);
@@ -219,6 +229,17 @@ export class PutOrder<Call extends OrderedCall> {
         first.start();
         for (const own of first.lines) todo.push(own);
       }
+    }
+  }
+
+  /** Sends the calls that wait only because a client does not know the spare room yet. Another command would overtake them. */
+  flush(): void {
+    for (const [waiter, { spareBytes }] of this.#unsure) {
+      this.#unsure.delete(waiter);
+      if (spareBytes !== undefined || waiter.lines.some((line) => line.lack || firstOf(line) !== waiter))
+        continue;
+      waiter.start();
+      this.#advance(waiter.lines);
     }
   }
 
