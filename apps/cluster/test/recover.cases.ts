@@ -16,6 +16,10 @@ test.serial("when two of three nodes are permanently lost, recover lets the thir
     repeatWrites: true,
   });
   const lock = `http://${survivor.http.host}:${survivor.http.port}/locks/job?timeoutMs=60000`;
+  const lockAndRelease = async (): Promise<number> => {
+    const { holding } = await (await fetch(lock, { method: "PUT" })).json();
+    return (await fetch(`${lock}&holding=${holding}`, { method: "DELETE" })).status;
+  };
   const said: string[] = [];
   const options = { directory: survivor.directory, id: survivor.id, acceptLoss: false };
   const say = (text: string): void => void said.push(text);
@@ -23,7 +27,7 @@ test.serial("when two of three nodes are permanently lost, recover lets the thir
     await using running = new AsyncDisposableStack();
     for (const settings of nodes) running.use(await startNode(settings, quiet));
     await client.put("kept", "yes");
-    t.is((await fetch(lock, { method: "PUT" })).status, 200);
+    t.is(await lockAndRelease(), 204);
     t.truthy(await client.get("kept", "linearizable"));
     await t.throwsAsync(recover(options, say), { instanceOf: FolderInUseError });
     t.deepEqual(said, []);
@@ -42,7 +46,7 @@ test.serial("when two of three nodes are permanently lost, recover lets the thir
   await using _node = await startNode(survivor, quiet);
   t.is(Buffer.from((await client.get("kept", "linearizable"))!.value).toString(), "yes");
   await client.put("new", "too");
-  t.is((await fetch(lock, { method: "PUT" })).status, 200, "it serves locks, too");
+  t.is(await lockAndRelease(), 204, "it serves locks, too");
 
   // The lost nodes must not start again. If they do, the survivor refuses them: as two of three they could discard its new writes.
   await using lost = new AsyncDisposableStack();

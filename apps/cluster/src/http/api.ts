@@ -1,5 +1,4 @@
 import { Readable } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   type ApiMembers,
   type ApiRequest,
@@ -28,9 +27,6 @@ interface ApiRoute {
   Querystring: Record<string, string>;
   Body: Buffer | undefined;
 }
-
-/** How long a stopping node waits for its locks to be released. Remaining locks are released when its lease expires. */
-const closeMs = 1_000;
 
 function forceOf({ force }: ApiRequest["query"]): boolean {
   if (force === undefined || force === "false") return false;
@@ -77,10 +73,6 @@ function requestOf(
 /** Adds the routes of `@coterie/console/api` for keys, locks and members. */
 export function mountApi(server: FastifyInstance, store: ReplicatedStore, parts: ApiParts): void {
   const locks = parts.locks && { held: new HeldLocks(parts.locks.host), open: () => parts.locks!.locks };
-  if (locks)
-    server.addHook("preClose", () =>
-      Promise.race([locks.held.releaseAll(), sleep(closeMs, undefined, { ref: false })]),
-    );
   const members = parts.members && apiMembers(parts.members);
   const routes = apiRoutes({ clock: systemClock(), keys: apiKeys(store), locks, members });
   for (const [route, handlers] of Object.entries(routes))

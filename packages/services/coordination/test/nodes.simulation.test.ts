@@ -4,6 +4,7 @@ import "./caches.simulation.cases.ts";
 import "./clients.simulation.cases.ts";
 import "./files.simulation.cases.ts";
 import "./gateway.simulation.cases.ts";
+import "./http-locks.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./leftovers.simulation.cases.ts";
 import "./lock-list.simulation.cases.ts";

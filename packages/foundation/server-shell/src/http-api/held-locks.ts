@@ -6,7 +6,7 @@ export interface Locks {
   withLock<Result>(
     name: string,
     work: (held: { readonly token: number; readonly signal: AbortSignal }) => Result | Promise<Result>,
-    wait?: Wait,
+    options?: Wait & { readonly delayMs?: number | undefined },
   ): Promise<Result>;
 }
 
@@ -27,10 +27,13 @@ const heldMax = 1_000;
 interface Holding {
   readonly name: string;
   readonly token: number;
+  /** Whether the node is stopping, or has lost its own lease. The client can then no longer renew the lock. */
+  isEnding: boolean;
+  /** Resolves once the lock is free. */
+  freed(): Promise<unknown>;
   /** Restarts the `silenceMs` timer, because the client has sent a request. */
   renew(): void;
-  /** Resolves once the lock is free. */
-  release(): Promise<unknown>;
+  end(): void;
 }
 
 function checkName(name: string): void {
@@ -42,9 +45,17 @@ function checkName(name: string): void {
   );
 }
 
+function lockLost(name: string): Problem {
+  return new Problem(
+    410,
+    "LOCK_LOST",
+    `This node no longer holds ${name} for you, and another client may hold it now: stop, and acquire it again.`,
+  );
+}
+
 /**
- * The locks that a node holds for its HTTP clients. The node releases a lock if the client stops renewing it, or if the node
- * loses its own lease. All calls throw `Problem`.
+ * The locks that a node holds for its HTTP clients. A client relies on its lock for `silenceMs` after each renewal, and the
+ * node cannot interrupt it. So only the client can release the lock earlier. All calls throw `Problem`.
  */
 export class HeldLocks {
   readonly #clock: Clock;
@@ -91,43 +102,45 @@ export class HeldLocks {
             cancel = this.#clock.wake(this.#clock.now() + silenceMs, end);
           };
           renew();
-          over.addEventListener("abort", () => end(), { once: true });
-          const release = (): Promise<unknown> => Promise.resolve(end()).then(() => done);
-          this.#held.set(holding, { name, token, renew, release });
+          const held: Holding = { name, token, isEnding: false, freed: () => done, renew, end };
+          over.addEventListener("abort", () => (held.isEnding = true), { once: true });
+          this.#held.set(holding, held);
           resolve({ holding, token, silenceMs });
           await promise;
           cancel();
           this.#held.delete(holding);
         },
-        { timeoutMs, signal },
+        // The node's lease may expire just after the client has renewed the lock.
+        { timeoutMs, signal, delayMs: silenceMs },
       );
       done.catch(reject);
     });
   }
 
   renew(name: string, holding: string): LockAnswer {
-    const { token, renew } = this.#find(name, holding);
+    const { token, isEnding, renew } = this.#find(name, holding);
+    if (isEnding) throw lockLost(name);
     renew();
     return { holding, token, silenceMs };
   }
 
   async release(name: string, holding: string | undefined): Promise<void> {
-    await this.#find(name, holding).release();
+    const { isEnding, end, freed } = this.#find(name, holding);
+    end();
+    if (isEnding) throw lockLost(name);
+    await freed();
   }
 
-  /** Resolves once all locks are free, or could not be released. */
+  /** Refuses further renewals. Resolves once each client has released its lock, or its `silenceMs` has passed. */
   async releaseAll(): Promise<void> {
-    await Promise.allSettled(Array.from(this.#held.values(), ({ release }) => release()));
+    for (const held of this.#held.values()) held.isEnding = true;
+    await Promise.allSettled(Array.from(this.#held.values(), ({ freed }) => freed()));
   }
 
   #find(name: string, id: string | undefined): Holding {
     checkName(name);
     const holding = this.#held.get(id ?? "");
     if (holding?.name === name) return holding;
-    throw new Problem(
-      410,
-      "LOCK_LOST",
-      `This node no longer holds ${name} for you, and another client may hold it now: stop, and acquire it again.`,
-    );
+    throw lockLost(name);
   }
 }

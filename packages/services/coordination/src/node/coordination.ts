@@ -360,7 +360,9 @@ export class CoordinationNode implements Coordination {
     const ended = new ChangeWaiter(this.#clock);
     void Promise.allSettled(this.#works).then(() => ended.onChange());
     await ended.next([], this.#sessions.until);
-    await waitForGroup(this.#host, this.log, this.#sessions.closesWithinMs, () => this.#sessions.close());
+    // Closing the session would skip the delay of a lock whose work still runs. The session expires instead.
+    if (!this.#locker.holdsWithDelay)
+      await waitForGroup(this.#host, this.log, this.#sessions.closesWithinMs, () => this.#sessions.close());
     this.#followers?.[Symbol.dispose]();
     await this.log[Symbol.asyncDispose]();
   }

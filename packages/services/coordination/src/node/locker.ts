@@ -162,6 +162,11 @@ export class Locker {
     return { live: this.#requests.numbers, upTo: this.#last };
   }
 
+  /** Whether this node holds a lock with a `delayMs`. */
+  get holdsWithDelay(): boolean {
+    return [...this.#held.keys()].some((number) => (this.#requests.get(number)?.delayMs ?? 0) > 0);
+  }
+
   onRenewed(claims: Claims): void {
     for (const [number, token] of claims) if (token > 0) this.#onToken(number, token);
     this.#requests.repeat();
