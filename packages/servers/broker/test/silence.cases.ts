@@ -121,3 +121,25 @@ test("a full node serves a worker that publishes before it acknowledges, until t
   await node.wait(250);
   t.false(node.server.isFull);
 });
+
+test("a blocked client of AMQP 0-9-1 loses no messages if it closes and sends no more heartbeats", async (t) => {
+  const node = await fullNode();
+  const { ask } = await node.amqp({ heartbeat: 1 });
+  const message = [1, "basic.publish", to("q"), Buffer.alloc(1)];
+  await ask(message);
+  await ask(message, [0, "connection.close", { code: 200, text: "", classId: 0, methodId: 0 }]);
+  await node.wait(4_500);
+  t.deepEqual([node.queue().messages, await ask(), connectionsOf(node)], [3, "connection.close-ok", 1]);
+});
+
+test("a blocked client of AMQP 1.0 loses no messages if it closes and sends no more heartbeats", async (t) => {
+  const node = await fullNode({ heartbeatSeconds: 1 });
+  const { client } = await node.amqp1(rhea);
+  const sender = await node.run(client.open_sender("q"));
+  await node.run(sender.send({ body: "x" }));
+  await node.run(client.close());
+  clearTimeout(client.heartbeat_out);
+  t.is(node.queue().messages, 1);
+  await node.wait(4_500);
+  t.deepEqual([node.queue().messages, connectionsOf(node)], [2, 1]);
+});

@@ -255,10 +255,15 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   }
 
   #onSilent(): void {
-    this.#leave();
-    const description = "The client was silent for twice the idle timeout.";
-    this.#amqp.close({ condition: "amqp:resource-limit-exceeded", description });
-    this.#waitForEnd();
+    this.#silence.readRest();
+    const { clock } = this.#server;
+    // rhea emits the messages at the end of the turn.
+    this.#cancel = clock.wake(clock.now(), () => {
+      this.#leave();
+      const description = "The client was silent for twice the idle timeout.";
+      this.#amqp.close({ condition: "amqp:resource-limit-exceeded", description });
+      this.#waitForEnd();
+    });
   }
 
   #attach(link: Sender | Receiver, create: (channel: number) => Link): void {

@@ -186,8 +186,8 @@ export class MqttConnection implements ClientConnection, ClientLink {
   }
 
   #onSilent(): void {
-    // A blocked client may have left with DISCONNECT, which withdraws its will. Reading emits the buffered packets.
-    if (this.#silence.isHeld) this.#socket.read();
+    // A blocked client may have left with DISCONNECT, which withdraws its will.
+    this.#silence.readRest();
     this.#close(reason.keepAliveTimeout, "The client was silent for longer than its Keep Alive.");
   }
 

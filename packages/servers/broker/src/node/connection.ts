@@ -390,10 +390,17 @@ class Connection implements ClientConnection {
     this.#cancel = clock.wake(at, () => {
       // Data may be unread after the process was suspended, so the silence is counted from now on.
       if (clock.now() - at > this.#heartbeatMs / 2) this.#silence.heard();
-      if (this.#silence.measure() > 3 * this.#heartbeatMs) return this.destroy();
+      if (this.#silence.measure() > 3 * this.#heartbeatMs) return this.#onSilent();
       this.#output.heartbeat();
       this.#scheduleHeartbeat();
     });
+  }
+
+  /** Some clients send no heartbeats after `connection.close`. */
+  #onSilent(): void {
+    this.#silence.readRest();
+    if (this.#phase === "closing") this.#waitForEnd();
+    else this.destroy();
   }
 
   // --- While publishers are blocked ----------------------------------------------------------------------------------------

@@ -66,6 +66,11 @@ export class Silence {
     return () => cancel();
   }
 
+  /** Emits what a silent client has sent during the pause. It may have sent its last messages, and wait for the end. */
+  readRest(): void {
+    while (this.isHeld && this.#socket.readableLength > 0) if (this.#socket.read() === null) return;
+  }
+
   /** For a client that has turned heartbeats off. */
   relyOnTcp(): void {
     this.#hasHeartbeats = false;
