@@ -250,3 +250,25 @@ for (const code of ["COTERIE_ACCESS_DENIED", "COTERIE_CLUSTER_CHANGED"])
     t.like(await failure(link.call("test.echo", 1)), { code });
     t.like([link.stopped.reason, gateways[1].counts], [{ code }, { calls: 0 }]);
   });
+
+test("a link forgets the refusals of other nodes when its own node answers again", async (t) => {
+  const { client, connect, until, clock } = gatewaysOf({ echo });
+  const wire = connect();
+  let dials = 0;
+  const dial = async () => {
+    if (dials++ > 0) throw new AccessDeniedError("The token is unknown.");
+    return wire.near;
+  };
+  const { link } = client({ dial });
+  await until(link.call("ping", null));
+  const { send } = wire.far;
+  for (let i = 0; i < 6; i++) {
+    const held = [];
+    wire.far.send = (frame) => held.push(frame);
+    const call = link.call("test.echo", i);
+    for (const before = dials; dials === before; ) await clock.pass(50);
+    wire.far.send = send;
+    for (const frame of held) send(frame);
+    t.is(await until(call), i);
+  }
+});

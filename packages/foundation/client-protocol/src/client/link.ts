@@ -402,6 +402,7 @@ export class Link implements Disposable {
         `The client is connected again after ${this.#outageSeconds} s, to node ${this.node}.`,
       );
     this.#outage = undefined;
+    this.#refusals = 0;
     this.#search.stop();
   }
 
