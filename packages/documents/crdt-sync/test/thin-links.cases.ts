@@ -119,6 +119,20 @@ test.serial("an upload that outlasts its token is dropped if the next token may 
   }
 });
 
+test.serial("a request that has failed does not run when its user is granted access again", async (t) => {
+  using world = new Pages();
+  const writer = { mayWrite: true, user: "ann" };
+  const [grants, calls] = [[{ ...writer, expiresInMs: 200 }, undefined, writer], []];
+  const handlers = { act: async ({ body }) => calls.push(body.length) && new Uint8Array() };
+  const authorize = async () => grants.shift();
+  const { page } = await onThinLink(world, { authorize, handlers, link: { bytesPerMs: 100 } });
+  const act = (bytes) => world.settle(requestIn(page.room, "act", new Uint8Array(bytes)));
+  await t.throwsAsync(act(50_000), { code: "forbidden" });
+  page.room.retry();
+  await act(1);
+  t.deepEqual(calls, [1]);
+});
+
 test.serial("a page gets changes although others move their carets faster than it reads", async (t) => {
   using world = new Pages();
   const { sockets, page } = await onThinLink(world, { outboxBytesMax: 2_000, link: { hiddenBytes: 0 } });

@@ -136,6 +136,8 @@ export class OpenRoom implements RetryableRoom {
   retry(): void {
     const code = (this.#error as RefusedError | undefined)?.code;
     if (this.#isClosed || this.#isConnected || code === "account" || code === "deleted") return;
+    // The room's requests have failed. A second `leave` tells the server not to run those that it still holds.
+    if (this.#error !== undefined) this.#parts.link.send({ kind: "leave", room: this.#parts.number });
     this.#error = undefined;
     this.#isForbidden = false;
     this.join();

@@ -178,6 +178,7 @@ export class Connection {
   }
 
   #handle(message: ToServer): void {
+    if (message.kind === "join" || message.kind === "leave") this.#held.notice(message.kind, message.room);
     if (message.kind === "ping") this.#send({ kind: "pong" });
     else if (message.kind === "join") void this.#join(message);
     else if (message.kind === "leave") this.#leave(message.room);

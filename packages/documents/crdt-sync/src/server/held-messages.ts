@@ -7,6 +7,8 @@ interface Held {
   readonly user: string;
   readonly messages: HeldMessage[];
   bytes: number;
+  /** Whether the client has left the room since its last join. */
+  hasLeft?: boolean;
 }
 
 /** What a message takes in memory besides its content. */
@@ -50,6 +52,14 @@ export class HeldMessages {
     held.messages.push(message);
     held.bytes += bytes;
     this.#bytes += bytes;
+  }
+
+  /** A client leaves once before each join. With a second `leave`, it withdraws its messages, whose calls have failed. */
+  notice(kind: "join" | "leave", room: number): void {
+    const held = this.#rooms.get(room);
+    if (held === undefined) return;
+    if (kind === "leave" && held.hasLeft) this.#remove(room);
+    else held.hasLeft = kind === "leave";
   }
 
   /** Called when a client has joined again. Returns the messages that its new rights allow, and drops the others. */
