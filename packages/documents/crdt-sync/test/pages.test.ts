@@ -10,5 +10,6 @@ import "./stored-documents.cases.ts";
 import "./stored-status.cases.ts";
 import "./room.cases.ts";
 import "./copy-timing.cases.ts";
+import "./full-disk.cases.ts";
 import "./saved-files.cases.ts";
 import "./thin-links.cases.ts";

@@ -4,6 +4,7 @@ import { isDamage, type Journal, openHealingJournal, openSnapshots, peekJournal 
 import { Catalog } from "./catalog.ts";
 import { emptyFolder, readWhole } from "./files.ts";
 import { JournalLoss } from "./journal-loss.ts";
+import { JournalRoom } from "./journal-room.ts";
 import { folderOf, nameOf } from "./names.ts";
 import { SavedDocuments, type Summary } from "./saved-documents.ts";
 import { SavedIndex, type StoreHost } from "./saved-index.ts";
@@ -24,6 +25,7 @@ interface StoreParts {
   readonly disk: Disk;
   readonly health: Health | undefined;
   readonly journal: Journal;
+  readonly room: JournalRoom;
   readonly index: SavedIndex;
   readonly unsaved: Unsaved;
   readonly saved: SavedDocuments;
@@ -45,6 +47,7 @@ export class DocumentStore implements AsyncDisposable {
   /** The folders of discarded history whose damage has been reported. */
   readonly #damagedHistory = new Set<string>();
   readonly #journal: Journal;
+  readonly #room: JournalRoom;
   readonly #unsaved: Unsaved;
   /** Limits the open files when thousands of clients arrive or leave at once. */
   readonly #reads = new Turns(32);
@@ -58,7 +61,7 @@ export class DocumentStore implements AsyncDisposable {
     readonly written: Promise<void>;
   }>();
 
-  private constructor({ disk, health, journal, index, unsaved, saved, loss }: StoreParts) {
+  private constructor({ disk, health, journal, room, index, unsaved, saved, loss }: StoreParts) {
     this.catalog = new Catalog([...saved.names, ...unsaved.names]);
     this.saved = saved;
     this.loss = loss;
@@ -66,6 +69,7 @@ export class DocumentStore implements AsyncDisposable {
     this.#health = health;
     this.#index = index;
     this.#journal = journal;
+    this.#room = room;
     this.#unsaved = unsaved;
     this.#endScrub = health?.scrub(() => this.#verify());
     loss.report();
@@ -76,6 +80,7 @@ export class DocumentStore implements AsyncDisposable {
     const { disk, health } = host;
     const loss = await JournalLoss.open(disk, health);
     const unsaved = new Unsaved();
+    const room = new JournalRoom(host);
     const journal = await openHealingJournal(disk, {
       ...JOURNAL,
       segmentBytes,
@@ -84,6 +89,7 @@ export class DocumentStore implements AsyncDisposable {
         unsaved.add(name, position, update);
       },
       extent: journalExtent(host),
+      room: room.room,
       onFailure: (error) => host.fail(error),
       healing: {
         health,
@@ -97,9 +103,9 @@ export class DocumentStore implements AsyncDisposable {
     });
     let index: SavedIndex | undefined;
     try {
-      index = await SavedIndex.open(host);
+      index = await SavedIndex.open(host, room);
       const saved = await SavedDocuments.open(disk, index, health);
-      return new DocumentStore({ disk, health, journal, index, unsaved, saved, loss });
+      return new DocumentStore({ disk, health, journal, room, index, unsaved, saved, loss });
     } catch (error) {
       await Promise.allSettled([index?.[Symbol.asyncDispose](), journal[Symbol.asyncDispose]()]);
       throw error;
@@ -143,7 +149,7 @@ export class DocumentStore implements AsyncDisposable {
 
   async #whenWritten(name: string): Promise<void> {
     const writes = [...this.#writing].filter((update) => update.name === name);
-    await Promise.allSettled(writes.map(({ written }) => written));
+    await this.#room.unlessFull(Promise.allSettled(writes.map(({ written }) => written)));
   }
 
   /** Removes the files of a document. Its updates stay in the journal until the journal is truncated. */
@@ -190,13 +196,10 @@ export class DocumentStore implements AsyncDisposable {
 
   /** Appends an update to the journal. Resolves once it is durable. */
   async append(name: string, update: Uint8Array): Promise<void> {
+    this.#room.demand();
     const inFlight = { name, from: this.#journal.end, written: this.#write(name, update) };
     this.#writing.add(inFlight);
-    try {
-      await inFlight.written;
-    } finally {
-      this.#writing.delete(inFlight);
-    }
+    await this.#room.unlessFull(inFlight.written.finally(() => this.#writing.delete(inFlight)));
   }
 
   async #write(name: string, update: Uint8Array): Promise<void> {
@@ -231,6 +234,7 @@ export class DocumentStore implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endScrub?.();
     this.loss.close();
+    this.#room[Symbol.dispose]();
     await Promise.all([this.#journal[Symbol.asyncDispose](), this.#index[Symbol.asyncDispose]()]);
   }
 

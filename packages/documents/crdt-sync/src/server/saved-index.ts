@@ -1,7 +1,8 @@
 import { type Host, journalExtent } from "@coterie/node-kit";
 import { jsonCodec } from "@coterie/node-kit/wire";
-import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
+import { type CompactingJournal, openCompactingJournal, type RoomHost } from "@coterie/storage";
 import { emptyFolder } from "./files.ts";
+import { JournalRoom } from "./journal-room.ts";
 
 /** Identifies the snapshot that a server has last saved of a document. */
 export interface IndexEntry {
@@ -12,7 +13,7 @@ export interface IndexEntry {
   readonly digest?: string | undefined;
 }
 
-export type StoreHost = Pick<Host, "disk" | "health" | "fail" | "epoch" | "restoredAt">;
+export type StoreHost = Pick<Host, "disk" | "health" | "fail" | "epoch" | "restoredAt"> & RoomHost;
 
 const FOLDER = "crdt-sync/index";
 const PART_ENTRIES = 1_000;
@@ -23,14 +24,20 @@ const PART_ENTRIES = 1_000;
  */
 export class SavedIndex implements AsyncDisposable {
   readonly #journal: CompactingJournal<IndexEntry>;
+  readonly #room: JournalRoom;
   readonly #entries = new Map<string, IndexEntry>();
 
-  private constructor(journal: CompactingJournal<IndexEntry>, found: readonly IndexEntry[]) {
+  private constructor(
+    journal: CompactingJournal<IndexEntry>,
+    room: JournalRoom,
+    found: readonly IndexEntry[],
+  ) {
     this.#journal = journal;
+    this.#room = room;
     for (const entry of found) this.#apply(entry);
   }
 
-  static async open(host: StoreHost): Promise<SavedIndex> {
+  static async open(host: StoreHost, room: JournalRoom = new JournalRoom(host)): Promise<SavedIndex> {
     const { disk, health } = host;
     // The files of a copied folder may have been copied at different times.
     if (journalExtent(host) === "reset") await emptyFolder(disk, FOLDER);
@@ -41,10 +48,11 @@ export class SavedIndex implements AsyncDisposable {
       recordBytesMax: 1 << 12,
       segmentBytes: 1 << 18,
       extent: journalExtent(host),
+      room: room.room,
       onFailure: (error) => host.fail(error),
       healing: { health, atOpen: "discard" },
     });
-    return new SavedIndex(journal, found);
+    return new SavedIndex(journal, room, found);
   }
 
   get names(): Iterable<string> {
@@ -58,7 +66,8 @@ export class SavedIndex implements AsyncDisposable {
   /** Takes effect at once, and resolves once the entry is on disk. */
   set(entry: IndexEntry): Promise<void> {
     this.#apply(entry);
-    return this.#journal.append([entry], { size: this.#entries.size, parts: () => this.#parts() });
+    const state = { size: this.#entries.size, parts: () => this.#parts() };
+    return this.#room.unlessFull(this.#journal.append([entry], state));
   }
 
   [Symbol.asyncDispose](): PromiseLike<void> {
