@@ -24,6 +24,7 @@ export const features = {
   "put-batches": ["queues.propose/command/type=put-batch"],
   "delivery-rows": ["queues.deliveries/takesRows"],
   "owned-jobs": ["queues.propose/command/flows/owns"],
+  "move-pages": ["queues.propose/command/type=move/afterId"],
   "schedule-tags": ["tasks.change/declarations/tags"],
   "store-batches": [
     "store.batchCounts",

@@ -10,12 +10,11 @@ export function settingsFor(link: Link, all: DeclaredOptions): QueueOptions {
 
 /** The group of such a gateway would ignore `afterId`, and a longer `rememberMs`, anyway. The link refuses 0. */
 export function commandFor(link: Link, command: Command): Command {
-  if (Link.supports(link, "custom-ids")) return command;
-  if (command.type === "move") {
+  if (command.type === "move" && !Link.supports(link, "move-pages")) {
     const { afterId: _, ...older } = command;
     return older;
   }
-  if (command.type !== "put") return command;
+  if (command.type !== "put" || Link.supports(link, "custom-ids")) return command;
   const older = ({ rememberMs, ...put }: Put): Put => (rememberMs === 0 ? { ...put, rememberMs } : put);
   return { ...command, messages: command.messages.map(older) };
 }
