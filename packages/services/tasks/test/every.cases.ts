@@ -1,7 +1,7 @@
 import test from "ava";
 import { fingerprintOf } from "../src/schedules/identity.ts";
 import { start } from "./small-world.ts";
-import { throughClients } from "./through-clients.ts";
+import { testOnNodes, throughClients } from "./through-clients.ts";
 
 const minute = 60_000;
 const utc = { timeZone: "UTC" };
@@ -402,7 +402,7 @@ test("a run is not repeated when the clock is set back to just before it", async
   t.is((await inputs()).length, 2);
 });
 
-test("the id of a run lasts as long as the queue's rememberMs, which decides how late a run may be", async (t) => {
+testOnNodes("the id of a run lasts as long as the queue's rememberMs, which decides how late a run may be", async (t) => {
   const { world, ask, every } = await startIdle();
   await ask(({ queues }) => queues.open("job", { rememberMs: hour }));
   await every("n1", "10 0 * * * *", 1, utc);
