@@ -402,14 +402,17 @@ test("a run is not repeated when the clock is set back to just before it", async
   t.is((await inputs()).length, 2);
 });
 
-testOnNodes("the id of a run lasts as long as the queue's rememberMs, which decides how late a run may be", async (t) => {
-  const { world, ask, every } = await startIdle();
-  await ask(({ queues }) => queues.open("job", { rememberMs: hour }));
-  await every("n1", "10 0 * * * *", 1, utc);
-  await world.run(12_000);
-  const { ends } = world.node("n1").queues.machine.state.queues.get("job").ownIds;
-  t.true([...ends.values()][0] > hour);
-});
+testOnNodes(
+  "the id of a run lasts as long as the queue's rememberMs, which decides how late a run may be",
+  async (t) => {
+    const { world, ask, every } = await startIdle();
+    await ask(({ queues }) => queues.open("job", { rememberMs: hour }));
+    await every("n1", "10 0 * * * *", 1, utc);
+    await world.run(12_000);
+    const { ends } = world.node("n1").queues.machine.state.queues.get("job").ownIds;
+    t.true([...ends.values()][0] > hour);
+  },
+);
 
 test("if the clock is set back behind runs that were added on time, catchUp waits and warns", async (t) => {
   const { world, messages, every, warnings } = await startIdle();
