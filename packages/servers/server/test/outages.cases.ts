@@ -5,22 +5,36 @@ import { StoreClient } from "../src/client/client.ts";
 import { watch } from "../src/commands/watch.ts";
 import { ClusterUnreachableError } from "../src/errors.ts";
 
-test("a write passes over an address that takes requests but gives no answer", async (t) => {
-  const writes = [];
-  const gateway = async (name, answer) => {
-    const server = createServer((request, response) => {
-      if (request.method === "PUT") writes.push(name);
-      answer(response);
-    });
-    t.teardown(() => server.close().closeAllConnections());
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    return `http://127.0.0.1:${server.address().port}/coterie/v1`;
-  };
-  const nodes = [
-    await gateway("broken", (response) => response.destroy()),
-    await gateway("healthy", (response) => response.end('{"revision":7}')),
-  ];
-  t.deepEqual([await new StoreClient(nodes).put("a", "1"), writes], [7, ["healthy"]]);
+/** Serves a mock gateway, and adds its name to `writes` for each write. */
+async function gateway(t, writes, name, answer) {
+  const server = createServer((request, response) => {
+    if (request.method === "PUT") writes.push(name);
+    answer(response);
+  });
+  t.teardown(() => server.close().closeAllConnections());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${server.address().port}/coterie/v1`;
+}
+
+test("a write passes over an address that gives no answer, or whose proxy has no node", async (t) => {
+  const ofProxy = (status) => (response) => response.writeHead(status).end("<html>");
+  for (const answer of [(response) => response.destroy(), ...[502, 503, 504].map(ofProxy)]) {
+    const writes = [];
+    const nodes = [
+      await gateway(t, writes, "broken", answer),
+      await gateway(t, writes, "healthy", (response) => response.end('{"revision":7}')),
+    ];
+    t.deepEqual([await new StoreClient(nodes).put("a", "1"), writes], [7, ["healthy"]]);
+  }
+});
+
+test("a command that waits for starting nodes gives their reason", async (t) => {
+  const body = JSON.stringify({ error: { message: "The node is waiting for its cluster." } });
+  const starting = () => gateway(t, [], "starting", (response) => response.writeHead(503).end(body));
+  const nodes = [await starting(), await starting()];
+  await t.throwsAsync(new StoreClient(nodes, { timeoutMs: 0 }).put("a", "1"), {
+    message: /The last failure: The node is waiting for its cluster\.$/,
+  });
 });
 
 test("watch outlasts an outage, but not a wrong address", async (t) => {

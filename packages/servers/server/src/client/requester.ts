@@ -30,6 +30,8 @@ const attemptMsMax = 60_000;
 /** Extra time before a request is aborted, so that the node can report its own timeout. */
 const graceMs = 500;
 const probeMs = 5_000;
+/** The statuses of a node that cannot serve for now, and of a proxy that cannot reach its node. */
+const unavailable: readonly number[] = [502, 503, 504];
 
 /** The result of one attempt: a response for the caller, or the reason for a retry. */
 type Attempt =
@@ -113,7 +115,13 @@ export class Requester {
     try {
       const signal = AbortSignal.any(init.signal ? [late, init.signal] : [late]);
       // A gateway answers this path without a token or a majority.
-      await (await fetchRoute(node, "/connect", { signal })).body?.cancel();
+      const response = await fetchRoute(node, "/connect", { signal });
+      if (unavailable.includes(response.status)) {
+        const message = (await bodyOf<ErrorBody>(response))?.error?.message;
+        const retry = message ?? `${new URL(node).origin} answers with status ${response.status}.`;
+        return { retry, mayHaveHappened: false };
+      }
+      await response.body?.cancel();
       this.#probed = node;
       return undefined;
     } catch (error) {
@@ -151,7 +159,7 @@ export class Requester {
     if (response.ok) return { response };
     const { status, statusText } = response;
     const body = await bodyOf<ErrorBody>(response).catch(() => undefined);
-    const mayPass = isGateway(node) ? [429, 502, 503, 504].includes(status) : status >= 500;
+    const mayPass = isGateway(node) ? [429, ...unavailable].includes(status) : status >= 500;
     if (!mayPass) throw refusalOf(response, body);
     const { message = statusText, mayHaveHappened = status !== 429 } = body?.error ?? {};
     return { retry: message, mayHaveHappened };
