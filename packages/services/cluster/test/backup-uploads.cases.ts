@@ -2,7 +2,7 @@ import test from "ava";
 import { objectBytes } from "../src/backup/archive.ts";
 import { ChangedDocuments } from "../src/backup/changed-documents.ts";
 import { backupTo, problemOf, put, restored, single, TestBucket } from "./backups.ts";
-import { began, founders, greeting, together } from "./nodes.ts";
+import { began, founders, greeting, sleep, together } from "./nodes.ts";
 import "./long-restore.cases.ts";
 
 test("each kind of data is uploaded again after a failure, without a further change or base", async (t) => {
@@ -74,3 +74,13 @@ for (const [what, settingsOf, text] of [
     t.regex(problemOf(nodes, odd), text);
     t.deepEqual([problemOf(nodes, leader), problemOf(nodes, other)], [undefined, undefined]);
   });
+
+test("a bucket that answers each request after 25 seconds gets a backup", async (t) => {
+  const bucket = new TestBucket();
+  let clock;
+  bucket.before = () => sleep({ host: { clock } }, 25_000);
+  const nodes = await single("slow bucket", { ...backupTo(bucket), prepare: (host) => (clock = host.clock) });
+  await put(nodes, "first");
+  t.true(await nodes.world.until(() => bucket.names("bases/").length > 0, 900_000));
+  t.is(await (await restored(bucket)).ask("a", greeting), "first");
+});

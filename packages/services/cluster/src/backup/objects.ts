@@ -26,6 +26,8 @@ export interface ObjectsOptions {
 /** The usual maximum size of an object before compression. One entry or document may add to it. */
 export const objectBytes: number = 8 * 2 ** 20;
 const requestMs = 10_000;
+/** After requests have timed out, later requests get up to this time instead. */
+const requestMsMax = 60_000;
 /** A request gets more time for its bytes, as if the link had this speed. */
 const bytesPerMs = 100;
 /** After uploads have timed out, their bytes count up to this many times. */
@@ -60,6 +62,8 @@ export class Objects {
   readonly #remembered: Map<string, Uint8Array> = new Map();
   #hasReached = false;
   #slowness = 1;
+  /** What each request gets in addition to its usual time, and when the bucket last needed that. */
+  #extra = { ms: 0, neededAt: 0 };
   #toldAt = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -81,21 +85,27 @@ export class Objects {
     { bytes = 0, isPatient = this.#options.isPatient, signal = this.#signal } = {},
   ): Promise<Value> {
     const [clock, began] = [this.#clock, this.#clock.now()];
-    let timeoutMs = timeLimitOf(bytes);
+    let timeoutMs = timeLimitOf(bytes) + this.#extra.ms;
     for (let tries = 1; ; tries++) {
       signal.throwIfAborted();
-      const request = new AbortController();
+      const [request, sentAt] = [new AbortController(), clock.now()];
       try {
         const deadline = new Deadline(clock, { signal, timeoutMs });
         const value = await deadline.race(act(request.signal), `It has not answered within ${timeoutMs} ms.`);
         this.#hasReached = true;
+        // One prompt answer proves little, because only some kinds of requests may be slow.
+        if (clock.now() >= sentAt + timeLimitOf(bytes)) this.#extra.neededAt = clock.now();
+        else if (clock.now() >= this.#extra.neededAt + patienceMs) this.#extra.ms = 0;
         return value;
       } catch (cause) {
         request.abort(signal.aborted ? signal.reason : cause);
         signal.throwIfAborted();
         const [text, waitedMs] = [`${this.url} has failed: ${errorText(cause)}`, clock.now() - began];
         const leftMs = (isPatient ? this.#patienceWith(cause) : 0) - waitedMs;
-        if (tries >= triesMin && leftMs <= 0) throw new BucketError(text, { cause });
+        if (tries >= triesMin && leftMs <= 0) {
+          if (cause instanceof TimeoutError) this.#allowMoreTime();
+          throw new BucketError(text, { cause });
+        }
         if (leftMs > 0 && waitedMs >= 1_000 && clock.now() >= this.#toldAt + tellEveryMs) {
           this.#toldAt = clock.now();
           this.#options.tell?.(`Trying again for up to ${Math.ceil(leftMs / 1_000)} s, because ${text}`);
@@ -105,6 +115,11 @@ export class Objects {
         await sleep(clock, Math.min(50 * 4 ** (tries - 1), 100 * 2 ** tries, pauseMsMax), signal);
       }
     }
+  }
+
+  #allowMoreTime(): void {
+    const limitMs = Math.min(requestMsMax, 3 * (requestMs + this.#extra.ms));
+    this.#extra = { ms: limitMs - requestMs, neededAt: this.#clock.now() };
   }
 
   #patienceWith(error: unknown): number {
