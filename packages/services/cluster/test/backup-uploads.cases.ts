@@ -77,9 +77,8 @@ for (const [what, settingsOf, text] of [
 
 test("a bucket that answers each request after 25 seconds gets a backup", async (t) => {
   const bucket = new TestBucket();
-  let clock;
-  bucket.before = () => sleep({ host: { clock } }, 25_000);
-  const nodes = await single("slow bucket", { ...backupTo(bucket), prepare: (host) => (clock = host.clock) });
+  const prepare = (host) => (bucket.before = () => sleep({ host }, 25_000));
+  const nodes = await single("slow bucket", { ...backupTo(bucket), prepare });
   await put(nodes, "first");
   t.true(await nodes.world.until(() => bucket.names("bases/").length > 0, 900_000));
   t.is(await (await restored(bucket)).ask("a", greeting), "first");
