@@ -1,4 +1,5 @@
 // Tells what an error of node:sqlite says about a file. The codes are listed at https://sqlite.org/rescode.html.
+import { dirname } from "node:path";
 import { BusyError, type StateDisk, type StateReader } from "@coterie/host";
 import { DiskError, DiskFullError } from "@coterie/storage/errors";
 
@@ -17,6 +18,8 @@ const unreadableCodes = [266, 522, 8_202, 8_458];
 const accessCodes = [3, readOnlyCode, cannotOpenCode];
 /** PERM, BUSY, LOCKED, CANTOPEN, TOOBIG. */
 const harmlessCodes = [3, 5, 6, 14, 18];
+/** A new socket may take a free descriptor first. If SQLite fails this often although one was free, it has another reason. */
+const openTriesMax = 50;
 /** A changed header or schema has no code of its own. */
 const changedSchema =
   /^(unsupported file format|no such (table|column)|table \S+ has (no column|\d+ columns)|ON CONFLICT clause does not match)/;
@@ -58,13 +61,33 @@ export function keepsTransaction({ errcode = 0 }: SqliteError): boolean {
 export const lacksDescriptor = (error: unknown): boolean =>
   ["EMFILE", "ENFILE"].includes((error as NodeJS.ErrnoException).code ?? "");
 
+/** Whether SQLite could not open a file. It does not say whether it has lacked a descriptor or a permission. */
+function cannotOpen(error: unknown): boolean {
+  const { errcode = 0 } = ((error as Error).cause ?? {}) as SqliteError;
+  return (errcode & 0xff) === cannotOpenCode;
+}
+
 /** The error for a failure to open a file once more. Without a free descriptor it is a `BusyError`, after which the log tries again. */
 export function readerErrorOf(error: unknown): unknown {
-  const { message, cause } = error as Error;
-  const { errcode = 0 } = (cause ?? {}) as SqliteError;
-  return lacksDescriptor(error) || (errcode & 0xff) === cannotOpenCode
-    ? new BusyError(message, { cause: error })
+  return lacksDescriptor(error) || cannotOpen(error)
+    ? new BusyError((error as Error).message, { cause: error })
     : error;
+}
+
+/** Repeats a step in which SQLite opens the file at `path` or its write-ahead log, until it gets a file descriptor. */
+export async function withDescriptor<Result>(
+  disk: StateDisk,
+  path: string,
+  step: () => Result,
+): Promise<Result> {
+  for (let tries = 1; ; tries++)
+    try {
+      return step();
+    } catch (error) {
+      if (!cannotOpen(error) || tries >= openTriesMax) throw error;
+      // This call warns, and waits up to a minute for a descriptor.
+      await disk.syncFolder(dirname(path)).catch(() => Promise.reject(error));
+    }
 }
 
 /** Describes an error that is no damage. */

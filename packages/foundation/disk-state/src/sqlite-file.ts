@@ -8,6 +8,7 @@ import {
   provesDamage,
   readerErrorOf,
   type SqliteError,
+  withDescriptor,
 } from "./sqlite-errors.ts";
 
 /** A string in which each character stands for one byte. */
@@ -67,7 +68,7 @@ export class SqliteFile {
   onDamage: (error: Error) => void = () => {};
 
   static async open(path: string, errors: FileErrors, disk: StateDisk = realStateDisk): Promise<SqliteFile> {
-    return new SqliteFile(disk, path, errors);
+    return withDescriptor(disk, path, () => new SqliteFile(disk, path, errors));
   }
 
   static diskOf(file: SqliteFile): StateDisk {

@@ -17,6 +17,7 @@ import { LazyCommits, type OpenState } from "./lazy-commits.ts";
 import { realStateDisk } from "./real-state-disk.ts";
 import { Shrinker, type ShrinkerHost } from "./shrinker.ts";
 import { Spools } from "./spools.ts";
+import { withDescriptor } from "./sqlite-errors.ts";
 import { type FileErrors, SqliteFile } from "./sqlite-file.ts";
 
 /** The endings of the files that belong to one database. */
@@ -132,7 +133,7 @@ export class StateFiles<Opened extends OpenState> {
     const { errors, migrate } = this.#format;
     const file = await SqliteFile.open(this.path, errors, this.disk);
     try {
-      const tables = file.all("SELECT name FROM sqlite_schema WHERE type = 'table'").map(({ name }) => name);
+      const tables = await this.#tablesOf(file);
       if (migrate && tables.length > 0 && !tables.includes("parts"))
         return await this.#migrate(file, (into) => migrate(file, into));
       this.#opened = this.#begin(file, tables.length === 0);
@@ -145,6 +146,12 @@ export class StateFiles<Opened extends OpenState> {
     this.#commits = undefined;
     this.#shrinker = undefined;
     return this.#opened;
+  }
+
+  /** Must be the first query on a file, because that query opens the write-ahead log. */
+  async #tablesOf(file: SqliteFile): Promise<unknown[]> {
+    const query = "SELECT name FROM sqlite_schema WHERE type = 'table'";
+    return withDescriptor(this.disk, file.path, () => file.all(query).map(({ name }) => name));
   }
 
   #startShrinker(): void {
@@ -365,6 +372,7 @@ export class StateFiles<Opened extends OpenState> {
   async #verify(path: string, steps: TransferSteps<Opened>, signal: AbortSignal | undefined): Promise<void> {
     const file = await SqliteFile.open(path, this.#format.errors, this.disk);
     try {
+      await this.#tablesOf(file);
       let turnEnd = Number.NEGATIVE_INFINITY;
       for (const _ of steps.verify(this.#begin(file, false))) {
         if (this.disk.workTime() < turnEnd) continue;

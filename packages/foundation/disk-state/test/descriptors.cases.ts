@@ -54,3 +54,39 @@ test.serial("a copy that gets no file descriptor can be repeated, and the state 
   t.true((await Array.fromAsync(copy())).length > 0);
   files.close();
 });
+
+test.serial("a received file is installed although SQLite gets no file descriptor at first", async (t) => {
+  const cannotOpen = () => {
+    throw Object.assign(new Error("unable to open database file"), { errcode: 14 });
+  };
+  // A connection needs one descriptor, and its first statement another one for the write-ahead log.
+  let refusals = 0;
+  const connect = (path) => {
+    if (refusals-- > 0) cannotOpen();
+    const database = realStateDisk.connect(path);
+    let statementRefusals = 2;
+    for (const name of ["exec", "prepare"]) {
+      const call = database[name].bind(database);
+      database[name] = (sql) => (statementRefusals-- > 0 ? cannotOpen() : call(sql));
+    }
+    refusals = 2;
+    return database;
+  };
+  const format = { open: (file) => ({ file, closeReaders() {} }) };
+  const root = temporaryFolder(t);
+  const sender = new StateFiles(join(root, "sender"), format);
+  (await sender.open()).file.exec(
+    "CREATE TABLE numbers (number); INSERT INTO numbers VALUES (7); COMMIT; BEGIN",
+  );
+  const chunks = await Array.fromAsync(sender.transfer({}).copy());
+  sender.close();
+  const disk = { ...realStateDisk, connect };
+  const receiver = new StateFiles(join(root, "receiver"), format, disk);
+  await receiver.open();
+  const installed = ({ file }) => file.get("SELECT number FROM numbers").number;
+  t.is(await receiver.transfer({ verify: () => [], installed }).install(chunks), 7);
+  receiver.close();
+
+  Object.assign(disk, { connect: cannotOpen, syncFolder: async () => {} });
+  await t.throwsAsync(receiver.open(), { code: "DISK_FAILED", message: /permission/ });
+});
