@@ -180,12 +180,25 @@ export abstract class GroupError extends Error {
   );
 }
 
+const diskCodes = /^(DISK_\w+|FILE_NOT_FOUND|JOURNAL_FAILED|EIO|ENOSPC|EDQUOT|EROFS|EMFILE|ENFILE)$/;
+const causesMax = 8;
+
+/** Whether the error or one of its causes comes from the storage or from the file system. */
+function isDiskFailure(error: unknown, depth = 0): boolean {
+  if (!isError(error) || depth > causesMax) return false;
+  const { code, syscall, path } = error as Error & Partial<Record<"code" | "syscall" | "path", unknown>>;
+  if (typeof code === "string" && diskCodes.test(code)) return true;
+  return (syscall !== undefined && path !== undefined) || isDiskFailure(error.cause, depth + 1);
+}
+
 /**
  * The state machine threw an error, which stopped this member. If the error occurred while a command was being applied,
- * that command is already committed, and every member that applies the command fails in the same way.
+ * that command is already committed. Unless the disk has caused the error, every member that applies the command fails in the
+ * same way.
  * - May have happened: yes
  * - What to do: Fix the state machine on all members and restart them. The members reapply the failed command when they
- *   restart, so do not propose it a second time.
+ *   restart, so do not propose it a second time. If the message names a problem with the disk, fix only that, and restart
+ *   this member.
  */
 export class StateMachineError extends GroupError {
   readonly code: string = "LOG_STATE_MACHINE";
@@ -201,8 +214,11 @@ export class StateMachineError extends GroupError {
     cause: unknown,
   ) {
     const why = isError(cause) ? `${cause.name}: ${cause.message}` : String(cause);
+    const advice = isDiskFailure(cause)
+      ? "Fix the problem with the disk or the file on this node, and restart the node. The log continues from there."
+      : 'Fix the state machine in the same way on every member, and restart. The log continues from there. See "When apply throws" in docs/state-machines.md of @coterie/raft.';
     super(
-      `The state machine of group ${group} threw while it ${doing} entry ${index} of term ${term}: ${why}. This member of the group has stopped. Fix the state machine in the same way on every member, and restart. The log continues from there. See "When apply throws" in docs/state-machines.md of @coterie/raft.`,
+      `The state machine of group ${group} threw while it ${doing} entry ${index} of term ${term}: ${why}. This member of the group has stopped. ${advice}`,
       { cause },
     );
     this.group = group;

@@ -215,3 +215,21 @@ test("a journal has one repair at a time, can be repaired again, and reports not
   await repair.repair(damage());
   t.deepEqual([said.join(), health.metrics().repairs, clock.alarms.size], ["roll,roll,roll", 2, 0]);
 });
+
+test("the error of a state machine advises a look at the disk only if the disk has failed", (t) => {
+  const adviceFor = (cause) => {
+    const { code, message } = new errors.StateMachineError("g", "was rebuilt up to", entryAt(1), cause);
+    return `${code} ${/Fix the (state machine|problem with the disk)/.exec(message)[1]}`;
+  };
+  const failure = (fields) => Object.assign(new Error("failed"), fields);
+  const circular = failure({});
+  circular.cause = circular;
+  for (const cause of [
+    failure({ code: "DISK_FAILED" }),
+    failure({ code: "ENOENT", syscall: "rename", path: "state" }),
+    failure({ cause: failure({ code: "EIO", syscall: "fsync" }) }),
+  ])
+    t.is(adviceFor(cause), "LOG_STATE_MACHINE problem with the disk");
+  for (const cause of [new TypeError("bug"), null, circular, failure({ code: "EPIPE", syscall: "write" })])
+    t.is(adviceFor(cause), "LOG_STATE_MACHINE state machine");
+});
