@@ -15,6 +15,7 @@ import {
 } from "../src/core/disk-budget.ts";
 import { limitsOf } from "../src/core/quota.ts";
 import { measureMachine } from "../src/node/quota/capacity.ts";
+import { excessText } from "../src/node/quota/quota-texts.ts";
 import { codeOf, founders, Nodes, together } from "./nodes.ts";
 
 const [KiB, MiB, GiB] = [2 ** 10, 2 ** 20, 2 ** 30];
@@ -134,7 +135,21 @@ test("budget: a full minority reports a problem; a full majority gives up histor
   t.regex(lines.join("\n"), /The store is full, because .* give the nodes b, c more disk space/);
   t.regex(lines.join("\n"), /keeps only a few seconds of history/);
   t.is(await nodes.ask("a", () => codeOf(store.delete("key/0"))), "done");
+  const namedBy = (id) =>
+    nodes.world
+      .node(id)
+      .status()
+      .members.flatMap(({ problems = [] }) => problems.map((text) => text.split(".")[0]))
+      .sort();
+  for (const id of founders)
+    t.deepEqual(namedBy(id), ["The disk of node b is almost full", "The disk of node c is almost full"]);
   t.deepEqual(await after({ b: GiB, c: GiB }), ["done", [], true]);
+  t.deepEqual(namedBy("a"), []);
+});
+
+test("budget: a node that is too small does not compare two equal sizes", (t) => {
+  t.is(excessText("store", 1_300, 1_200), "it holds 1 KiB of the store, and has no room for more");
+  t.is(excessText("store", 3 * MiB, MiB), "it holds 3.0 MiB of the store, but has room for 1.0 MiB");
 });
 
 async function sharded(seed, room) {

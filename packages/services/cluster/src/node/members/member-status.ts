@@ -4,6 +4,7 @@ import type { ClusterMember, ClusterStatus, ZoneStatus } from "../../cluster.ts"
 import type { GroupMembers } from "../../core/next-change.ts";
 import { needsZone } from "../../core/zones.ts";
 import { problemsOf } from "../problems.ts";
+import { offerOf } from "../quota/capacity.ts";
 
 /** This node, the members of the record's group, and the other nodes that are up. */
 export function membersOf(
@@ -14,8 +15,14 @@ export function membersOf(
 ): ClusterMember[] {
   const ids = new Set([host.id, ...membership.alive().map(({ id }) => id), ...voters, ...learners]);
   return [...ids].map((id) => {
-    const { address = "", state = "failed", metadata = {} } = membership.member(id) ?? {};
-    const problems = id === host.id ? (host.health?.problems ?? []) : problemsOf(metadata);
+    const member = membership.member(id);
+    const { address = "", state = "failed", metadata = {} } = member ?? {};
+    const reported = id === host.id ? (host.health?.problems ?? []) : problemsOf(metadata);
+    // If most disks are almost full, their nodes report no problem, because they must stay ready for reads and deletes.
+    const isFull = reported.length === 0 && state === "alive" && offerOf(member)?.pressure === "full";
+    const problems = isFull
+      ? [`The disk of node ${id} is almost full. Free some space on it, or enlarge it.`]
+      : reported;
     return {
       id,
       address,

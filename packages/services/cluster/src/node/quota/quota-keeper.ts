@@ -29,7 +29,7 @@ import { offerOf } from "./capacity.ts";
 import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
 import { HistoryBound } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";
-import { adviceFor, fullShare, sizeText, warningOf } from "./quota-texts.ts";
+import { adviceFor, excessText, fullShare, sizeText, warningOf } from "./quota-texts.ts";
 
 const checkEveryMs = 1_000;
 /** A failure to set a limit is usual during an election. It is reported once it has lasted this long. */
@@ -300,7 +300,7 @@ export class QuotaKeeper implements Disposable {
     if (own === undefined || sizes[service] <= own.bytesMax) return;
     this.#remind(
       service,
-      `Node ${id} is too small: it holds ${sizeText(sizes[service])} of the ${service}, but has room for ${sizeText(own.bytesMax)}. The cluster does not wait for it, so ${adviceFor({ ...own, nodes: [id] })}.`,
+      `Node ${id} is too small: ${excessText(service, sizes[service], own.bytesMax)}. The cluster does not wait for it, so ${adviceFor({ ...own, nodes: [id] })}.`,
     );
   }
 

@@ -10,6 +10,12 @@ export const sizeText = (bytes: number): string =>
       ? `${(bytes / 2 ** 20).toFixed(1)} MiB`
       : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
 
+/** Describes data that exceeds its room. The rounded sizes may be equal. */
+export function excessText(service: string, heldBytes: number, roomBytes: number): string {
+  const [held, room] = [sizeText(heldBytes), sizeText(roomBytes)];
+  return `it holds ${held} of the ${service}, ${held === room ? "and has no room for more" : `but has room for ${room}`}`;
+}
+
 /** How to raise a limit. Without `limit`, the program has set it. */
 export function adviceFor(limit: Pick<Limit, "by" | "nodes"> | undefined): string {
   if (limit === undefined) return "raise the limit";
