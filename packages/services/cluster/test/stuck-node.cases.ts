@@ -1,6 +1,8 @@
 import { Link } from "@coterie/client-protocol/internal";
+import { diskRoomOf } from "@coterie/storage";
 import test from "ava";
 import { openClient } from "../src/client/connect.ts";
+import { hashOf } from "../src/tokens.ts";
 import { began, founders, sleep } from "./nodes.ts";
 import { dialerOf } from "./token-clients.ts";
 
@@ -27,4 +29,30 @@ test("a client leaves a node whose disk hangs, but not one that works despite a 
       message: /Something is wrong/,
     });
   });
+});
+
+test("a node whose disk hangs or is full refuses changes over HTTP, if another node is healthy", async (t) => {
+  const nodes = await began("stuck for HTTP");
+  const { token } = await nodes.ask("a", (node) => node.tokens.create({ scopes: ["all"] }));
+  const send = (method, target) =>
+    nodes.ask("a", async (node) => {
+      const request = { method, target, headers: {}, hash: hashOf(token), body: new Uint8Array() };
+      const { run } = (await node.gateway.http()).methods.request;
+      const { status, body } = await run(request, { signal: new AbortController().signal });
+      return status === 503 ? JSON.parse(body).error.mayHaveHappened : status;
+    });
+  const hang = (id) => nodes.healths.get(id).impair(`The disk of node ${id} hangs: a sync has not ended.`);
+  const fill = () => diskRoomOf(nodes.world.node("a").host).lack(new Error("No space is left."));
+  nodes.healths.get("a").impair("Something is wrong.");
+  for (const begin of [hang, fill]) {
+    const end = begin("a");
+    t.is(await send("PUT", "/kv/key"), false);
+    t.is(await send("GET", "/kv/key"), 404);
+    t.is(await send("POST", "/leaders?to=b"), 204);
+    end();
+  }
+  t.is(await send("PUT", "/kv/key"), 200);
+  for (const id of founders) hang(id);
+  await nodes.world.runFor(3_000);
+  t.is(await send("PUT", "/kv/key"), 200);
 });

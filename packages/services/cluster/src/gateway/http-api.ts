@@ -59,19 +59,30 @@ const forwardedFields = {
     demandBody(isBytes(value) && value.length <= bodyBytesMax ? value : undefined),
 };
 
+/** Only the node that holds a lock can renew or release it, and an operator may need the other routes to deal with the disk. */
+const despiteDisk = /^\/(locks|members|leaders|verification)(\/|$)/;
+
 /** The routes below `/coterie/v1` on one node. */
 export class HttpApi {
   readonly #cluster: Cluster;
   readonly #gateway: Gateway;
   readonly #tokens: TokenKeeper;
   readonly #inspector: () => Inspector;
+  readonly #diskTrouble: () => string | undefined;
   readonly #downloads: Downloads;
   readonly #jobs: HttpJobs;
   readonly #workflows: HttpWorkflows;
   readonly #callers: WeakMap<Access, { readonly routes: Routes; readonly budget: HttpBudget }> =
     new WeakMap();
 
-  constructor(cluster: Cluster, gateway: Gateway, tokens: TokenKeeper, inspector: () => Inspector) {
+  constructor(
+    cluster: Cluster,
+    gateway: Gateway,
+    tokens: TokenKeeper,
+    inspector: () => Inspector,
+    diskTrouble: () => string | undefined,
+  ) {
+    this.#diskTrouble = diskTrouble;
     this.#inspector = inspector;
     this.#cluster = cluster;
     this.#gateway = gateway;
@@ -128,6 +139,9 @@ export class HttpApi {
     const [path = "", search] = call.target.split(/\?(.*)/s);
     if (path === descriptionPath) return json(description);
     closed.throwIfAborted();
+    // The check of the token may wait for the disk too.
+    const trouble = call.method === "GET" || despiteDisk.test(path) ? undefined : this.#diskTrouble();
+    if (trouble) throw new Problem(503, "STORE_UNAVAILABLE", trouble, { mayHaveHappened: false });
     const access = await this.#tokens.accessOf(call.hash).catch((error: unknown) => {
       if (error instanceof AccessDeniedError) throw error;
       throw new Problem(

@@ -147,7 +147,8 @@ export class NodeGateway implements Disposable {
   http(): Promise<HttpApi> {
     const { cluster, tokens } = this.#parts;
     this.#http ??= import("./http-api.ts").then(
-      ({ HttpApi }) => new HttpApi(cluster, this.gateway, tokens, this.#parts.inspector),
+      ({ HttpApi }) =>
+        new HttpApi(cluster, this.gateway, tokens, this.#parts.inspector, () => this.#diskTrouble),
     );
     return this.#http;
   }
@@ -241,6 +242,16 @@ export class NodeGateway implements Disposable {
   get #hasHealthyPeer(): boolean {
     const { host, membership } = this.#parts.cluster;
     return membership.alive().some(({ id, metadata }) => id !== host.id && problemsOf(metadata).length === 0);
+  }
+
+  /** Why changes over HTTP should go to another node. Here, they would time out with an unknown outcome. */
+  get #diskTrouble(): string | undefined {
+    const { host } = this.gateway;
+    const disk = `The disk of node ${host.id}`;
+    // The host reports a disk that hangs only with these words.
+    const hangs = host.health?.problems.some((text) => text.startsWith(`${disk} hangs`));
+    if (!(hangs || diskRoomOf(host)?.isFull) || !this.#hasHealthyPeer) return undefined;
+    return `${disk} ${hangs ? "hangs" : "is full"}. Send the request to another node.`;
   }
 
   /** Why clients should use another node for now. */
