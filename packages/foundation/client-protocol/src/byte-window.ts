@@ -7,6 +7,8 @@ const queueBytesMax = 256 * 1024;
 const pieceBytesMax: number = queueBytesMax / 2;
 /** At this round trip, half of the transport's window is for the distance, and half is for queues. */
 const evenTripMs = 27;
+/** What 0.25 Mbit/s carry in a round trip of up to one second. */
+const overdraft = { bytesPerMs: 32, roundTripMsMax: 1_000 } as const;
 
 /** The transport's window, with a shorter queue. It limits the bytes in flight, because nothing can overtake them. */
 export class ByteWindow {
@@ -14,6 +16,7 @@ export class ByteWindow {
   /** The limits change only with a receipt. */
   pieceBytes = 0;
   #bytesMax = 0;
+  #overdraftBytes = 0;
   #unprobedBytes = 0;
   #probes = 0;
 
@@ -28,6 +31,11 @@ export class ByteWindow {
 
   get isOpen(): boolean {
     return this.#probes === 0 || this.inFlight < this.#bytesMax;
+  }
+
+  /** The window also shrinks under a queue that other traffic has caused. Brief answers must then still keep up with the calls. */
+  get isOpenForBrief(): boolean {
+    return this.isOpen || this.inFlight < this.#overdraftBytes;
   }
 
   /** Returns whether a probe must follow. */
@@ -54,6 +62,7 @@ export class ByteWindow {
     const { windowBytes, pieceBytes, roundTripMs = 0 } = this.#window.pace;
     const distanceShare = roundTripMs / (roundTripMs + evenTripMs);
     this.#bytesMax = Math.min(windowBytes, distanceShare * windowBytes + queueBytesMax);
+    this.#overdraftBytes = overdraft.bytesPerMs * Math.min(roundTripMs, overdraft.roundTripMsMax);
     this.pieceBytes = Math.min(pieceBytes, pieceBytesMax);
   }
 }

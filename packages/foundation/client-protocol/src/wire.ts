@@ -29,6 +29,8 @@ export interface WireOwner<Sent> {
 
 /** A value of this size delays others only briefly, even on a slow link. */
 export const shortBytes = 4_096;
+/** The result of a write fits into this size, and so does its refusal. */
+const briefBytes = 1_024;
 const laneCount = 2;
 
 /**
@@ -119,7 +121,7 @@ export class Wire<Sent extends Parcel> {
     if (
       !this.isPaced ||
       (parcel.lane === "urgent" && length <= shortBytes) ||
-      (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpen)
+      (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpenFor(parcel))
     )
       return this.#write(parcel, parcel.value, true, now);
     const place = this.#laneOf(parcel).add(parcel, length, parcel.refuseAt, now);
@@ -146,15 +148,17 @@ export class Wire<Sent extends Parcel> {
     return lane === "main" ? this.#main : this.#side;
   }
 
-  get #isOpen(): boolean {
-    return !this.#isHeld && this.#window.isOpen;
+  #isOpenFor({ kind, value }: Sent): boolean {
+    const isBrief = (kind === kinds.result || kind === kinds.error) && value.length <= briefBytes;
+    return !this.#isHeld && (isBrief ? this.#window.isOpenForBrief : this.#window.isOpen);
   }
 
   #pump(now: number): void {
     const [main, side] = [this.#main, this.#side];
-    while (this.#places.size > 0 && this.#isOpen) {
+    while (this.#places.size > 0) {
       const lane = side.first && (!main.first || this.#sideLead <= 0) ? side : main;
       const { item, cost: left } = lane.first!;
+      if (!this.#isOpenFor(item)) return;
       const bytes = Math.min(left, this.#window.pieceBytes);
       const from = item.value.length - left;
       if (main.first && side.first) this.#sideLead += lane === side ? bytes : -bytes;

@@ -52,6 +52,8 @@ export interface SessionDemand {
 
 /** The number of renewals in one lease. The session survives even if all but the last are lost. */
 const renewals = 3;
+/** A renewal is slow if it takes this share of the lease. A burst of writes can triple that time before the next one ends. */
+const slowShare = 1 / 6;
 
 /** Keeps this node's session alive, and opens a new session when the old one has ended. */
 export class SessionKeeper<Command, Result, Renewal> {
@@ -191,7 +193,7 @@ export class SessionKeeper<Command, Result, Renewal> {
     this.#renewedAt = askedAt;
     try {
       const renewal = commands.renewed(await log.propose(command, { timeoutMs: leaseMs }));
-      this.#isSlow = clock.now() - askedAt > leaseMs / renewals;
+      this.#isSlow = clock.now() - askedAt > slowShare * leaseMs;
       if (renewal === undefined) this.end(session);
       else if (session === this.#session) {
         this.#lease.extend(askedAt);

@@ -226,3 +226,12 @@ test("slow renewals are sent more often, so the lease survives those that take 7
   for (delayMs of [400, 630]) await clock.pass(3_000);
   t.deepEqual([keeper.isAlive, events.includes("lapsed")], [true, false]);
 });
+
+test("a lease on a long link survives a burst that suddenly triples the time of its renewals", async (t) => {
+  let delayMs = 0;
+  const propose = () => new Promise((resolve) => clock.wake(clock.now() + delayMs, () => resolve(1)));
+  const { keeper, clock, events } = new Group({ log: { propose } });
+  keeper.start();
+  for (delayMs of [210, 630]) await clock.pass(3_000);
+  t.deepEqual([keeper.isAlive, events.includes("lapsed")], [true, false]);
+});

@@ -135,7 +135,7 @@ export class SendWindow {
 
   /** A long way gets a shorter queue in proportion, because leases and timeouts do not grow with it. */
   get #targetMs(): number {
-    return queueMs + Math.max(1.75 * this.baseMs, 2 * Math.min(this.baseMs, sharedBaseMsMax));
+    return queueMs + Math.max(1.4 * this.baseMs, 2 * Math.min(this.baseMs, sharedBaseMsMax));
   }
 
   #setBase(ms: number, load: number): void {
