@@ -51,7 +51,7 @@ test.serial("one address and one token serve the commands for nodes, keys and lo
   t.is(await ask(["lock", "x", "--", process.execPath, "-e", ""]), "");
   t.like(JSON.parse(await ask("status --json")), [{ http: url, id: "a", keys: 1 }]);
   t.is(await ask("ready --all-voters"), "a is ready");
-  t.is(await ask("problems"), "a knows of no problem");
+  t.regex(await ask("problems"), /^a knows of no problem\n.*: a is the only voter/);
   t.is(await ask("verify-data"), "a has found no new damage");
   t.regex(await ask("replace a b"), /^failed.*b is not a running member, so a stays/);
   await ask("quota set queues 5000000");

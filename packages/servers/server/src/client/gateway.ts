@@ -59,7 +59,7 @@ export function gatewayToken(): string | undefined {
 export function explainWaiting(nodes: readonly string[]): ClientOptions {
   const name = commandName();
   const advice = nodes.some(isGateway)
-    ? `Start ${name} serve, or give its address with --url. If most nodes are lost for good, see ${name} recover --help`
+    ? `Start ${name} serve, or give its address with --url`
     : name === "coterie"
       ? "Start one with coterie start, or give its address with --nodes, or with --url for coterie serve"
       : "Check --nodes";

@@ -47,6 +47,10 @@ export async function problems(options: GatewayOptions): Promise<void> {
     ...problems.map(({ text }) => text),
   ];
   sayResult(options.json, status, lines.join("\n") || `${status.id} knows of no problem`);
+  // This is only a remark, because a cluster may be meant to have one node.
+  const voters = members.filter(({ votes }) => votes);
+  if (voters.length === 1)
+    note(`${voters[0]!.id} is the only voter, so the cluster stops if that node fails`);
   if (lines.length > 0) process.exitCode = 1;
 }
 
