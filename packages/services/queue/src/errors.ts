@@ -58,7 +58,7 @@ export class QueueFullError extends Error {
         ? "raise its bytesMax, or add consumers"
         : what === "dead-letters"
           ? "retry or purge them, or raise the bytesMax of their queue. With ttlMs on that queue, later dead letters expire"
-          : "the messages and remembered ids of all its queues share this limit: add consumers, purge queues, lower rememberMs, or raise the limit (with openCluster, status().quotas says how)";
+          : "the messages and remembered ids of all its queues share this limit. If the disks are almost full, free space on them. Otherwise, add consumers, purge queues, lower rememberMs, or raise the limit (with openCluster, status().quotas says how)";
     const full = {
       queue: `The queue ${queue} is`,
       group: "The group is",

@@ -176,7 +176,7 @@ export function errorOf(refusal: Refusal): Error {
       return new FutureRevisionError(refusal.revision, refusal.current);
     case "full":
       return new StoreLimitError(
-        `${fullText}: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. Delete some keys or objects, cancel runs, or raise the limit (with openCluster, status().quotas says how).`,
+        `${fullText}: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. If the disks are almost full, free space on them. Otherwise, delete some keys or objects, cancel runs, or raise the limit (with openCluster, status().quotas says how).`,
       );
     case "changes":
       return new StoreLimitError(
