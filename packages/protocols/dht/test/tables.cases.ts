@@ -312,3 +312,18 @@ test("kademlia: calls that were given up before a node found others are not repe
   table.run(100);
   t.true(isCalm());
 });
+
+test("members: new owners copy from distant earlier owners while a listed member is dead", (t) => {
+  const table = new Table(3);
+  const keys = keysOf(12);
+  table.stop("n2");
+  for (const key of keys) table.put("n1", key, key);
+  table.stop("n3");
+  // Of the two nodes that are left, only n1 has the values.
+  table.start("n2");
+  const joined = ["n4", "n5", "n6", "n7", "n8"];
+  for (const id of joined) table.join(id);
+  table.run(4_000);
+  for (const id of joined) t.is(table.metrics(id).complete, 1, id);
+  for (const key of keys) t.is(table.get("n6", key, 300), key);
+});

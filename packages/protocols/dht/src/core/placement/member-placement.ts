@@ -117,8 +117,13 @@ export class MemberPlacement implements Placement {
   }
 
   beyond({ upTo, candidates }: Arc): readonly NodeId[] {
-    const nodes = new Set(this.#ring.successors(upTo, placesBeyond * this.copies).map(({ node }) => node));
-    return [...nodes].filter((node) => node !== this.self && !candidates.includes(node));
+    const count = placesBeyond * this.copies;
+    // The positions may skip an earlier owner. A small table can afford to ask all members.
+    const nodes =
+      this.members.length <= count
+        ? this.members
+        : this.#ring.successors(upTo, count).map(({ node }) => node);
+    return [...new Set(nodes)].filter((node) => node !== this.self && !candidates.includes(node));
   }
 
   /** Chooses nodes in groups of `copies`, with different zones in each group where possible. */

@@ -137,10 +137,12 @@ export class Rebalancer {
   /** A complete arc is compared with its owners. For an incomplete arc, all nodes that may have its values are asked. */
   #peersOf({ arc, isOwned }: ArcComparison): readonly NodeId[] {
     if (!isOwned || this.#hasAll(arc)) return arc.owners.filter((node) => node !== this.#placement.self);
-    return this.#intact.covers(arc.after, arc.upTo) ? [...arc.others, ...this.#beyond(arc)] : arc.others;
+    const wasSilent = arc.others.some((node) => this.#sync.silent.has(node));
+    const needsMore = wasSilent || this.#intact.covers(arc.after, arc.upTo);
+    return needsMore ? [...arc.others, ...this.#beyond(arc)] : arc.others;
   }
 
-  /** If none of the usual nodes is complete, the next round asks these too. */
+  /** If one of the usual nodes is silent, or none is complete, the next round asks these too. */
   #beyond(arc: Arc): readonly NodeId[] {
     return this.#replica.isStale ? [] : (this.#placement.beyond?.(arc) ?? []);
   }
@@ -249,7 +251,8 @@ export class Rebalancer {
     if (foundedAt === 0)
       return this.#isUnfounded(of) && this.#said(of, owners).length + 1 >= majority(owners.length);
     if (isIntact && others.length - said.length < needed) return true;
-    return said.filter((one) => one === foundedAt).length >= needed;
+    const all = [...said, ...this.#said(of, this.#beyond(of.arc))];
+    return all.filter((one) => one === foundedAt).length >= needed;
   }
 
   /** Whether a majority of the nodes that may have values has replied, and none of them is complete. */
