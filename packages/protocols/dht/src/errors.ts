@@ -22,6 +22,8 @@ export class TooFewHoldersError extends TimeoutError {
       readonly needed: number;
       /** This node's seeds, if it has any. */
       readonly seeds?: readonly string[] | undefined;
+      /** Whether a write was not sent, because the links to the replicas are overloaded. */
+      readonly isOverloaded?: boolean;
     },
     timeoutMs: number,
     mayCommit: boolean,
@@ -32,7 +34,8 @@ export class TooFewHoldersError extends TimeoutError {
       asked.length === 0 && seeds.length > 0
         ? `No other node was found ${time} through the seeds ${seeds.join(", ")}. Check that one of them is up.`
         : `${answered.length} holders answered ${time}, but ${needed} are needed (asked: ${asked.join(", ") || "none"}). Check that the members are up and connected.`;
-    super(what, { mayCommit });
+    const overload = `The links to the key's holders are too busy to carry this write ${time}, so it was not sent. Write less at a time, or raise timeoutMs.`;
+    super(about.isOverloaded ? overload : what, { mayCommit });
     this.asked = asked;
     this.answered = answered;
   }

@@ -14,3 +14,4 @@ import "./replica-limits.cases.ts";
 import "./routing.cases.ts";
 import "./storage.cases.ts";
 import "./table-node.cases.ts";
+import "./write-backlog.cases.ts";

@@ -223,12 +223,12 @@ export class DhtCore implements TableCore<DhtMessage> {
     this.#calls.abandon(number);
   }
 
-  call(key: string, content: Content | undefined, now: number): QuorumCall {
+  call(key: string, content: Content | undefined, now: number, timeoutMs?: number): QuorumCall {
     const entry = content && this.#calls.entry(key, content);
     this.refreshPlacement(now);
     const needed = majority(Math.max(1, this.replica.state.members));
     const width = entry ? Math.max(needed, this.#placement.holders) : needed;
-    const call = this.#calls.begin(key, entry, needed, width);
+    const call = this.#calls.begin(key, entry, needed, width, now, timeoutMs);
     this.#continue(call, now);
     return call;
   }
@@ -242,7 +242,10 @@ export class DhtCore implements TableCore<DhtMessage> {
         call.holders = route?.owners ?? [];
         this.#continue(call, then);
       });
-    for (const node of call.next(this.#byPreference(holders, call.id, now))) this.#ask(call, node, now);
+    const preferred = this.#byPreference(holders, call.id, now);
+    const responsive = preferred.slice(0, call.width).filter((node) => !this.#isSilent(node, now));
+    if (this.#calls.sheds(call, responsive, call.needed, now)) return;
+    for (const node of call.next(preferred)) this.#ask(call, node, now);
     if (call.isWaiting) return;
     if (call.isRefused) return this.#calls.finish(call, "full");
     call.pause();
@@ -254,9 +257,13 @@ export class DhtCore implements TableCore<DhtMessage> {
     const { self } = this.#options;
     const rank = (node: NodeId): number => {
       if (node === self && this.#placement.ownedRanges.has(id)) return 0;
-      return (this.#silentUntil.get(node) ?? 0) > now ? 2 : 1;
+      return this.#isSilent(node, now) ? 2 : 1;
     };
     return holders.toSorted((one, other) => rank(one) - rank(other));
+  }
+
+  #isSilent(node: NodeId, now: number): boolean {
+    return (this.#silentUntil.get(node) ?? 0) > now;
   }
 
   #ask(call: QuorumCall, node: NodeId, now: number): void {
@@ -264,7 +271,9 @@ export class DhtCore implements TableCore<DhtMessage> {
     const question: Question = entry
       ? { $case: "write", value: { entries: [entry], status: undefined } }
       : { $case: "read", value: { keys: [call.key] } };
+    const end = entry && this.#calls.backlog.add(node, [entry], now);
     this.#requests.ask(node, question, now, (answer, then) => {
+      end?.();
       // Ignore replies to the write's first attempt, which had an earlier timestamp.
       if (call.entry !== entry) return;
       if (answer?.$case === "written" && !answer.value.full)

@@ -2,6 +2,7 @@ import type { HybridClock } from "@coterie/clocks";
 import type { Core, LateAnswers, NodeId } from "@coterie/host";
 import type { Contact, DhtRecord } from "../gen/dht.ts";
 import type { QuorumCall } from "./calls/quorum-call.ts";
+import type { LinkRate } from "./calls/write-backlog.ts";
 import type { Identifier } from "./identifiers.ts";
 import type { Content } from "./storage/entry.ts";
 import type { Replica, ReplicaOptions } from "./storage/replica.ts";
@@ -23,6 +24,7 @@ export interface TableCoreOptions extends ReplicaOptions {
   /** Request numbers start after this one: see `Requests`. */
   readonly after: number;
   readonly lateAnswers?: LateAnswers;
+  readonly linkRate?: LinkRate;
   /** The records found on disk. */
   readonly found: readonly DhtRecord[];
 }
@@ -33,6 +35,8 @@ export type TableEffect =
   | { readonly type: "done"; readonly call: QuorumCall }
   /** Not enough replicas have room. */
   | { readonly type: "full"; readonly call: QuorumCall }
+  /** A write was not sent, because it would have waited too long for the links to its replicas. */
+  | { readonly type: "overloaded"; readonly call: QuorumCall }
   /** All owners have the entries that this node stores. */
   | { readonly type: "settled" }
   | ({ readonly type: "found"; readonly number: number } & Route)
@@ -50,7 +54,7 @@ export interface TableCore<Message> extends Core<Message, DhtRecord, TableEffect
   /** Whether there is no other node that could take over values. */
   readonly isAlone: boolean;
   /** Starts a write, or a read if there is no content. */
-  call(key: string, content: Content | undefined, now: number): QuorumCall;
+  call(key: string, content: Content | undefined, now: number, timeoutMs?: number): QuorumCall;
   /** The caller no longer waits for this call or lookup. */
   abandon(number: number): void;
   /** Returns the number that the `found` effect will have. */

@@ -8,6 +8,7 @@ import {
   type Host,
   journalExtent,
   LateAnswers,
+  type NodeId,
   nextOpening,
   processIdOf,
 } from "@coterie/host";
@@ -94,6 +95,7 @@ export async function openTable<Value, Message extends TableMessage>(
     writer: `${host.id}#${host.epoch}${opening.number > 0 ? `#${opening.number}` : ""}`,
     batchBytesMax,
     lateAnswers: new LateAnswers(host.transport, channel),
+    linkRate: (node: NodeId) => host.transport.link?.(node)?.bytesPerSecond,
     after: host.epoch * 2 ** 31 + processIdOf(opening),
     wall,
     isDiskFull: () => room?.isFull === true,

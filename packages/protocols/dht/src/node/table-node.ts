@@ -226,7 +226,8 @@ export class TableNode<Value, Message> implements Dht<Value> {
 
   #call(name: string, key: string, content: Content | undefined, wait: Wait): Promise<QuorumCall> {
     this.#check(name, key, wait);
-    const call = this.#core.call(key, content, this.#host.clock.now());
+    const limitMs = wait.timeoutMs ?? this.#settings.timeoutMs;
+    const call = this.#core.call(key, content, this.#host.clock.now(), limitMs);
     this.#driver.touch();
     const failures: WaitFailures = {
       timedOut: (number, timeoutMs) => {
@@ -236,7 +237,7 @@ export class TableNode<Value, Message> implements Dht<Value> {
       },
       aborted: (number) => void this.#core.abandon(number),
     };
-    return this.#calls.wait(call.number, wait, wait.timeoutMs ?? this.#settings.timeoutMs, failures);
+    return this.#calls.wait(call.number, wait, limitMs, failures);
   }
 
   #check(name: string, key: string, wait: Wait): void {
@@ -255,7 +256,11 @@ export class TableNode<Value, Message> implements Dht<Value> {
   #perform(effect: TableEffect): void {
     if (effect.type === "done") this.#calls.answer(effect.call.number, effect.call);
     else if (effect.type === "full") this.#calls.refuse(effect.call.number, new TableFullError());
-    else if (effect.type === "found") {
+    else if (effect.type === "overloaded") {
+      const { number, needed, timeoutMs } = effect.call;
+      const about = { asked: [], answered: [], needed, isOverloaded: true };
+      this.#calls.refuse(number, new TooFewHoldersError(about, timeoutMs, false));
+    } else if (effect.type === "found") {
       const { owners, path } = effect;
       this.#routes.answer(effect.number, { owners, path });
     } else if (effect.type === "seek") this.#seek?.(effect.number, effect.id);

@@ -1,10 +1,12 @@
 import { type HybridClock, hybridStamp } from "@coterie/clocks";
+import type { NodeId } from "@coterie/host";
 import type { Entry } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
 import type { Content, Merge } from "../storage/entry.ts";
 import { writerWithExpiry } from "../storage/expiry.ts";
 import type { TableEffect } from "../table-core.ts";
 import { QuorumCall } from "./quorum-call.ts";
+import { type LinkRate, WriteBacklog } from "./write-backlog.ts";
 
 export interface ClientCallsOptions {
   readonly clock: HybridClock;
@@ -14,10 +16,12 @@ export interface ClientCallsOptions {
   readonly pauseMs: number;
   readonly tell: (effect: TableEffect) => void;
   readonly merge?: Merge | undefined;
+  readonly linkRate?: LinkRate | undefined;
 }
 
 /** The reads and writes of a node's callers, independent of how replicas are found. */
 export class ClientCalls {
+  readonly backlog: WriteBacklog;
   readonly #options: ClientCallsOptions;
   readonly #calls: Map<number, QuorumCall> = new Map();
   /** Paused calls, in the order in which they continue. */
@@ -26,6 +30,7 @@ export class ClientCalls {
 
   constructor(options: ClientCallsOptions) {
     this.#options = options;
+    this.backlog = new WriteBacklog(options.linkRate);
   }
 
   get size(): number {
@@ -50,9 +55,18 @@ export class ClientCalls {
   }
 
   /** Starts a call. `needed` replicas must reply, and `width` replicas are asked at a time. */
-  begin(key: string, entry: Entry | undefined, needed: number, width: number): QuorumCall {
+  begin(
+    key: string,
+    entry: Entry | undefined,
+    needed: number,
+    width: number,
+    now: number,
+    timeoutMs: number = Number.POSITIVE_INFINITY,
+  ): QuorumCall {
     const about = { number: this.number(), id: identifierOf(key), key, ...(entry && { entry }) };
     const call = new QuorumCall(about, needed, width, this.#options.merge);
+    call.timeoutMs = timeoutMs;
+    call.deadline = now + timeoutMs;
     this.#calls.set(call.number, call);
     return call;
   }
@@ -80,7 +94,17 @@ export class ClientCalls {
     return true;
   }
 
-  finish(call: QuorumCall, type: "done" | "full"): void {
+  /**
+   * Fails a write that has not been sent yet, if the links to `needed` of these nodes are overloaded. Returns whether it does.
+   * The failure follows a pause, so that a caller who retries in a loop cannot block the event loop.
+   */
+  sheds(call: QuorumCall, nodes: readonly NodeId[], needed: number, now: number): boolean {
+    if (!call.entry || call.asked.length > 0 || !this.backlog.refuses(call, nodes, needed, now)) return false;
+    this.pause(now, () => this.finish(call, "overloaded"));
+    return true;
+  }
+
+  finish(call: QuorumCall, type: "done" | "full" | "overloaded"): void {
     this.#calls.delete(call.number);
     this.#options.tell({ type, call });
   }

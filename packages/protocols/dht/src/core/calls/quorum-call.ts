@@ -19,6 +19,9 @@ export class QuorumCall {
   readonly needed: number;
   /** Number of replicas to ask at a time. */
   readonly width: number;
+  /** How long the caller waits, and until when. */
+  timeoutMs: number = Number.POSITIVE_INFINITY;
+  deadline: number = Number.POSITIVE_INFINITY;
   /** The result of a lookup, if one was needed. Used until all of these nodes have been asked. */
   holders: readonly NodeId[] | undefined;
   readonly #merge: Merge | undefined;

@@ -231,13 +231,13 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     this.#calls.abandon(number);
   }
 
-  call(key: string, content: Content | undefined, now: number): QuorumCall {
+  call(key: string, content: Content | undefined, now: number, timeoutMs?: number): QuorumCall {
     const entry = content && this.#calls.entry(key, content);
     const { copies } = this.#options;
     this.#router.now = now;
     const known = Math.min(copies, 1 + this.#router.table.size);
     const needed = majority(Math.max(known, this.replica.state.members));
-    const call = this.#calls.begin(key, entry, needed, entry ? copies : 2 * copies);
+    const call = this.#calls.begin(key, entry, needed, entry ? copies : 2 * copies, now, timeoutMs);
     this.#whenJoined(
       () => this.#calls.isOpen(call),
       () => this.#continue(call),
@@ -255,12 +255,19 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   /** Finds the nearest nodes, then reads from them or writes to them. */
   #continue(call: QuorumCall): void {
     if (!this.#calls.isOpen(call)) return;
+    if (call.entry && this.#sheds(call, this.#router.nearest(call.id, call.width))) return;
     this.#router.search(call.id, 2 * this.#options.copies, call.entry ? "" : call.key, (search) => {
       if (call.entry) this.#store(call, search.nearest);
       else if (!this.#mayHaveMissed(call, search)) this.#readOut(call, search);
       else
         this.#router.search(call.id, this.#options.contacts, call.key, (wider) => this.#readOut(call, wider));
     });
+  }
+
+  /** A lookup waits for all owners, so a write needs room on the links to all of them. */
+  #sheds(call: QuorumCall, nearest: readonly Contact[]): boolean {
+    const owners = nearest.slice(0, call.width).map(({ node }) => node);
+    return this.#calls.sheds(call, owners, owners.length, this.#router.now);
   }
 
   /** If many nodes have just joined, a value may still be on nodes that are no longer among the nearest. */
@@ -294,6 +301,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
 
   #store(call: QuorumCall, nearest: readonly Contact[]): void {
     const contacts = nearestFirst([this.#self, ...nearest], call.id);
+    if (!this.#calls.isOpen(call) || this.#sheds(call, contacts)) return;
     const entry = call.entry!;
     const next = (): void => {
       if (!this.#calls.isOpen(call) || call.entry !== entry) return;
@@ -302,8 +310,11 @@ export class KademliaCore implements TableCore<KademliaMessage> {
         else this.#calls.finish(call, "done");
         return;
       }
-      for (const node of call.next(contacts.map((one) => one.node)))
-        this.#give(contacts.find((one) => one.node === node)!, [entry], (answer) => {
+      for (const node of call.next(contacts.map((one) => one.node))) {
+        const rank = contacts.findIndex((one) => one.node === node);
+        const end = rank < call.width ? this.#rebalancer.writing(node, entry) : undefined;
+        this.#give(contacts[rank]!, [entry], (answer) => {
+          end?.(answer?.$case === "stored" && !answer.value.full);
           // Ignore replies to the write's first attempt, which had an earlier timestamp.
           if (call.entry !== entry) return;
           if (answer?.$case !== "stored") call.silent(node);
@@ -311,6 +322,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
           else call.answered(node, status, { entry, newer: answer.value.newer[0] });
           next();
         });
+      }
       if (call.isWaiting) return;
       if (call.isRefused) this.#calls.finish(call, "full");
       else this.#again(call);
@@ -324,7 +336,15 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   #give(to: Contact, entries: readonly Entry[], settle: (answer: Answer | undefined) => void): void {
-    this.#router.ask(to, { $case: "store", value: { entries: [...entries], status: undefined } }, settle);
+    const end = this.#calls.backlog.add(to.node, entries, this.#router.now);
+    this.#router.ask(
+      to,
+      { $case: "store", value: { entries: [...entries], status: undefined } },
+      (answer) => {
+        end();
+        settle(answer);
+      },
+    );
   }
 
   // --- Messages ------------------------------------------------------------------------------------------------------

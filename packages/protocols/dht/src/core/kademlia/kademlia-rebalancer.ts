@@ -40,6 +40,8 @@ const recallEvery = 100;
 export class KademliaRebalancer {
   readonly #parts: KademliaRebalancerParts;
   readonly #known: Map<string, Known> = new Map();
+  /** Callers' writes that are on their way to an owner. */
+  readonly #writes: Set<{ readonly node: NodeId; readonly entry: Entry }> = new Set();
   #leftWith: number | undefined;
   #underWay = 0;
   #rounds = 0;
@@ -67,6 +69,9 @@ export class KademliaRebalancer {
     if (this.#leftWith !== leftWith) this.review();
     this.#leftWith = leftWith;
     const changed = this.#parts.changed();
+    const written = new Set(
+      [...this.#writes].map(({ node, entry }) => `${node} ${replica.store.orderOf(entry)}`),
+    );
     const isAsItWas = (id: Identifier, { reach }: Known): boolean =>
       reach !== undefined && !changed.some((other) => xor(other, id) <= reach);
     for (const { entry, id, order } of replica.store.values()) {
@@ -88,6 +93,7 @@ export class KademliaRebalancer {
       const receivers = isDroppable ? near : owners;
       const missing = receivers.filter(({ node }) => node !== self && !nodes.has(node));
       for (const owner of missing) {
+        if (written.has(`${owner.node} ${order}`)) continue;
         const entries = lacking.get(owner.node) ?? { owner, entries: [] };
         entries.entries.push(entry);
         lacking.set(owner.node, entries);
@@ -135,6 +141,17 @@ export class KademliaRebalancer {
         this.#give(to, left, window);
       });
     }
+  }
+
+  /** Call when a caller's write is sent to an owner, and call the result with the outcome. Rounds then send no second copy. */
+  writing(node: NodeId, entry: Entry): (isKept: boolean) => void {
+    const write = { node, entry };
+    this.#writes.add(write);
+    return (isKept) => {
+      this.#writes.delete(write);
+      const order = isKept ? this.#parts.replica.store.orderOf(entry) : undefined;
+      if (order !== undefined) this.#knownOf(entry.key, order).nodes.add(node);
+    };
   }
 
   /** Call when a node starts to leave, or returns. The next round looks at the owners of all entries. */

@@ -1,7 +1,7 @@
 import { murmur3 } from "@coterie/hashing";
 import type { Entry, Span, Stamp } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, identifierOf, straight, xor } from "../identifiers.ts";
-import { bytesOf, isNewer, stampOf } from "./entry.ts";
+import { bytesOf, compareStamps, isNewer, stampOf } from "./entry.ts";
 import { expiryOf } from "./expiry.ts";
 
 /** An entry with its position on the circle. */
@@ -36,6 +36,12 @@ export class EntryStore {
 
   get(key: string): Entry | undefined {
     return this.#byKey.get(key)?.entry;
+  }
+
+  /** The insertion order of an entry, if exactly this version is stored. */
+  orderOf(entry: Entry): number | undefined {
+    const kept = this.#byKey.get(entry.key);
+    return kept && compareStamps(stampOf(kept.entry), stampOf(entry)) === 0 ? kept.order : undefined;
   }
 
   /** Stores the entry if it is newer than the stored one. */
