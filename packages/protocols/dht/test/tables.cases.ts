@@ -327,3 +327,38 @@ test("members: new owners copy from distant earlier owners while a listed member
   for (const id of joined) t.is(table.metrics(id).complete, 1, id);
   for (const key of keys) t.is(table.get("n6", key, 300), key);
 });
+
+/** A Kademlia table with one value, its owners, and a node without a copy. */
+function withOneValue() {
+  const table = new Table(6, { kind: "kademlia" });
+  const owners = table.lookup("n1", "a");
+  table.put(owners[0], "a", "1");
+  table.run(100);
+  return { table, owners, reader: table.members.find((id) => !owners.includes(id)) };
+}
+
+test("kademlia: a read waits for owners that have all just fallen silent, and does not report the key as missing", (t) => {
+  const { table, owners, reader } = withOneValue();
+  for (const owner of owners)
+    for (const id of table.members) table.cut.add(`${id}>${owner}`).add(`${owner}>${id}`);
+  const { call, ending } = table.begin(reader, "a", undefined);
+  table.run(1_000);
+  t.is(ending(), undefined);
+  table.cut.clear();
+  table.run(10_000, () => ending() !== undefined);
+  t.is(new TextDecoder().decode(call.found.value), "1");
+});
+
+test("kademlia: a key is missing once its owners have been silent for long, or at once if they have left", (t) => {
+  const failed = withOneValue();
+  for (const owner of failed.owners) failed.table.fail(owner);
+  t.is(failed.table.get(failed.reader, "a", 500), "timeout");
+  failed.table.run(30_000);
+  t.is(failed.table.get(failed.reader, "a", 500), undefined);
+  const table = new Table(6, { kind: "kademlia" });
+  for (const owner of failed.owners) {
+    table.leave(owner);
+    table.fail(owner);
+  }
+  t.is(table.get(failed.reader, "a", 500), undefined);
+});

@@ -70,6 +70,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       self: this.#self,
       send: (to, number, kind) => this.#send(to, number, kind),
       tell,
+      isLeaving: (node) => this.#peers.get(node)?.leaving === true,
       silent: (node) => {
         this.#peers.delete(node);
         this.#rebalancer.forget(node);
@@ -271,15 +272,27 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   /** If many nodes have just joined, a value may still be on nodes that are no longer among the nearest. */
-  #mayHaveMissed({ key }: QuorumCall, { answers, nearest }: Search): boolean {
+  #mayHaveMissed(call: QuorumCall, search: Search): boolean {
+    const { nearest } = search;
     const { copies, contacts, repairIntervalMs, wall } = this.#options;
     if (nearest.length < 2 * copies || contacts <= 2 * copies) return false;
-    if (this.#entryOf(key).entry || [...answers.values()].some(({ said }) => said.entry)) return false;
+    if (this.#hasFound(call, search)) return false;
     const since = wall() - newForRounds * repairIntervalMs;
     return nearest.slice(0, copies).some(({ node }) => (this.#peers.get(node)?.createdMs ?? 0) > since);
   }
 
+  #hasFound({ key }: QuorumCall, { answers }: Search): boolean {
+    return this.#entryOf(key).entry !== undefined || [...answers.values()].some(({ said }) => said.entry);
+  }
+
   #readOut(call: QuorumCall, search: Search): void {
+    const { copies } = this.#options;
+    const missed = this.#hasFound(call, search) ? [] : this.#router.missedBy(search, copies);
+    // All owners may be on the other side of a partition, so the other nodes cannot tell that the key is missing.
+    if (missed.length >= copies) {
+      for (const node of call.next(missed.map((one) => one.node))) call.silent(node);
+      return this.#again(call);
+    }
     const near = nearestFirst([this.#self, ...search.nearest], call.id).map(({ node }) => node);
     for (const node of call.next(near)) {
       const { entry, unverified } = search.answers.get(node)?.said ?? this.#entryOf(call.key);
@@ -295,7 +308,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     const { found } = call;
     if (found === undefined) return;
     const agreed = call.agreed(found);
-    for (const contact of search.nearest.slice(0, this.#options.copies))
+    for (const contact of search.nearest.slice(0, copies))
       if (!agreed.includes(contact.node)) this.#give(contact, [found], () => {});
   }
 

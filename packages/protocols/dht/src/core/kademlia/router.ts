@@ -28,6 +28,8 @@ export interface RouterParts {
   readonly tell: (effect: TableEffect) => void;
   /** Called when a node does not reply. It may return without its values. */
   readonly silent: (node: NodeId) => void;
+  /** Whether a node has said that it hands over its values. */
+  readonly isLeaving: (node: NodeId) => boolean;
 }
 
 /** Late replies count, because a disk may take seconds. Other nodes are asked in the meantime. */
@@ -35,6 +37,15 @@ const patience: Patience = { attempts: 2, waits: 1, late: 20 };
 
 /** A node that did not reply for this long is removed. */
 const goneMs = 600_000;
+
+/** For this long, a silent node is more likely cut off or restarting than gone. */
+const missedMs = 30_000;
+
+interface Silence {
+  readonly contact: Contact;
+  readonly since: number;
+  readonly hasLeft: boolean;
+}
 
 /** A node's contacts, and its lookups of other nodes by XOR distance. */
 export class Router {
@@ -44,7 +55,7 @@ export class Router {
   readonly #requests: Requests<Question, Answer>;
   /** Addresses that were passed to the transport. */
   readonly #addresses: Map<NodeId, string> = new Map();
-  readonly #silentSince: Map<NodeId, number> = new Map();
+  readonly #silent: Map<NodeId, Silence> = new Map();
   /** The time of the current input. */
   now = 0;
 
@@ -78,11 +89,20 @@ export class Router {
     return nearestFirst([this.#parts.self, ...this.table.nearest(id, count, willDo)], id).slice(0, count);
   }
 
+  /** The nodes that are nearer than all that have replied to a search, and that have only just fallen silent or returned. */
+  missedBy({ id, nearest }: Search, count: number): readonly Contact[] {
+    const reached = Math.min(...[this.#parts.self, ...nearest].map((contact) => xor(contact.id, id)));
+    const silent = [...this.#silent.values()].flatMap(({ contact, since, hasLeft }) =>
+      hasLeft || this.now - since >= missedMs ? [] : contact,
+    );
+    return [...silent, ...this.table.nearest(id, count)].filter((contact) => xor(contact.id, id) < reached);
+  }
+
   /** Adds a node that has sent a message. */
   add(contact: Contact): void {
     const { self } = this.#parts;
     if (contact.node === self.node) return;
-    this.#silentSince.delete(contact.node);
+    this.#silent.delete(contact.node);
     this.#connect(contact);
     const oldest = this.table.heard(contact);
     if (oldest) this.ask(oldest, { $case: "search", value: { id: self.id, key: "" } }, () => {});
@@ -90,19 +110,18 @@ export class Router {
 
   /** Asks one silent node in each round, so that the two sides of a partition find each other again. */
   retry(round: number): void {
-    const silent = [...this.#silentSince.keys()];
-    const node = silent[round % silent.length];
-    if (node === undefined) return;
+    const silent = [...this.#silent.values()];
+    const contact = silent[round % silent.length]?.contact;
+    if (contact === undefined) return;
     const { id } = this.#parts.self;
-    const contact = { id: identifierOf(node), node, address: this.#addresses.get(node)! };
     this.ask(contact, { $case: "search", value: { id, key: "" } }, () => {});
   }
 
   /** Removes nodes that have been silent for too long. */
   removeSilent(): void {
-    for (const [node, since] of this.#silentSince) {
+    for (const [node, { since }] of this.#silent) {
       if (this.now - since < goneMs) continue;
-      this.#silentSince.delete(node);
+      this.#silent.delete(node);
       this.#addresses.delete(node);
       this.#parts.tell({ type: "disconnect", node });
     }
@@ -158,8 +177,12 @@ export class Router {
   }
 
   #isSilent(contact: Contact): void {
+    const first = this.#silent.get(contact.node) ?? {
+      since: this.now,
+      hasLeft: this.#parts.isLeaving(contact.node),
+    };
+    this.#silent.set(contact.node, { ...first, contact });
     this.table.silent(contact);
     this.#parts.silent(contact.node);
-    if (!this.#silentSince.has(contact.node)) this.#silentSince.set(contact.node, this.now);
   }
 }
