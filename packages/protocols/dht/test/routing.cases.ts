@@ -76,6 +76,7 @@ function routerOf() {
     send: (to, _, { $case }) => events.push(`${$case} ${to}`),
     tell: ({ type, node, contact }) => events.push(`${type} ${node ?? contact.address}`),
     silent: (node) => events.push(`silent ${node}`),
+    isLeaving: () => false,
   });
   const at = (now, act = () => {}) => {
     router.now = now;
