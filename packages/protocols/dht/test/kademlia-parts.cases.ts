@@ -3,6 +3,7 @@ import { identifierOf, xor } from "../src/core/identifiers.ts";
 import { DeletionCheck } from "../src/core/kademlia/deletion-check.ts";
 import { KademliaRebalancer } from "../src/core/kademlia/kademlia-rebalancer.ts";
 import { Peers } from "../src/core/kademlia/peers.ts";
+import { Router } from "../src/core/kademlia/router.ts";
 import { nearestFirst, RoutingTable } from "../src/core/kademlia/routing-table.ts";
 import { entryOf, keysIn, replicaOf } from "./replicas.ts";
 
@@ -56,6 +57,19 @@ test("a node remembers what its contacts have said, but only the latest of the o
   const kept = nodes.filter((node) => peers.get(node));
   t.true(kept.length <= 1_025);
   t.deepEqual([kept[0], kept.slice(-512)], ["n1", nodes.slice(-512)]);
+});
+
+test("a router remembers the addresses of its contacts, but not of all other nodes that it has met", (t) => {
+  let connected = [];
+  const router = new Router(
+    { contacts: 1, requestTimeoutMs: 50, after: 0 },
+    { self: contact(0), send: () => {}, tell: (effect) => connected.push(effect.contact.id) },
+  );
+  const add = (id) => router.add({ ...contact(id), address: `at ${id}` });
+  for (let id = 4_096; id <= 5_200; id++) add(id);
+  connected = [];
+  for (const id of [4_096, 4_097, 5_200]) add(id);
+  t.deepEqual(connected, [4_097]);
 });
 
 /** A node that was away for too long, with the searches that it has begun. */

@@ -6,7 +6,7 @@ import type { RoutingTable } from "./routing-table.ts";
 export type Peer = Pick<KademliaMessage, "createdMs" | "leaving">;
 
 /** Nodes outside the routing table matter only to the lookups that they have just answered. */
-const strangersMax = 1_024;
+export const strangersMax = 1_024;
 
 /** Remembers what the contacts have said about themselves, and the other nodes that were heard last. */
 export class Peers {

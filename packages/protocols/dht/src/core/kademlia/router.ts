@@ -3,6 +3,7 @@ import type { Contact, KademliaMessage } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, identifierOf, xor } from "../identifiers.ts";
 import { type Patience, Requests } from "../requests.ts";
 import type { TableEffect } from "../table-core.ts";
+import { strangersMax } from "./peers.ts";
 import { nearestFirst, RoutingTable } from "./routing-table.ts";
 import { Search } from "./search.ts";
 
@@ -53,7 +54,7 @@ export class Router {
   readonly #parts: RouterParts;
   readonly table: RoutingTable;
   readonly #requests: Requests<Question, Answer>;
-  /** Addresses that were passed to the transport. */
+  /** Addresses that were passed to the transport. A forgotten one is passed again when it is needed. */
   readonly #addresses: Map<NodeId, string> = new Map();
   readonly #silent: Map<NodeId, Silence> = new Map();
   /** The time of the current input. */
@@ -172,8 +173,15 @@ export class Router {
 
   #connect({ node, address, id }: Contact): void {
     if (node === this.#parts.self.node || this.#addresses.get(node) === address) return;
+    if (this.#addresses.size >= this.table.size + strangersMax) this.#forgetStrangers();
     this.#addresses.set(node, address);
     this.#parts.tell({ type: "connect", contact: { id, node, address } });
+  }
+
+  /** The transport keeps these nodes, because other protocols on this host may need them. */
+  #forgetStrangers(): void {
+    const contacts = new Set(this.table.contacts.map(({ node }) => node));
+    for (const node of this.#addresses.keys()) if (!contacts.has(node)) this.#addresses.delete(node);
   }
 
   #isSilent(contact: Contact): void {
