@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import { type Host, jsonCodec } from "@coterie/host";
 import { diskContract } from "@coterie/storage/contract";
 import { transportContract } from "@coterie/transport/contract";
 import test from "ava";
@@ -26,6 +26,17 @@ for (const { name, run } of transportContract)
   test(`transport: ${name}`, async (t) => {
     await t.notThrowsAsync(run(async () => calmTransport()));
   });
+
+test("transport: messages of a disconnected peer still arrive, as they do over real sockets", async (t) => {
+  const network = calmTransport();
+  const [a, b] = [await network.transport("a"), await network.transport("b")];
+  const heard: unknown[] = [];
+  a.open("talk", jsonCodec()).receive((_, message) => void heard.push(message));
+  a.disconnect("b");
+  b.open("talk", jsonCodec()).send("a", "back");
+  await network.pass(100);
+  t.deepEqual(heard, ["back"]);
+});
 
 for (const { name, run } of diskContract)
   test(`disk: ${name}`, async (t) => {

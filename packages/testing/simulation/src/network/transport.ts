@@ -225,9 +225,9 @@ export class SimulatedTransport implements Transport {
     return this.#writer.cut();
   }
 
-  /** Called when a message arrives at this process. */
+  /** Called when a message arrives at this process. As in the real transport, a disconnected peer is still heard. */
   arrive(from: NodeId, name: string, bytes: Uint8Array): void {
-    if (this.isClosed || this.#forgotten.has(from)) return;
+    if (this.isClosed) return;
     const channel = this.#channels.get(name);
     if (channel === undefined) {
       this.counts.droppedNoReceiver++;
