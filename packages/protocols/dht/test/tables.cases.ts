@@ -362,3 +362,13 @@ test("kademlia: a key is missing once its owners have been silent for long, or a
   }
   t.is(table.get(failed.reader, "a", 500), undefined);
 });
+
+test("kademlia: the first node is no majority alone once it has met others, even before its next round", (t) => {
+  const table = new Table(1, { kind: "kademlia" });
+  for (const id of ["n2", "n3"]) table.join(id);
+  table.run(100);
+  for (const id of ["n2", "n3"]) table.stop(id);
+  // This read finds that the others are silent.
+  table.get("n1", "a", 500);
+  t.is(table.put("n1", "a", "1"), "timeout");
+});

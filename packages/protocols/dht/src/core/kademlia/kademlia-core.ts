@@ -137,9 +137,10 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     this.#router.now = now;
     const { changes } = this.#router.table;
     this.#router.add({ id: identifierOf(node), node, address });
-    // A node that has joined others is no majority alone, even if they fall silent before its first round.
+    // A node that has met others is no majority alone, even if they fall silent before its next round.
     const least = Math.min(2, this.#options.copies);
-    if (!this.#hasJoined && this.replica.state.members < least) this.replica.updateState({ members: least });
+    const hasMet = !this.#hasJoined || node !== this.#self.node;
+    if (hasMet && this.replica.state.members < least) this.replica.updateState({ members: least });
     // After a long absence, readers wait until this node has found others.
     const isAwaited =
       this.replica.isStale &&
