@@ -221,7 +221,8 @@ export class Pace {
    */
   #compare(now: number, isLimited: boolean): void {
     const { fastest } = this.#siblings;
-    const bytesPerMs = this.#bytes / this.#spanMs;
+    // A round in which only a heartbeat was answered leaves `#bytes` at 0.
+    const bytesPerMs = Math.max(windowBytesMin, this.#bytes) / this.#spanMs;
     const rival = fastest && fastest.pace !== this && now < fastest.until ? fastest.bytesPerMs : 0;
     this.#claim = Math.min(claimMax, Math.sqrt(Math.max(1, rival / bytesPerMs)));
     if (isLimited && bytesPerMs > rival)

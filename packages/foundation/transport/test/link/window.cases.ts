@@ -1,4 +1,5 @@
 import test from "ava";
+import fc from "fast-check";
 import { Window } from "../../src/link/window.ts";
 
 const limits = { bytes: 1_000, frames: 8 };
@@ -51,4 +52,45 @@ test("the oldest question shows since when the peer is silent", (t) => {
   window.answered(10);
   window.answered(10);
   t.is(window.askedAt, undefined, "an answer too many does no harm");
+});
+
+test("a quiet link keeps sending if a heartbeat's answer comes late during a burst", (t) => {
+  const window = new Window({ bytes: 2 ** 22, frames: 1_000 });
+  for (let now = 0; now <= 3_000; now += 1_000) {
+    window.asked(now);
+    window.answered(now + 2);
+  }
+  window.asked(4_000);
+  for (const bytes of [8_000, 9_000]) {
+    window.sent(bytes, 4_001);
+    window.asked(4_001);
+  }
+  for (const now of [4_300, 4_301, 4_302]) window.answered(now);
+  t.deepEqual([window.bytes, window.open], [0, true]);
+});
+
+test("whatever the timing, links that have delivered everything are open", (t) => {
+  const step = fc.record({
+    link: fc.nat(1),
+    afterMs: fc.constantFrom(0, 1, 30, 300, 6_000),
+    act: fc.constantFrom("sent", "asked", "answered", "answered with a clock"),
+    bytes: fc.constantFrom(100, 9_000, 200_000),
+  });
+  const staysOpen = (steps) => {
+    const siblings = {};
+    const windows = [0, 1].map(() => new Window({ bytes: 2 ** 22, frames: 1_000 }, 0, siblings));
+    let now = 0;
+    for (const { link, afterMs, act, bytes } of steps) {
+      now += afterMs;
+      if (act === "sent") windows[link].sent(bytes, now);
+      else if (act === "asked") windows[link].asked(now);
+      else windows[link].answered(now, act === "answered" ? undefined : now);
+    }
+    return windows.every((window) => {
+      for (window.asked(now); window.askedAt !== undefined; ) window.answered(now);
+      return window.open && window.pieceBytes > 0;
+    });
+  };
+  const steps = fc.array(step, { maxLength: 100, size: "max" });
+  t.notThrows(() => fc.assert(fc.property(steps, staysOpen), { seed: 1, numRuns: 300 }));
 });
