@@ -13,6 +13,8 @@ const sharedBaseMsMax = 1_000;
 const shareMin = 1 / 8;
 /** The size stays within this multiple of a load that was really carried, because a fast link may become slow at any moment. */
 const growthMax = 32;
+/** A command that takes less than this multiple of the base latency has met no queue. */
+const unqueuedFactor = 1.2;
 
 /** Commands that were sent nearly at once. */
 interface Train {
@@ -126,7 +128,9 @@ export class SendWindow {
     else if (tookMs > this.#targetMs) this.#reviewBase(flight, tookMs, load);
     this.#lastTookMs = tookMs;
     const share = shareMin * (this.#passedCost - flight.passedCost);
-    const scale = Math.min(growthMax, this.#targetMs / tookMs);
+    // On a long way, the target is close to the base latency, and would open the window too slowly.
+    const scaleMin = tookMs < unqueuedFactor * this.baseMs ? 2 : 0;
+    const scale = Math.min(growthMax, Math.max(scaleMin, this.#targetMs / tookMs));
     if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * scale + flight.cost, now);
     // One delay makes all commands on the way late. If each shrank the window by what is left of them, the links would run dry.
     this.#size = Math.min(this.#size, Math.max(load, this.#lastLoad, share) * Math.min(scale, 0.7));
