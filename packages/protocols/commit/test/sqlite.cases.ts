@@ -138,40 +138,44 @@ test("a reading program delays a commit, but not later transactions", async (t) 
   t.deepEqual(rows("SELECT id FROM x"), [[1], [2], [5], [6]]);
 });
 
-test("each step waits for the lock of another connection without blocking the event loop", async (t) => {
-  const { database, participant, query, rows, read, reader } = await whileRead(
-    t,
-    "CREATE TABLE x (id INTEGER PRIMARY KEY); INSERT INTO x VALUES (1), (2); PRAGMA busy_timeout = 10000",
-  );
-  const write = () => {
-    reader.exec("BEGIN EXCLUSIVE");
-    return () => reader.exec("COMMIT");
-  };
-  // This process releases the lock, so a step that blocked would fail.
-  const during = async (lock: () => () => void, step: () => Promise<unknown>) => {
-    const unlock = lock();
-    await Promise.all([step(), setTimeout(10).then(unlock)]);
-  };
-  await during(write, () => participant.recover(diskHost()));
-  await during(write, () =>
-    Promise.all([query(1, "INSERT INTO x VALUES (3)"), query(1, "UPDATE x SET id = 4 WHERE id = 3")]),
-  );
-  await during(read, () => participant.prepare(id(1), []));
-  await during(write, () => participant.commit(id(1)));
-  await query(2, "INSERT INTO x VALUES (5)");
-  await during(read, () => participant.commitAlone!(id(2)));
-  await query(3, "INSERT INTO x VALUES (6)");
-  await participant.prepare(id(3), []);
-  await during(write, () => participant.abort(id(3)));
-  await during(write, async () => {
-    const aborted = t.throwsAsync(query(4, "INSERT INTO x VALUES (7)"), { name: "ConflictError" });
-    await setTimeout(1);
-    await Promise.all([participant.abort(id(4)), aborted]);
-  });
-  t.deepEqual(rows("SELECT id FROM x"), [[1], [2], [4], [5]]);
-  t.deepEqual(rows("SELECT * FROM coterie_promises"), []);
-  t.like(database.prepare("PRAGMA busy_timeout").get(), { timeout: 10_000 });
-});
+// The simulations of other tests can block the event loop for longer than the busy timeout.
+test.serial(
+  "each step waits for the lock of another connection without blocking the event loop",
+  async (t) => {
+    const { database, participant, query, rows, read, reader } = await whileRead(
+      t,
+      "CREATE TABLE x (id INTEGER PRIMARY KEY); INSERT INTO x VALUES (1), (2); PRAGMA busy_timeout = 10000",
+    );
+    const write = () => {
+      reader.exec("BEGIN EXCLUSIVE");
+      return () => reader.exec("COMMIT");
+    };
+    // This process releases the lock, so a step that blocked would fail.
+    const during = async (lock: () => () => void, step: () => Promise<unknown>) => {
+      const unlock = lock();
+      await Promise.all([step(), setTimeout(10).then(unlock)]);
+    };
+    await during(write, () => participant.recover(diskHost()));
+    await during(write, () =>
+      Promise.all([query(1, "INSERT INTO x VALUES (3)"), query(1, "UPDATE x SET id = 4 WHERE id = 3")]),
+    );
+    await during(read, () => participant.prepare(id(1), []));
+    await during(write, () => participant.commit(id(1)));
+    await query(2, "INSERT INTO x VALUES (5)");
+    await during(read, () => participant.commitAlone!(id(2)));
+    await query(3, "INSERT INTO x VALUES (6)");
+    await participant.prepare(id(3), []);
+    await during(write, () => participant.abort(id(3)));
+    await during(write, async () => {
+      const aborted = t.throwsAsync(query(4, "INSERT INTO x VALUES (7)"), { name: "ConflictError" });
+      await setTimeout(1);
+      await Promise.all([participant.abort(id(4)), aborted]);
+    });
+    t.deepEqual(rows("SELECT id FROM x"), [[1], [2], [4], [5]]);
+    t.deepEqual(rows("SELECT * FROM coterie_promises"), []);
+    t.like(database.prepare("PRAGMA busy_timeout").get(), { timeout: 10_000 });
+  },
+);
 
 test("a transaction that violates a deferred foreign key is not prepared", async (t) => {
   const { participant, query, rows } = await open(t, families);
