@@ -88,7 +88,7 @@ export class Pace {
   readonly #roundTrip = new RecentMinimum();
   /** The delay of answers, plus the unknown difference between the two clocks. */
   readonly #wayBack = new RecentMinimum();
-  /** The round trip down to which the link drains. It rises slowly, because a long queue can outlast two periods. */
+  /** The round trip down to which the link drains. Under load it rises slowly, because a queue can outlast two periods. */
   #trustedMs: number = Number.POSITIVE_INFINITY;
   #drainsUntil: number = Number.NEGATIVE_INFINITY;
   /** Until when, on the peer's clock, answers count as waiting behind data in the other direction. */
@@ -140,6 +140,7 @@ export class Pace {
     const peerNow = peerClock ?? now;
     const isBusy = inFlight >= this.windowBytes / 2;
     if (sample !== undefined) this.#measureDelays(now, peerNow, sample.roundTripMs, isBusy);
+    if (sample !== undefined && this.#isIdle(now, inFlight)) this.#trustedMs = this.roundTripMs!;
     this.#round ??= new Round(now);
     const round = this.#round;
     const spanMs = this.#spanMs;
@@ -162,6 +163,12 @@ export class Pace {
     if (now - round.begunAt >= Math.max(spanMs, roundMsMin)) this.#endRound(round, now);
     const share = now < this.#drainsUntil ? (0.75 * this.#trustedMs) / spanMs : 1;
     this.windowBytes = Math.min(this.#bytesMax, Math.max(windowBytesMin, this.#bytes * share));
+  }
+
+  /** Whether this sender has too little in flight to cause a queue. A longer round trip then means a longer route. */
+  #isIdle(now: number, inFlight: number): boolean {
+    const isLight = inFlight < Math.min(this.windowBytes, firstWindowBytes) / 2;
+    return isLight && now >= (this.#siblings.fastest?.until ?? now);
   }
 
   #measureDelays(now: number, peerNow: number, ms: number, isBusy: boolean): void {

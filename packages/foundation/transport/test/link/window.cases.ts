@@ -94,3 +94,28 @@ test("whatever the timing, links that have delivered everything are open", (t) =
   const steps = fc.array(step, { maxLength: 100, size: "max" });
   t.notThrows(() => fc.assert(fc.property(steps, staysOpen), { seed: 1, numRuns: 300 }));
 });
+
+test("a link whose route has become longer while it was idle keeps a wide window under load", (t) => {
+  const window = new Window({ bytes: 2 ** 22, frames: 1_000 });
+  let now = 0;
+  for (; now < 12_000; now += 1_000) {
+    window.sent(300, now);
+    window.asked(now);
+    window.answered(now + (now === 0 ? 1 : 1_000));
+  }
+  // The link carries 250 bytes a millisecond, and 250 KB in a round trip.
+  const answers = [];
+  const sizes = [];
+  for (let freeAt = now; now < 32_000; now += 20) {
+    for (; answers[0] <= now; answers.shift()) window.answered(now, now);
+    while (window.open) {
+      window.sent(5_000, now);
+      window.asked(now);
+      freeAt = Math.max(freeAt, now) + 20;
+      answers.push(freeAt + 1_000);
+    }
+    if (now >= 20_000) sizes.push(window.pace.windowBytes);
+  }
+  t.true(Math.min(...sizes) < 0.6 * Math.max(...sizes), "the link has drained its queue");
+  t.true(Math.min(...sizes) > 150_000);
+});
