@@ -161,6 +161,10 @@ export class Session<Command, Result> {
       const result = await this.#answer(sequence, command, options);
       hasSucceeded = true;
       return result;
+    } catch (error) {
+      const { timeoutMs = this.#parts.limits.timeoutMs } = options;
+      if (error instanceof BusyError) this.#backlog.refusedLater(cost, timeoutMs);
+      throw error;
     } finally {
       this.#join(sequence, -1);
       this.#running -= cost;

@@ -1,5 +1,6 @@
 import type { Clock } from "@coterie/host";
 import { DrainRate } from "./drain-rate.ts";
+import { unqueuedFactor } from "./send-window.ts";
 
 /**
  * The work for a call of this size. The constant stands for the time that even an empty command takes.
@@ -78,6 +79,7 @@ export class Backlog<Call extends BacklogCall> {
   #patienceMs = Number.POSITIVE_INFINITY;
   /** The shortest latency since the last time that no call ran. */
   #fastestMs = 0;
+  #wasIdle = true;
   #latestMs = 0;
   #pause: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
@@ -107,7 +109,7 @@ export class Backlog<Call extends BacklogCall> {
     this.#rate.resume(now);
     const { perMs } = this.#rate;
     if (perMs === undefined) return undefined;
-    const aheadMs = (this.#parts.running() + this.#cost) / perMs;
+    const aheadMs = this.#runningMs(perMs) + this.#cost / perMs;
     const isAdmitted = this.#isOverloadedFor(call, now)
       ? aheadMs <= this.#safeMs(call) && this.#cost / perMs <= this.#shortLineMs
       : aheadMs <= call.timeoutMs;
@@ -126,6 +128,13 @@ export class Backlog<Call extends BacklogCall> {
   /** Delivers the refusals now. Call this before the clock stops. */
   endPause(): void {
     this.#endPause?.();
+  }
+
+  /** Refusals lower the measured rate, which would cause more of them. So while calls meet no queue, their latency counts. */
+  #runningMs(perMs: number): number {
+    const ms = this.#parts.running() / perMs;
+    const isUnqueued = this.#latestMs < unqueuedFactor * (this.#parts.baseMs?.() ?? 0);
+    return isUnqueued ? Math.min(ms, this.#latestMs) : ms;
   }
 
   /** On a long link, room may come only once per round. The line must be able to fill it. */
@@ -164,10 +173,16 @@ export class Backlog<Call extends BacklogCall> {
     this.#patienceMs = now - since;
   }
 
+  /** Call this when a later queue has refused a started call. Only this backlog sees how long a call waits in all queues together. */
+  refusedLater(cost: number, timeoutMs: number): void {
+    this.#miss({ cost }, timeoutMs, this.#clock.now());
+  }
+
   /** Call this when a call has succeeded, and no longer counts as running. */
   completed(cost: number, startedAt: number, now: number): void {
     const isIdle = this.#parts.running() === 0;
-    if (isIdle || now - startedAt < this.#fastestMs) this.#fastestMs = now - startedAt;
+    if (this.#wasIdle || now - startedAt < this.#fastestMs) this.#fastestMs = now - startedAt;
+    this.#wasIdle = isIdle;
     this.#latestMs = now - startedAt;
     if (this.#isCalm(now)) return this.#rate.reset();
     this.#rate.add(cost, now, this.#baseMs);
@@ -177,7 +192,7 @@ export class Backlog<Call extends BacklogCall> {
   /** Starts the calls that fit, and refuses those that have become hopeless. */
   advance(): void {
     if (this.#line.size === 0) return;
-    const { fits, start, running } = this.#parts;
+    const { fits, start } = this.#parts;
     const now = this.#clock.now();
     const { perMs } = this.#rate;
     if (perMs !== undefined && now - this.#reviewedAt >= reviewMs) this.#review(perMs, now);
@@ -188,7 +203,7 @@ export class Backlog<Call extends BacklogCall> {
       if (!fits(call)) return;
       this.delete(call);
       const runningMs =
-        perMs === undefined ? fullWindowFactor * (this.#parts.baseMs?.() ?? 0) : running() / perMs;
+        perMs === undefined ? fullWindowFactor * (this.#parts.baseMs?.() ?? 0) : this.#runningMs(perMs);
       const mayStart =
         perMs === undefined ? !this.#givesWay(call, runningMs, now) : this.#isInTime(call, runningMs, now);
       if (mayStart) start(call);
@@ -222,7 +237,7 @@ export class Backlog<Call extends BacklogCall> {
   /** O(waiting calls). The rate may still improve, so a call stays unless it needs twice the time that it has left. */
   #review(perMs: number, now: number): void {
     this.#reviewedAt = now;
-    const runningMs = this.#parts.running() / perMs;
+    const runningMs = this.#runningMs(perMs);
     let lineMs = 0;
     for (const call of this.#line) {
       const isHopeless = runningMs + lineMs > 2 * (call.since + call.timeoutMs - now);
@@ -253,7 +268,7 @@ export class Backlog<Call extends BacklogCall> {
     return isOverloaded && timeoutMs <= 1.5 * Math.max(this.#missedTimeoutMs, clientMs);
   }
 
-  #miss({ cost, client }: Call, timeoutMs: number, now: number): void {
+  #miss({ cost, client }: Pick<BacklogCall, "cost" | "client">, timeoutMs: number, now: number): void {
     if (!this.#isMissing(now)) {
       this.#missedCost = this.#missedTimeoutMs = 0;
       this.#patienceMs = Number.POSITIVE_INFINITY;

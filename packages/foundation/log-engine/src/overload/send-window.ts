@@ -1,3 +1,5 @@
+import { DrainRate } from "./drain-rate.ts";
+
 /** Commands may queue for this long on their way, in addition to up to twice the base latency. */
 const queueMs = 500;
 /** The size before any measurement. A link of 0.5 Mbit/s carries it in two seconds. */
@@ -14,7 +16,9 @@ const shareMin = 1 / 8;
 /** The size stays within this multiple of a load that was really carried, because a fast link may become slow at any moment. */
 const growthMax = 32;
 /** A command that takes less than this multiple of the base latency has met no queue. */
-const unqueuedFactor = 1.2;
+export const unqueuedFactor = 1.2;
+/** A long way is full with this multiple of what it completes within its base latency. */
+const fullFactor = 1.25;
 
 /** Commands that were sent nearly at once. */
 interface Train {
@@ -47,6 +51,9 @@ export class SendWindow {
   readonly #distanceMs: () => number;
   #size: number = firstSize;
   #sizedAt = Number.NEGATIVE_INFINITY;
+  #shrunkAt = Number.NEGATIVE_INFINITY;
+  /** Measured only on a long way. */
+  readonly #rate: DrainRate = new DrainRate();
   #cost = 0;
   #count = 0;
   #passedCost = 0;
@@ -85,7 +92,10 @@ export class SendWindow {
   }
 
   send(cost: number, now: number): Flight {
-    if (this.#count === 0 && now - this.#sizedAt > memoryMs) this.#size = firstSize;
+    if (this.#count === 0 && now - this.#sizedAt > memoryMs) {
+      this.#size = firstSize;
+      this.#rate.reset();
+    }
     if (now - this.#train.at > 1 + this.baseMs / 8) this.#train = { at: now, cost: 0 };
     this.#count++;
     this.#cost += cost;
@@ -127,14 +137,19 @@ export class SendWindow {
       this.#setBase(Math.min(tookMs, this.#distanceMs()), load);
     else if (tookMs > this.#targetMs) this.#reviewBase(flight, tookMs, load);
     this.#lastTookMs = tookMs;
+    if (this.baseMs > sharedBaseMsMax) this.#rate.add(flight.cost, now, this.baseMs);
+    else this.#rate.reset();
     const share = shareMin * (this.#passedCost - flight.passedCost);
-    // On a long way, the target is close to the base latency, and would open the window too slowly.
-    const scaleMin = tookMs < unqueuedFactor * this.baseMs ? 2 : 0;
+    // On a long way, the target is close to the base latency, and would open the window too slowly. Near the limit, that is right.
+    const scaleMin = tookMs < unqueuedFactor * this.baseMs && now - this.#shrunkAt > memoryMs ? 2 : 0;
     const scale = Math.min(growthMax, Math.max(scaleMin, this.#targetMs / tookMs));
     if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * scale + flight.cost, now);
     // One delay makes all commands on the way late. If each shrank the window by what is left of them, the links would run dry.
-    this.#size = Math.min(this.#size, Math.max(load, this.#lastLoad, share) * Math.min(scale, 0.7));
-    this.#sizedAt = now;
+    const scaled = Math.max(load, this.#lastLoad, share) * Math.min(scale, 0.7);
+    // Less than a full way would shorten no queue, and a long way takes many seconds to fill again.
+    const full = fullFactor * this.baseMs * (this.#rate.perMs ?? 0);
+    this.#size = Math.min(this.#size, Math.max(scaled, full));
+    this.#sizedAt = this.#shrunkAt = now;
   }
 
   /** A long way gets a shorter queue in proportion, because leases and timeouts do not grow with it. */

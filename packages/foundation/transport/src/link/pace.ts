@@ -37,6 +37,10 @@ const emptyRoundsMin = 3;
 const halfLifeSpans = 20;
 /** In each period, the link lets its queue drain once, and measures the bare round trip. */
 const periodMs = 5_000;
+/** A draining link keeps this share of a round trip's bytes in flight. */
+const drainShare = 0.75;
+/** Once its queue is gone, a link drains for at most this long, because it is partly idle in that time. */
+const drainedMsMax = 250;
 const rateLifeMs = 10_000;
 
 /** The measurements of one round, which lasts a little longer than a round trip. */
@@ -161,7 +165,7 @@ export class Pace {
     round.windowBytes = Math.max(round.windowBytes, justified);
     this.#bytes = Math.min(this.#bytesMax, Math.max(this.#bytes, justified));
     if (now - round.begunAt >= Math.max(spanMs, roundMsMin)) this.#endRound(round, now);
-    const share = now < this.#drainsUntil ? (0.75 * this.#trustedMs) / spanMs : 1;
+    const share = now < this.#drainsUntil ? (drainShare * this.#trustedMs) / spanMs : 1;
     this.windowBytes = Math.min(this.#bytesMax, Math.max(windowBytesMin, this.#bytes * share));
   }
 
@@ -182,7 +186,8 @@ export class Pace {
       this.#bytes = Math.max(windowBytesMin, (this.#bytes * this.#spanMs) / formerSpanMs);
     this.#trustedMs = Math.min(bareMs, isNewPeriod ? 2 * this.#trustedMs + queueMs / 4 : this.#trustedMs);
     // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
-    if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
+    if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) 
+      this.#drainsUntil = now + Math.min(1.25 * ms, ms - drainShare * this.#trustedMs + drainedMsMax);
     if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
     const heldMs = now - peerNow - this.#wayBack.add(now - peerNow, isNewPeriod);
     if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;

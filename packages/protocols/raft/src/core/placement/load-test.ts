@@ -23,6 +23,15 @@ export function loadOf({ rates, capacity = Number.POSITIVE_INFINITY, roundTripMs
   return Math.ceil(Math.min(steady, rate * Math.max(1_000, roundTripMs)) / 1_000);
 }
 
+/** The measurements of a test in which the padding of all successors takes no time. */
+export function bestCase(leader: NodeId, survey: Survey, unloaded: Measurements): Measurements {
+  const roundTripMs = (from: NodeId, to: NodeId): number => {
+    if (from !== leader && to !== leader) return unloaded.roundTripMs(from, to);
+    return Math.max(paddingMs, survey.peers.get(from === leader ? to : from)?.answers.lowest ?? 0);
+  };
+  return { ...unloaded, roundTripMs };
+}
+
 /** Sends the padding that `leader` has asked for. */
 export function sendPadding(send: Send, leader: NodeId, { test, loads }: LoadRequest, now: number): void {
   const piece = new Uint8Array(pieceBytes);

@@ -4,7 +4,7 @@ import type { LoadEnd, LoadRequest } from "../../gen/placement.ts";
 import { type Advantage, advantageOf, type Measurements, wayBack } from "./comparison.ts";
 import { Evidence } from "./evidence.ts";
 import { type Choice, type Lineup, Lineups, membersOf } from "./lineups.ts";
-import { LoadTest, loadOf, paddingBytesMax, sendPadding } from "./load-test.ts";
+import { bestCase, LoadTest, loadOf, paddingBytesMax, sendPadding } from "./load-test.ts";
 import { lightBytes } from "./peer.ts";
 import { type Body, type Readings, type Send, Survey } from "./survey.ts";
 import type { TestPace } from "./test-pace.ts";
@@ -89,7 +89,7 @@ export class Placement<Group> {
       if (lineup.decision !== undefined) continue;
       // Without evidence from the probes, a single run could be an accident.
       if (proven.length > 0) runs.set(lineup, 1);
-      else if (lineup.busyRounds >= caution * busyRoundsMin) runs.set(lineup, 2);
+      else if (lineup.busyRounds >= caution * busyRoundsMin && this.#mayLoseTest(lineup, measured)) runs.set(lineup, 2);
     }
     if (this.#running) this.#judgeTest(this.#running, measured, now);
     else if (runs.size > 0) this.#beginTest(runs, now);
@@ -113,6 +113,11 @@ export class Placement<Group> {
         members.priority(b.to) - members.priority(a.to) ||
         a.otherMs - b.otherMs,
     );
+  }
+
+  /** Among distant members, no link is twice as fast as a full one, and padding would only delay the data. */
+  #mayLoseTest(lineup: Lineup<Group>, unloaded: Measurements): boolean {
+    return this.#choices(lineup, bestCase(this.#id, this.survey, unloaded)).length > 0;
   }
 
   #isLight({ all }: Members): boolean {
