@@ -8,7 +8,7 @@ import { type Flight, SendWindow } from "../overload/send-window.ts";
 import type { OpenedLog } from "./open.ts";
 import { WriteTimer } from "./write-times.ts";
 
-/** How often a member looks for lost commands that block its window. */
+/** How often a member looks for lost commands that block its window, and for commands that have become due. */
 const sweepMs = 100;
 
 interface Proposal extends BacklogCall {
@@ -63,7 +63,7 @@ export class Proposer<Result> {
     this.#backlog = new Backlog(this.#clock, {
       running: () => this.#window.cost,
       baseMs: () => this.#window.baseMs,
-      fits: ({ cost }) => this.#window.fits(cost),
+      fits: ({ cost }) => this.#fits(cost),
       start: (proposal) => {
         if (proposal.caller?.isAborted) return this.#skip(proposal);
         this.#send(proposal, this.#clock.now());
@@ -86,7 +86,7 @@ export class Proposer<Result> {
     this.#checks.wait(options);
     const { timeoutMs = this.#opened.limits.timeoutMs } = options;
     const cost = costOfCall(data.length);
-    const mayGo = this.#backlog.size === 0 && this.#window.fits(cost);
+    const mayGo = this.#backlog.size === 0 && this.#fits(cost);
     const lack = this.#lack(data.length, 1);
     const urgency = mayGo && this.#backlog.isClear && !lack ? undefined : this.#urgencyOf(command);
     if (lack && (!urgency || this.#lack(data.length, 2))) throw this.busy(lack);
@@ -158,6 +158,15 @@ export class Proposer<Result> {
     return 2 * linksOf(transport).roundTripMs(leader, this.#clock.now());
   }
 
+  #fits(cost: number): boolean {
+    return this.#window.fits(cost) && !this.#isEarly;
+  }
+
+  get #isEarly(): boolean {
+    const { dueAt } = this.#window;
+    return dueAt > Number.NEGATIVE_INFINITY && dueAt > this.#clock.now();
+  }
+
   #send(proposal: Proposal, now: number): void {
     this.#propose(proposal, now);
     proposal.flight = this.#window.send(proposal.cost, now);
@@ -193,7 +202,7 @@ export class Proposer<Result> {
     if (this.#sent.delete(proposal.id!) && proposal.flight) this.#window.drop(proposal.flight);
   }
 
-  #sweepLater(isDue: boolean = this.#abandoned.size > 0): void {
+  #sweepLater(isDue: boolean = this.#abandoned.size > 0 || this.#isEarly): void {
     if (!isDue || this.#backlog.size === 0) return;
     this.#cancelSweep ??= this.#clock.wake(this.#clock.now() + sweepMs, () => {
       this.#cancelSweep = undefined;
@@ -210,6 +219,7 @@ export class Proposer<Result> {
       this.#drop(proposal);
     }
     this.#backlog.advance();
+    this.#sweepLater(this.#isEarly);
   }
 
   /** Called when a command of another member is applied. */

@@ -54,6 +54,7 @@ export class SendWindow {
   #shrunkAt = Number.NEGATIVE_INFINITY;
   /** Measured only on a long way. */
   readonly #rate: DrainRate = new DrainRate();
+  #dueAt = Number.NEGATIVE_INFINITY;
   #cost = 0;
   #count = 0;
   #passedCost = 0;
@@ -91,12 +92,22 @@ export class SendWindow {
     return this.#count === 0 || this.#cost + cost <= this.#size;
   }
 
+  /**
+   * When the next command should leave. On a long and full way, commands that leave together also return together, and the links
+   * are idle in between. So a sender that has a timer spreads the window over the base latency.
+   */
+  get dueAt(): number {
+    return this.#dueAt;
+  }
+
   send(cost: number, now: number): Flight {
     if (this.#count === 0 && now - this.#sizedAt > memoryMs) {
       this.#size = firstSize;
       this.#rate.reset();
     }
     if (now - this.#train.at > 1 + this.baseMs / 8) this.#train = { at: now, cost: 0 };
+    if (this.baseMs > sharedBaseMsMax && now - this.#shrunkAt <= memoryMs)
+      this.#dueAt = Math.max(this.#dueAt, now - this.baseMs / 8) + this.baseMs * Math.min(1, cost / this.#size);
     this.#count++;
     this.#cost += cost;
     this.#lastLoad = this.#cost;
