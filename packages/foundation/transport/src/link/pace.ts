@@ -37,9 +37,9 @@ const emptyRoundsMin = 3;
 const halfLifeSpans = 20;
 /** In each period, the link lets its queue drain once, and measures the bare round trip. */
 const periodMs = 5_000;
-/** A draining link keeps this share of a round trip's bytes in flight. */
-const drainShare = 0.75;
-/** Once its queue is gone, a link drains for at most this long, because it is partly idle in that time. */
+/** A draining link is idle for a quarter of each round trip, but not longer than this. */
+const idleMsMax = 125;
+/** Once its queue is gone, a link drains for at most this long. */
 const drainedMsMax = 250;
 const rateLifeMs = 10_000;
 
@@ -124,6 +124,10 @@ export class Pace {
     return 1.5 * (this.roundTripMs ?? 0) + queueMs;
   }
 
+  get #drainingSpanMs(): number {
+    return Math.max(0.75 * this.#trustedMs, this.#trustedMs - idleMsMax);
+  }
+
   get #restingBytes(): number {
     return firstWindowBytes + restingBytesPerMs * (this.roundTripMs ?? 0);
   }
@@ -165,7 +169,7 @@ export class Pace {
     round.windowBytes = Math.max(round.windowBytes, justified);
     this.#bytes = Math.min(this.#bytesMax, Math.max(this.#bytes, justified));
     if (now - round.begunAt >= Math.max(spanMs, roundMsMin)) this.#endRound(round, now);
-    const share = now < this.#drainsUntil ? (drainShare * this.#trustedMs) / spanMs : 1;
+    const share = now < this.#drainsUntil ? this.#drainingSpanMs / spanMs : 1;
     this.windowBytes = Math.min(this.#bytesMax, Math.max(windowBytesMin, this.#bytes * share));
   }
 
@@ -187,7 +191,7 @@ export class Pace {
     this.#trustedMs = Math.min(bareMs, isNewPeriod ? 2 * this.#trustedMs + queueMs / 4 : this.#trustedMs);
     // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
     if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) 
-      this.#drainsUntil = now + Math.min(1.25 * ms, ms - drainShare * this.#trustedMs + drainedMsMax);
+      this.#drainsUntil = now + Math.min(1.25 * ms, ms - this.#drainingSpanMs + drainedMsMax);
     if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
     const heldMs = now - peerNow - this.#wayBack.add(now - peerNow, isNewPeriod);
     if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;
