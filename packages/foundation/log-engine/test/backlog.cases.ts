@@ -1,14 +1,17 @@
+import { BusyError, sleepUntil } from "@coterie/host";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
+import { Session } from "../src/node/session.ts";
 import { Backlog } from "../src/overload/backlog.ts";
 
 /** A backlog with a full window. It has measured ten calls a second, an idle latency of 800 ms and a latency of 2 s. */
-function measured(waiting) {
+function measured(waiting, { running = 5 } = {}) {
   let now = 0;
   const clock = { now: () => now, pass: (ms) => (now += ms), wake() {} };
   const [started, refused] = [[], []];
   let isOpen = false;
   const backlog = new Backlog(clock, {
-    running: () => 5,
+    running: () => running,
     baseMs: () => 800,
     fits: () => isOpen,
     start: ({ timeoutMs }) => started.push(timeoutMs),
@@ -58,4 +61,61 @@ test("a call does not start with less time than the last one has needed", (t) =>
   for (const timeoutMs of [1_900, 2_100]) backlog.add(call(timeoutMs));
   open();
   t.deepEqual({ started, refused }, { started: [60_000, 2_100], refused: [1_900] });
+});
+
+test("a low rate is no reason for a refusal while calls meet no queue", (t) => {
+  const admitsAfter = (latencyMs) => {
+    const { clock, backlog, admits, overload } = measured(1, { running: 50 });
+    t.false(overload(4_000).includes(true));
+    backlog.completed(1, clock.now() - latencyMs, clock.now());
+    return admits(4_000);
+  };
+  t.deepEqual([900, 2_000].map(admitsAfter), [true, false]);
+});
+
+/** A session whose commands take 100 ms each, and `distanceMs` more. A queue behind it holds 70 of them, and refuses others. */
+function sessionOf() {
+  const clock = new ManualClock();
+  const way = { distanceMs: 0, freeAt: 0 };
+  const session = new Session(1, {
+    clock,
+    answersMax: 1_024,
+    limits: { timeoutMs: 10_000, pendingMax: 10_000, pendingBytesMax: 1e9 },
+    encode: () => new Uint8Array(1),
+    busy: (text) => new BusyError(text),
+    async propose() {
+      if (way.freeAt > clock.now() + 7_000) throw new BusyError("The queue is full.");
+      way.freeAt = Math.max(way.freeAt, clock.now()) + 100;
+      await sleepUntil(clock, way.freeAt + way.distanceMs);
+    },
+  });
+  /** Returns the latencies of the commands that have succeeded in this time. */
+  const offer = async (perSecond, forMs) => {
+    const times = [];
+    for (const end = clock.now() + forMs; clock.now() < end; await clock.pass(1_000 / perSecond)) {
+      const since = clock.now();
+      session.propose().then(
+        () => clock.now() <= end && times.push(clock.now() - since),
+        () => {},
+      );
+    }
+    return times;
+  };
+  return { way, offer };
+}
+
+test("a session shortens a later queue that keeps refusing its commands", async (t) => {
+  const { offer } = sessionOf();
+  t.true(Math.max(...(await offer(50, 12_000))) > 6_000);
+  const times = await offer(50, 10_000);
+  t.true(times.length > 80 && Math.max(...times) < 2_000, `${times}`);
+});
+
+test("an overloaded session keeps a way full that has become longer", async (t) => {
+  const { way, offer } = sessionOf();
+  await offer(1, 2_000);
+  way.distanceMs = 2_500;
+  await offer(50, 30_000);
+  const { length } = await offer(50, 30_000);
+  t.true(length > 200, `${length} commands have succeeded`);
 });

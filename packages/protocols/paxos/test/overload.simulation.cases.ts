@@ -120,6 +120,34 @@ test("one delay shrinks a window only once", (t) => {
   t.true(window.size > 125_000, `${window.size}`);
 });
 
+/** A window whose way takes 2 s, and has completed 100 bytes per millisecond. */
+function longWindow() {
+  const window = new SendWindow();
+  const flights = [];
+  for (let now = 0; now <= 20_000; now += 100) {
+    if (flights.length === 20) window.complete(flights.shift(), now);
+    flights.push(window.send(10_000, now));
+  }
+  return { window, flights };
+}
+
+test("a long stall leaves a window that still fills its long way, and it then grows slowly", (t) => {
+  const { window, flights } = longWindow();
+  for (const flight of flights) window.complete(flight, 28_000);
+  t.true(window.size >= 200_000 && window.size < 300_000, `${window.size}`);
+  for (const flight of many(20, () => window.send(10_000, 28_000))) window.complete(flight, 30_300);
+  t.true(window.size < 400_000, `${window.size}`);
+});
+
+test("a follower spreads its commands over a long and full way", async (t) => {
+  const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
+  const write = (node) => node.propose(work(10_000));
+  await steadily([follower], 30, 25_000, write);
+  const ends = (await steadily([follower], 30, 30_000, write)).filter(({ value }) => value);
+  const { length } = ends.filter(({ at, ms }) => at + ms > world.now - 20_000);
+  t.true(length > 0.8 * 250, `${length} of 250`);
+});
+
 test("on a long link, old commands give way to younger ones before the rate is known", async (t) => {
   const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
   const calls = await steadily([follower], 12, 14_000, (node) => node.propose(work(50_000)));

@@ -7,15 +7,15 @@ import { TestPace } from "../../src/core/placement/test-pace.ts";
 
 const members = new Members(1, { voters: ["a", "b", "c"].map((id) => ({ id })), outgoing: [], learners: [] });
 
-/** Runs the leader a for a minute. Its followers are 1 ms apart. */
-function lead({ rttMs, lateMs = [0], diskMs = 0, groups = 1, ofB = {}, bytesPerSecond = 0, paddingMs = 0 }) {
+/** Runs the leader a for a minute. */
+function lead({ rttMs, apartMs = 1, isFull = false, lateMs = [0], diskMs = 0, groups = 1, ofB = {}, bytesPerSecond = 0, paddingMs = 0 }) {
   const sent = [];
   const placement = new Placement("a", (to, body) => sent.push({ to, ...body }) > 0, new TestPace());
   for (let group = 0; group < groups; group++) placement.lineups.set(group, members, true);
   const chosen = new Set();
   for (let now = 1_000; now <= 60_000; now += 1_000) {
     const from = sent.length;
-    const traffic = () => ({ deliveredBytes: (bytesPerSecond * now) / 1_000, receivedBytes: 0 });
+    const traffic = () => ({ deliveredBytes: (bytesPerSecond * now) / 1_000, receivedBytes: 0, bytesPerSecond: isFull ? bytesPerSecond : undefined });
     for (const { decision } of placement.endRound(
       { lateMs: lateMs[(now / 1_000) % lateMs.length], diskMs, traffic },
       now,
@@ -23,7 +23,7 @@ function lead({ rttMs, lateMs = [0], diskMs = 0, groups = 1, ofB = {}, bytesPerS
       for (const { to } of decision.choices) chosen.add(to);
     for (const { to, $case, value } of sent.slice(from)) {
       const peer = to === "b" ? "c" : "b";
-      const report = { roundTrips: [{ peer, ms: 1 }], diskMs, ...(to === "b" && ofB) };
+      const report = { roundTrips: [{ peer, ms: apartMs }], diskMs, ...(to === "b" && ofB) };
       const answer = {
         probe: { $case: "probeAnswer", value: { sentAt: value.sentAt, report } },
         loadRequest: { $case: "loadResult", value: { test: value.test, peer, ms: paddingMs } },
@@ -56,6 +56,13 @@ test("placement: a loaded leader hands over only if the others carry its load fa
   const equal = lead({ rttMs: 300, bytesPerSecond: 50_000, paddingMs: 300 });
   t.is(equal.chosen, "");
   t.is(equal.count("loadRequest"), 4);
+});
+
+test("placement: a leader with full links asks for no padding if distance alone keeps the others from winning", (t) => {
+  const requests = (apartMs) =>
+    lead({ rttMs: 1.5 * apartMs, apartMs, bytesPerSecond: 50_000, isFull: true, paddingMs: 300 }).count("loadRequest");
+  t.true(requests(20) > 0);
+  t.is(requests(500), 0);
 });
 
 test("placement: a node that leaves never takes over, and a resting node only from a very slow leader", (t) => {
