@@ -139,13 +139,20 @@ test("a long stall leaves a window that still fills its long way, and it then gr
   t.true(window.size < 400_000, `${window.size}`);
 });
 
-test("a follower spreads its commands over a long and full way", async (t) => {
+test.serial("a follower spreads its commands over a long and full way", async (t) => {
   const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
   const write = (node) => node.propose(work(10_000));
   await steadily([follower], 30, 25_000, write);
-  const ends = (await steadily([follower], 30, 30_000, write)).filter(({ value }) => value);
-  const { length } = ends.filter(({ at, ms }) => at + ms > world.now - 20_000);
-  t.true(length > 0.8 * 250, `${length} of 250`);
+  const { send } = SendWindow.prototype;
+  const starts = [];
+  SendWindow.prototype.send = function (cost, now) {
+    starts.push(world.now);
+    return send.call(this, cost, now);
+  };
+  t.teardown(() => Object.assign(SendWindow.prototype, { send }));
+  await steadily([follower], 30, 20_000, write);
+  const bunch = Math.max(...Map.groupBy(starts, (at) => at).values().map(({ length }) => length));
+  t.true(starts.length > 0.75 * 250 && bunch <= 0, `${starts.length} commands, up to ${bunch} at once`);
 });
 
 test("on a long link, old commands give way to younger ones before the rate is known", async (t) => {

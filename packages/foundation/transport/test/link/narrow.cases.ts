@@ -97,6 +97,24 @@ test("a link that suddenly becomes slow keeps its connection, and both ends see 
   t.is(a.wires().length, 1);
 });
 
+test("measuring the round trip of a long link costs little of its capacity", async (t) => {
+  const { sockets, flood, status } = pair({ mbit: 1, roundTripMs: 1_000 });
+  await sockets.run(10_000, flood);
+  const before = status().deliveredBytes;
+  await sockets.run(20_000, flood);
+  const used = (status().deliveredBytes - before) / (125 * 20_000);
+  t.true(used > 0.94 && status().roundTripMs < 1_100, `${used} at ${status().roundTripMs} ms`);
+});
+
+test("a long link that is full in both directions does not take its queues for distance", async (t) => {
+  const { sockets, dataAtB, flood, status } = pair({ mbit: 0.5, backMbit: 0.5, roundTripMs: 1_000 });
+  await sockets.run(140_000, () => {
+    flood();
+    while (dataAtB.send("a", body));
+  });
+  t.true(status().roundTripMs < 1_500, `${status().roundTripMs} ms`);
+});
+
 test("a window that a long queue has inflated shrinks as soon as the round trip is short again", (t) => {
   const window = new Window({ bytes: 4 << 20, frames: 1_000 });
   const exchange = (bytes, sentAt, answeredAt) => {
