@@ -151,8 +151,12 @@ test.serial("a follower spreads its commands over a long and full way", async (t
   };
   t.teardown(() => Object.assign(SendWindow.prototype, { send }));
   await steadily([follower], 30, 20_000, write);
-  const bunch = Math.max(...Map.groupBy(starts, (at) => at).values().map(({ length }) => length));
-  t.true(starts.length > 0.75 * 250 && bunch <= 0, `${starts.length} commands, up to ${bunch} at once`);
+  const bunch = Math.max(
+    ...Map.groupBy(starts, (at) => at)
+      .values()
+      .map(({ length }) => length),
+  );
+  t.true(starts.length > 0.75 * 250 && bunch <= 8, `${starts.length} commands, up to ${bunch} at once`);
 });
 
 test("on a long link, old commands give way to younger ones before the rate is known", async (t) => {

@@ -107,7 +107,8 @@ export class SendWindow {
     }
     if (now - this.#train.at > 1 + this.baseMs / 8) this.#train = { at: now, cost: 0 };
     if (this.baseMs > sharedBaseMsMax && now - this.#shrunkAt <= memoryMs)
-      this.#dueAt = Math.max(this.#dueAt, now - this.baseMs / 8) + this.baseMs * Math.min(1, cost / this.#size);
+      this.#dueAt =
+        Math.max(this.#dueAt, now - this.baseMs / 8) + this.baseMs * Math.min(1, cost / this.#size);
     this.#count++;
     this.#cost += cost;
     this.#lastLoad = this.#cost;

@@ -155,7 +155,8 @@ export class Pace {
     const peerNow = peerClock ?? now;
     const isBusy = inFlight >= this.windowBytes / 2;
     if (sample !== undefined) this.#measureDelays(now, peerNow, sample.roundTripMs, isBusy);
-    if (sample !== undefined && this.#isIdle(now, inFlight)) this.#trustedMs = this.#lowestMs = this.roundTripMs!;
+    if (sample !== undefined && this.#isIdle(now, inFlight))
+      this.#trustedMs = this.#lowestMs = this.roundTripMs!;
     this.#round ??= new Round(now);
     const round = this.#round;
     const spanMs = this.#spanMs;

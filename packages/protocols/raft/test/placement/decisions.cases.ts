@@ -8,14 +8,28 @@ import { TestPace } from "../../src/core/placement/test-pace.ts";
 const members = new Members(1, { voters: ["a", "b", "c"].map((id) => ({ id })), outgoing: [], learners: [] });
 
 /** Runs the leader a for a minute. */
-function lead({ rttMs, apartMs = 1, isFull = false, lateMs = [0], diskMs = 0, groups = 1, ofB = {}, bytesPerSecond = 0, paddingMs = 0 }) {
+function lead({
+  rttMs,
+  apartMs = 1,
+  isFull = false,
+  lateMs = [0],
+  diskMs = 0,
+  groups = 1,
+  ofB = {},
+  bytesPerSecond = 0,
+  paddingMs = 0,
+}) {
   const sent = [];
   const placement = new Placement("a", (to, body) => sent.push({ to, ...body }) > 0, new TestPace());
   for (let group = 0; group < groups; group++) placement.lineups.set(group, members, true);
   const chosen = new Set();
   for (let now = 1_000; now <= 60_000; now += 1_000) {
     const from = sent.length;
-    const traffic = () => ({ deliveredBytes: (bytesPerSecond * now) / 1_000, receivedBytes: 0, bytesPerSecond: isFull ? bytesPerSecond : undefined });
+    const traffic = () => ({
+      deliveredBytes: (bytesPerSecond * now) / 1_000,
+      receivedBytes: 0,
+      bytesPerSecond: isFull ? bytesPerSecond : undefined,
+    });
     for (const { decision } of placement.endRound(
       { lateMs: lateMs[(now / 1_000) % lateMs.length], diskMs, traffic },
       now,
@@ -60,7 +74,9 @@ test("placement: a loaded leader hands over only if the others carry its load fa
 
 test("placement: a leader with full links asks for no padding if distance alone keeps the others from winning", (t) => {
   const requests = (apartMs) =>
-    lead({ rttMs: 1.5 * apartMs, apartMs, bytesPerSecond: 50_000, isFull: true, paddingMs: 300 }).count("loadRequest");
+    lead({ rttMs: 1.5 * apartMs, apartMs, bytesPerSecond: 50_000, isFull: true, paddingMs: 300 }).count(
+      "loadRequest",
+    );
   t.true(requests(20) > 0);
   t.is(requests(500), 0);
 });

@@ -89,7 +89,8 @@ export class Placement<Group> {
       if (lineup.decision !== undefined) continue;
       // Without evidence from the probes, a single run could be an accident.
       if (proven.length > 0) runs.set(lineup, 1);
-      else if (lineup.busyRounds >= caution * busyRoundsMin && this.#mayLoseTest(lineup, measured)) runs.set(lineup, 2);
+      else if (lineup.busyRounds >= caution * busyRoundsMin && this.#mayLoseTest(lineup, measured))
+        runs.set(lineup, 2);
     }
     if (this.#running) this.#judgeTest(this.#running, measured, now);
     else if (runs.size > 0) this.#beginTest(runs, now);
