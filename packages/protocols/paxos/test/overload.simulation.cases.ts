@@ -139,6 +139,18 @@ test("a long stall leaves a window that still fills its long way, and it then gr
   t.true(window.size < 400_000, `${window.size}`);
 });
 
+test("a window stops spreading its commands once its way is empty, or has become short", (t) => {
+  for (const end of ["empty", "short"]) {
+    const { window, flights } = longWindow();
+    for (const flight of flights) window.complete(flight, 28_000);
+    const [first, second] = many(2, () => window.send(100_000, 28_000));
+    t.true(window.dueAt > 29_000);
+    if (end === "short") window.complete(first, 28_010);
+    else for (const flight of [first, second]) window.drop(flight);
+    t.true(window.dueAt < 28_010, end);
+  }
+});
+
 test.serial("a follower spreads its commands over a long and full way", async (t) => {
   const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
   const write = (node) => node.propose(work(10_000));

@@ -50,6 +50,8 @@ export class Proposer<Result> {
   /** Sent commands whose callers have given up. They keep their room in the window until they are applied or seem lost. */
   readonly #abandoned: Map<Proposal, { readonly term: number; readonly at: number }> = new Map();
   #cancelSweep: Cancel | undefined;
+  /** Whether the next command was not due at the last check. Only a sweep is then sure to start it. */
+  #isEarly = false;
   #total = 0;
   #refused = 0;
 
@@ -159,12 +161,9 @@ export class Proposer<Result> {
   }
 
   #fits(cost: number): boolean {
-    return this.#window.fits(cost) && !this.#isEarly;
-  }
-
-  get #isEarly(): boolean {
     const { dueAt } = this.#window;
-    return dueAt > Number.NEGATIVE_INFINITY && dueAt > this.#clock.now();
+    this.#isEarly = dueAt > Number.NEGATIVE_INFINITY && dueAt > this.#clock.now();
+    return !this.#isEarly && this.#window.fits(cost);
   }
 
   #send(proposal: Proposal, now: number): void {

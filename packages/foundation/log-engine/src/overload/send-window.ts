@@ -132,7 +132,7 @@ export class SendWindow {
 
   /** Frees the room of a command that has failed. */
   drop({ cost }: Flight): void {
-    this.#count--;
+    if (--this.#count === 0) this.#dueAt = Number.NEGATIVE_INFINITY;
     this.#cost -= cost;
   }
 
@@ -152,7 +152,7 @@ export class SendWindow {
     if (this.baseMs > sharedBaseMsMax) this.#rate.add(flight.cost, now, this.baseMs);
     else this.#rate.reset();
     const share = shareMin * (this.#passedCost - flight.passedCost);
-    // On a long way, the target is close to the base latency, and would open the window too slowly. Near the limit, that is right.
+    // On a long way, the target is close to the base latency, and would open the window too slowly while it has met no limit.
     const scaleMin = tookMs < unqueuedFactor * this.baseMs && now - this.#shrunkAt > memoryMs ? 2 : 0;
     const scale = Math.min(growthMax, Math.max(scaleMin, this.#targetMs / tookMs));
     if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * scale + flight.cost, now);
@@ -172,6 +172,7 @@ export class SendWindow {
   #setBase(ms: number, load: number): void {
     this.#baseMs = ms;
     this.#baseLoad = load;
+    this.#dueAt = Number.NEGATIVE_INFINITY;
   }
 
   #grow({ sentAt, train, trainCost }: Flight, scaled: number, now: number): void {
