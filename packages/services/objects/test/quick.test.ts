@@ -9,3 +9,4 @@ import "./arguments.cases.ts";
 import "./caller.cases.ts";
 import "./copies.cases.ts";
 import "./mailboxes.cases.ts";
+import "./opening.cases.ts";

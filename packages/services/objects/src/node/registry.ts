@@ -1,6 +1,6 @@
 import { type Cancel, errorText, sleep, type Wait, withoutContext } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
-import { type Lease, StoreLimitError } from "@coterie/store";
+import { type Lease, LeaseLostError, StoreLimitError } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import { restMs } from "../options.ts";
@@ -10,6 +10,7 @@ import { fillReserve } from "./reserve.ts";
 import type { Listing } from "./wiring.ts";
 
 const retryMs = 200;
+const firstLeasesMax = 3;
 /** A node that joins waits at most this long for the other nodes to say which objects they hold. */
 const admissionMs = 2_000;
 /** With more members than this, a client is not confirmed, because every member would hear of every confirmation. */
@@ -85,7 +86,7 @@ export class Registry {
       this.isStale = true;
       return;
     }
-    await this.#register(wait);
+    await this.#registerFirst(wait);
     await fillReserve(this.#parts, wait);
     await this.#read(wait);
     void this.#follow(this.#parts.stopped, true);
@@ -188,6 +189,18 @@ export class Registry {
     this.#published = undefined;
     this.#registered = await wiring.roster.register(own, this.#lease.id, wait);
     this.#published = own;
+  }
+
+  /** A process that is busy with its start may lose its lease before it has used it. */
+  async #registerFirst(wait: Wait): Promise<void> {
+    for (let leases = 1; ; leases++) {
+      try {
+        return await this.#register(wait);
+      } catch (error) {
+        if (!(error instanceof LeaseLostError) || leases === firstLeasesMax) throw error;
+        this.#lease = undefined;
+      }
+    }
   }
 
   async #stayRegistered(): Promise<void> {

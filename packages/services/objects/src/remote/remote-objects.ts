@@ -6,7 +6,7 @@ import {
   UnsupportedError,
 } from "@coterie/client-protocol/internal";
 import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
-import { type Store, StoreLimitError } from "@coterie/store";
+import { LeaseLostError, type Store, StoreLimitError } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import type { KeyRange } from "../core/keys.ts";
 import type { Message } from "../core/messages.ts";
@@ -68,7 +68,7 @@ class ClientWiring implements Wiring, Roster {
 
   /** These calls let the process exit. A caller that waits for their effect holds the link. */
   readonly #ask: Ask = async (method, argument, options) => {
-    const all = { ...options, isBackground: true, errors: { StoreLimitError } };
+    const all = { ...options, isBackground: true, errors: { LeaseLostError, StoreLimitError } };
     const reply = await this.#link.call<Reply<never>>(
       `objects.${method}`,
       { prefix: this.#prefix, ...argument },

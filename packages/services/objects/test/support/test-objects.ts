@@ -20,7 +20,7 @@ export function throughClient(): void {
 export const testObjects: typeof onNode = (definitions, options = {}) =>
   isClient ? startTestObjects(definitions, options, connect) : onNode(definitions, options);
 
-function connect(node, nodeStore) {
+export function connect(node, nodeStore) {
   let gateway = openGateway(node, nodeStore);
   const dial = async () => {
     const [near, far] = carrierPair(node.clock);
