@@ -65,7 +65,8 @@ test("a parked run is resumed, and a parked alarm is reported", async (t) => {
     methods: { set: (object) => object.setAlarm({ afterMs: 1e9 }) },
     onAlarm() {},
   });
-  const open = () => node.objects({ flow, timer }, { lostAttemptsMax: 1 });
+  // Other tests can block this process for seconds. If the lease expired, the resumed attempt could be lost and park the run again.
+  const open = () => node.objects({ flow, timer }, { lostAttemptsMax: 1, leaseMs: 600_000 });
   const first = await open();
   await first.get("flow", "f").start();
   await first.get("timer", "t").set();
