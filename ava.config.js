@@ -3,11 +3,12 @@ import { fileURLToPath } from "node:url";
 export default {
   files: ["test/**/*.test.ts"],
   extensions: ["ts"],
+  match: process.env.TEST_DEPTH === "short" ? ["!* [slow]", "!* [slow] *"] : [],
   nodeArguments: [
     "--conditions=@coterie/source",
     `--import=${new URL("tools/test-support/src/properties.ts", import.meta.url).href}`,
   ],
-  // `npm test` sets this variable to learn which failed tests it may repeat.
+  // `npm test` sets this variable to learn which tests are slow, and which failed ones it may repeat.
   require: process.env.COTERIE_TEST_RECORD
     ? [fileURLToPath(new URL("tools/ci/runner/recorder.ts", import.meta.url))]
     : [],

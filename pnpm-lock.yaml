@@ -594,6 +594,9 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1
@@ -744,6 +747,9 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1
@@ -1014,6 +1020,9 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../../tools/browser
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -1033,6 +1042,9 @@ importers:
       '@coterie/host':
         specifier: workspace:*
         version: link:../../foundation/host
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       '@types/markdown-it':
         specifier: 'catalog:'
         version: 14.1.2
@@ -3068,6 +3080,9 @@ importers:
       '@coterie/etcd':
         specifier: workspace:*
         version: link:../../packages/servers/etcd
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       '@coterie/zookeeper':
         specifier: workspace:*
         version: link:../../packages/servers/zookeeper
@@ -3290,6 +3305,10 @@ importers:
       prosemirror-view:
         specifier: 'catalog:'
         version: 1.44.4
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
 
 packages:
 

@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { chromium, chromiumFlags } from "@coterie/browser";
-import { freePortRange } from "@coterie/test-support";
+import { freePortRange, needs } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import { type Browser, chromium as browser } from "playwright-core";
 
-const inBrowser = chromium === undefined ? test.skip : test.serial;
+const inBrowser = needs("Chromium", chromium, test.serial);
 const app = join(import.meta.dirname, "..");
 let running: Promise<Browser> | undefined;
 test.before(() => {

@@ -1,9 +1,10 @@
 import { spawnSync } from "node:child_process";
+import { needs } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { completion, type Shell } from "../../../packages/servers/server/src/commands/completion.ts";
 import { program } from "../src/main.ts";
 
-const withShell = (shell: Shell) => test.runIf(spawnSync(shell, ["--version"]).status === 0);
+const withShell = (shell: Shell) => needs(shell, spawnSync(shell, ["--version"]).status === 0, test);
 
 /** The output of a shell that runs the completion script and then these lines. */
 function inShell(

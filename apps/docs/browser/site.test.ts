@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { chromium as launcher } from "playwright-core";
 import { buildSite } from "../src/build.ts";
@@ -31,7 +32,11 @@ test("each entry point has an API page, to which its package's page links", asyn
   }
 });
 
-(chromium ? test : test.skip)("navigation and search work without requests to other hosts", async (t) => {
+needs(
+  "Chromium",
+  chromium,
+  test,
+)("navigation and search work without requests to other hosts", async (t) => {
   const browser = await launcher.launch({ executablePath: chromium!, args: [...chromiumFlags] });
   t.teardown(() => browser.close());
   const page = await browser.newPage();

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import anyTest, { type TestFn } from "ava";
 import { type BrowserContext, chromium as browser, type Page } from "playwright-core";
 import { type EditorServer, serveEditor } from "../src/server.ts";
@@ -13,7 +14,7 @@ interface Context {
 }
 
 const test = anyTest as TestFn<Context>;
-const inBrowser = chromium === undefined ? test.skip : test.serial;
+const inBrowser = needs("Chromium", chromium, test.serial);
 if (chromium === undefined)
   console.error(
     "\n*** NO BROWSER FOUND: the demo page is NOT tested. Install chromium, or name one in CHROMIUM. ***\n",

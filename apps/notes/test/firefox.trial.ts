@@ -1,12 +1,12 @@
 // Repeats the most important steps in Firefox, whose WebSockets and IndexedDB behave differently.
 import { join } from "node:path";
 import { firefox } from "@coterie/browser";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import puppeteer, { type Page } from "puppeteer-core";
 import { server } from "./server.ts";
 
-const inFirefox = firefox === undefined ? test.skip : test;
+const inFirefox = needs("Firefox", firefox, test);
 
 const says = (page: Page, text: string): Promise<unknown> =>
   page.waitForFunction((text) => document.body.textContent!.includes(text), { timeout: 120_000 }, text);

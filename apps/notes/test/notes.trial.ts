@@ -1,11 +1,11 @@
 // Two people in a real browser, with a server that is killed and a network that is cut.
 import { chromium, chromiumFlags } from "@coterie/browser";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { type Browser, type BrowserContext, chromium as browser, type Page } from "playwright-core";
 import { connection, server } from "./server.ts";
 
-const inBrowser = chromium === undefined ? test.skip : test;
+const inBrowser = needs("Chromium", chromium, test);
 
 let running: Promise<Browser> | undefined;
 test.after.always(async () => (await running)?.close());

@@ -9,6 +9,7 @@ import { extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { type Locator, chromium as launcher, type Page } from "playwright-core";
 import { buildPlayground } from "../src/build.ts";
@@ -19,7 +20,7 @@ import { record } from "../src/run/record.ts";
 import { failure } from "./failing-suite.ts";
 import { setupsOf } from "./setups.ts";
 
-const inBrowser = chromium ? test.serial : test.serial.skip;
+const inBrowser = needs("Chromium", chromium, test.serial);
 const folder = mkdtempSync(join(tmpdir(), "coterie-playground-"));
 await buildPlayground(join(folder, "playground"));
 const types: Record<string, string> = { ".html": "text/html", ".css": "text/css", ".js": "text/javascript" };

@@ -6,18 +6,16 @@ export type Command = readonly [program: string, ...args: string[]];
 
 export interface Place {
   readonly cwd?: string;
-  /** Printed before each line, like the project's name in the output of nx. */
-  readonly prefix?: string;
   readonly env?: NodeJS.ProcessEnv;
   /** A run without output for this long is stuck. It must be longer than the time limit of a test (`ava.config.js`). */
   readonly silenceMs?: number;
-  readonly print?: (line: string) => void;
+  readonly onLine?: (line: string) => void;
 }
 
-/** Prints each line of the command's output and passes it to `read`. Resolves with the exit code. */
+/** Passes each line of the command's output to `read`. Resolves with the exit code. */
 export function run(
   [command, ...args]: Command,
-  { cwd, prefix = "", env, silenceMs = 6 * 60_000, print = console.log }: Place,
+  { cwd, env, silenceMs = 6 * 60_000, onLine }: Place,
   read: (line: string) => void,
 ): Promise<number> {
   const child = spawn(command, args, {
@@ -29,13 +27,13 @@ export function run(
   let silences = 0;
   const silence = setInterval(() => {
     for (const ended of endLeftovers({ all: ++silences > 1 }))
-      console.log(`Was stuck, and has been killed: ${ended}`);
+      read(`Was stuck, and has been killed: ${ended}`);
   }, silenceMs);
   const take = (line: string): void => {
     silences = 0;
     silence.refresh();
-    print(`${prefix}${line}`);
-    read(`${prefix}${line}`);
+    onLine?.(line);
+    read(line);
   };
   for (const input of [child.stdout!, child.stderr!]) createInterface({ input }).on("line", take);
   return new Promise((resolve) => {

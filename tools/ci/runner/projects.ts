@@ -13,6 +13,5 @@ export const projectsWith = (script: string): string[] =>
 /** Runs a command as the project's script would, but saves the start of nx and pnpm. */
 export const placeOf = (project: string): Place => ({
   cwd: project,
-  prefix: `${project}: `,
   env: { PATH: `${join(root, project, "node_modules/.bin")}${delimiter}${process.env.PATH}` },
 });

@@ -3,8 +3,10 @@
 /** One line of the record. A file that has begun but not ended has crashed, hung, or failed in a hook. */
 export interface Entry {
   readonly file: string;
-  readonly event: "began" | "real" | "passed" | "failed" | "ended";
+  readonly event: "began" | "real" | "passed" | "failed" | "left out" | "ended";
   readonly title: string;
+  /** The share of its file's time that a passed or failed test has taken. */
+  readonly seconds?: number | undefined;
 }
 
 export interface FailedFile {
@@ -28,11 +30,13 @@ function judge(file: string, entries: readonly Entry[]): FailedFile {
   return { file, repeat: [], final: failed.length + 1, passed };
 }
 
-export function failedFiles(record: string): FailedFile[] {
-  const entries = record
+export const parseRecord = (record: string): Entry[] =>
+  record
     .split("\n")
     .slice(0, -1)
-    .map((line): Entry => JSON.parse(line));
+    .map((line) => JSON.parse(line));
+
+export function failedFiles(entries: readonly Entry[]): FailedFile[] {
   return [...Map.groupBy(entries, ({ file }) => file)]
     .map(([file, own]) => judge(file, own))
     .filter(({ repeat, final }) => final > 0 || repeat === "file" || repeat.length > 0);

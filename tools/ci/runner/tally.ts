@@ -1,26 +1,27 @@
 import { stripVTControlCharacters } from "node:util";
 
-const linesMax = 200;
+const linesMax = 50_000;
 const failures =
   /(?:^|\s)(\d+) (?:tests? (?:failed|remained pending after a timeout)|(?:uncaught exception|unhandled rejection)s?)$/;
+const skip = /^\s*(?:- \[skip\]|Skipped:) (.*)$/;
 
-/** Counts the results in the output of AVA. Other programs report a skip as `Skipped: REASON`. */
+export const isPassOrSkip = (line: string): boolean => line.includes(" ✔ ") || skip.test(line);
+
+/** Counts the results in the output of AVA. Other programs report a skip as `Skipped: WHAT [needs PROGRAM]`. */
 export class Tally {
   passed = 0;
   failed = 0;
-  /** The tests that cannot run on this machine, as `project: title`. */
+  /** The titles of the tests that cannot run on this machine. */
   readonly skipped: string[] = [];
-  /** The last lines without the passed tests. They are repeated at the end if a test has failed. */
-  readonly lines: string[] = [];
+  readonly output: string[] = [];
 
   read(text: string): void {
     const line = stripVTControlCharacters(text).trimEnd();
+    if (this.output.push(line) > linesMax)
+      this.output.splice(0, linesMax / 2, "(earlier lines are left out)");
     // AVA prints the number of passed tests only if none has failed.
-    if (line.includes(" ✔ ")) return void this.passed++;
-    if (this.lines.push(line) > linesMax) this.lines.shift();
-    const skip = /^(\S*)\s+(?:- \[skip\]|Skipped:) (.*)$/.exec(line);
-    if (skip) return void this.skipped.push(`${skip[1]} ${skip[2]}`.trim());
-    const found = failures.exec(line);
-    if (found) this.failed += Number(found[1]);
+    if (line.includes(" ✔ ")) this.passed++;
+    else if (skip.test(line)) this.skipped.push(skip.exec(line)![1]!);
+    else this.failed += Number(failures.exec(line)?.[1] ?? 0);
   }
 }

@@ -14,25 +14,25 @@ const preamble = `
   import { connect, createServer } from "node:net";
   import { setTimeout as sleep } from "node:timers/promises";
   import test from ${url("ava")};
+  import { depth, needs } from ${url("@coterie/test-support")};
   function isRepeat(name) {
     appendFileSync("runs", name + "\\n");
     return readFileSync("runs", "utf8").split("\\n").filter((line) => line === name).length > 1;
   }
   const failsOnce = (title, body) => test(title, async (t) => { await body(t); t.true(isRepeat(title)); });
 `;
-const lenient = { mayRepeat: true, maySkip: () => true };
-const quiet = { prefix: "tiny: ", print() {} };
+const lenient = { mayRepeat: true, maySkip: () => true, isVerbose: false, print() {} };
 
 /** Runs a project with these test files. `twice` names what has run twice. */
-async function runProject(t, files, rules = lenient) {
+async function runProject(t, files, rules = {}, env = {}) {
   const cwd = temporaryFolder(t);
   mkdirSync(join(cwd, "test"));
   writeFileSync(join(cwd, "package.json"), '{ "type": "module" }');
   writeFileSync(join(cwd, "ava.config.js"), `export { default } from ${url("../../../ava.config.js")};`);
   for (const [name, code] of Object.entries(files))
     writeFileSync(join(cwd, `test/${name}.test.ts`), preamble + code);
-  const results = new Results(rules);
-  await results.tests("tiny", [], { ...quiet, cwd });
+  const results = new Results({ ...lenient, ...rules });
+  await results.tests("tiny", [], { cwd, env });
   await results.repeatFailures();
   const runs = readFileSync(join(cwd, "runs"), "utf8").trim().split("\n");
   return { ...results.summary(), twice: runs.filter((name, i) => runs.indexOf(name) < i).sort() };
@@ -79,20 +79,37 @@ test("strict rules repeat nothing, and fail on a skip that is not listed", async
   );
   t.deepEqual(twice, []);
   t.regex(text, /does not list this skip: tiny: other\n0 repeated\n0 passed, 2 failed$/);
-  const title = "quick › a light client checks a payment against real headers";
-  t.true(isListedSkip(`packages/teaching/blockchain: ${title}`));
-  t.false(isListedSkip(`apps/notes: ${title}`));
+  t.true(isListedSkip("apps/notes: it types [needs Firefox]"));
+  t.false(isListedSkip("apps/notes: it types [needs Chromium]"));
+});
+
+test("a short run prints one line for a project, and ends with what it has not run", async (t) => {
+  const a = `
+    test("search of " + depth(100), (t) => t.false(isRepeat("search")));
+    test("sweep [slow]", (t) => t.fail("the sweep has run"));
+    for (const title of ["b", "c"]) needs("etcd", false, test)(title, (t) => t.fail());`;
+  const lines = [];
+  const print = (line) => lines.push(line);
+  const short = await runProject(t, { a }, { print }, { TEST_DEPTH: "short" });
+  t.regex(lines.join("\n"), /^✔ tiny: 1 passed, 2 skipped \(\d+ s\)$/);
+  t.regex(
+    short.text,
+    /s {2}tiny: search of 10\n.*left out 1 slow.*\.ci\/run.*\n2 skipped:\n {2}2 without etcd\n/,
+  );
+  const full = await runProject(t, { a }, { print, isVerbose: true }, { TEST_DEPTH: "full" });
+  t.regex(lines.join("\n"), /✔ search of 100/);
+  t.regex(full.text, /the sweep has run.*\n1 passed, 1 failed$/s);
 });
 
 test("a step with real processes gets one counted repeat, and a plain check none", async (t) => {
   const results = new Results(lenient);
   const command = [process.execPath, "-p", "process.exitCode = process.argv[1] ? 0 : 1; 'part'"];
-  await results.realCheck("flaky", command, quiet, (output) => output.match(/part/));
+  await results.realCheck("flaky", command, {}, (output) => output.match(/part/));
   await results.repeatFailures();
   t.true(results.summary().hasPassed);
-  t.regex(results.summary().text, /flaky failed at first:\ntiny: part/);
-  await results.realCheck("broken", command, quiet);
-  await results.check(command, quiet);
+  t.regex(results.summary().text, /flaky failed at first:\npart/);
+  await results.realCheck("broken", command, {});
+  await results.check("plain", command);
   await results.repeatFailures();
   t.deepEqual(results.summary().text.split("\n").slice(-4), [
     "2 repeated:",

@@ -9,13 +9,13 @@ function tallyOf(...lines) {
 
 test("skipped tests are listed, and count neither as passed nor as failed", (t) => {
   const tally = tallyOf(
-    "apps/notes:   ✔ a title may end with 7 tests passed",
-    "apps/notes:   - [skip] quick › it needs a browser",
-    "apps/notes:   \u001b[32m1 test passed\u001b[39m",
-    "apps/notes:   1 test skipped",
+    "  ✔ a title may end with 7 tests passed",
+    "  - [skip] quick › it needs a browser",
+    "  \u001b[32m1 test passed\u001b[39m",
+    "  1 test skipped",
   );
   t.like(tally, { passed: 1, failed: 0 });
-  t.deepEqual(tally.skipped, ["apps/notes: quick › it needs a browser"]);
+  t.deepEqual(tally.skipped, ["quick › it needs a browser"]);
 });
 
 test("every kind of failure counts", (t) => {

@@ -3,7 +3,7 @@ import { execFile, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { parse } from "yaml";
 import { root } from "../src/files.ts";
@@ -153,7 +153,11 @@ test("each alert rule has a case, a severity and advice", (t) => {
     t.truthy(labels.severity && annotations.summary && annotations.description, alert);
 });
 
-test.runIf(hasPromtool)("in each case, exactly the expected alerts fire", async (t) => {
+needs(
+  "promtool",
+  hasPromtool,
+  test,
+)("in each case, exactly the expected alerts fire", async (t) => {
   const cwd = temporaryFolder(t);
   for (const [title, one] of Object.entries(cases))
     writeFileSync(join(cwd, title), JSON.stringify(unitTestOf(one)));

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { parse } from "yaml";
 import { hasCompose, readProject } from "../src/compose.ts";
@@ -34,7 +34,11 @@ test("exactly one service builds each tag, and no service pulls it", (t) => {
 });
 
 for (const file of composeFiles)
-  test.runIf(hasCompose)(`docker-compose accepts ${file.path}, whose containers are confined`, async (t) => {
+  needs(
+    "docker-compose",
+    hasCompose,
+    test,
+  )(`docker-compose accepts ${file.path}, whose containers are confined`, async (t) => {
     const { services, secrets = {} } = await read(t, file);
     const paths = Object.values(secrets).map((secret) => secret.file);
     for (const [name, service] of Object.entries(services)) {
@@ -51,7 +55,11 @@ for (const file of composeFiles)
     t.deepEqual(published, [...new Set(published)]);
   });
 
-test.runIf(hasCompose)("a misspelled field and a missing variable fail the check", async (t) => {
+needs(
+  "docker-compose",
+  hasCompose,
+  test,
+)("a misspelled field and a missing variable fail the check", async (t) => {
   const check = (field) =>
     read(t, { path: "compose.yaml", text: `name: a\nservices: { a: { image: a, ${field} } }` });
   await t.throwsAsync(check("readonly: true"), { message: /readonly/ });

@@ -3,13 +3,17 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import { chromium as launcher, type Page } from "playwright-core";
 import type { Guide } from "./guide.ts";
 
-export const inBrowser: (title: string, run: (t: ExecutionContext) => Promise<void>) => void =
-  chromium === undefined ? test.skip : test;
+export const inBrowser: (title: string, run: (t: ExecutionContext) => Promise<void>) => void = needs(
+  "Chromium",
+  chromium,
+  test,
+);
 
 /** Bundles the program `contents` with the project's current files. */
 export async function bundle(guide: Guide, contents: string): Promise<string> {

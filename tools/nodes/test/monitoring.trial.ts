@@ -6,6 +6,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClusterHandle, defineWorkflow, openCluster } from "@coterie/cluster";
+import { needs } from "@coterie/test-support";
 import ava from "ava";
 import { parse } from "yaml";
 import { Cluster, occupy } from "./cluster.ts";
@@ -16,7 +17,7 @@ import { zookeeper } from "./configurations/zookeeper.ts";
 import { until } from "./waiting.ts";
 
 const isInstalled = ["prometheus", "promtool"].every((name) => spawnSync(name, ["--version"]).status === 0);
-const test = isInstalled ? ava.serial : ava.serial.skip;
+const test = needs("Prometheus", isInstalled, ava.serial);
 
 const deploy = join(import.meta.dirname, "../../../packages/services/cluster/deploy");
 const read = (name) => readFileSync(join(deploy, name), "utf8");

@@ -1,5 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { build } from "esbuild";
 import { chromium as launcher } from "playwright-core";
@@ -56,7 +57,11 @@ test("Raft, Paxos, the simulator and the checker take less than 200 KB together"
   t.log(`${length} bytes`);
 });
 
-test.runIf(chromium !== undefined)("Chromium runs simulations exactly as Node.js does", async (t) => {
+needs(
+  "Chromium",
+  chromium,
+  test,
+)("Chromium runs simulations exactly as Node.js does", async (t) => {
   const browser = await launcher.launch({ executablePath: chromium!, args: [...chromiumFlags] });
   t.teardown(() => browser.close());
   const page = await browser.newPage();

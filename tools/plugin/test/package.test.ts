@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import type { Tree } from "@nx/devkit";
 import { createTreeWithEmptyWorkspace } from "@nx/devkit/testing";
 import test from "ava";
@@ -116,7 +116,7 @@ async function copyWorkspace(to: string): Promise<void> {
 }
 
 // Takes minutes, so it has its own target: `npm run nx -- generated @coterie/plugin`.
-const inCopy = process.env.GENERATED ? test : test.skip;
+const inCopy = needs("GENERATED=1", process.env.GENERATED, test);
 
 inCopy(
   "in a copy of this workspace the package generates, passes lint and layers, typechecks and passes its tests",

@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { run } from "../command.ts";
 import { introduce } from "../introduce.ts";
@@ -12,7 +13,11 @@ import { workspace } from "../packages.ts";
 import { canTrust, checkNpm, publisherIn, trust } from "../trust.ts";
 
 const publisher = publisherIn("https://github.com/owner/coterie");
-const withNpm = test.runIf(canTrust(await run("npm", ["--version", "--loglevel=error"], { cwd: tmpdir() })));
+const withNpm = needs(
+  "npm trust",
+  canTrust(await run("npm", ["--version", "--loglevel=error"], { cwd: tmpdir() })),
+  test,
+);
 
 /** `answer` returns a status, a body and perhaps headers. */
 async function registry(t, answer, { token = "" } = {}) {

@@ -1,8 +1,9 @@
 import { chromium } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { runSession } from "../src/session.ts";
 
-const inBrowser = chromium === undefined ? test.skip : test;
+const inBrowser = needs("Chromium", chromium, test);
 
 inBrowser("two people type at random, and no word is lost or moved", async (t) => {
   const seed = 1;

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { chromium, chromiumFlags } from "@coterie/browser";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { chromium as browsers, type Page } from "playwright-core";
 import { createBareServer } from "../../src/http/bare.ts";
@@ -9,7 +9,7 @@ import { docsRoute } from "../../src/lab/page-server/docs.ts";
 import { consensus } from "../consensus.ts";
 import { crawl } from "./crawl.ts";
 
-const inBrowser = chromium === undefined ? test.skip : test.serial;
+const inBrowser = needs("Chromium", chromium, test.serial);
 if (chromium === undefined)
   console.error(
     "\n*** NO BROWSER FOUND: the cluster's page is NOT tested. Install chromium, or name one in CHROMIUM. ***\n",

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { EditorView } from "@codemirror/view";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import anyTest, { type TestFn } from "ava";
 import { build } from "esbuild";
 import { type BrowserContext, chromium as browser, type Page } from "playwright-core";
@@ -21,7 +22,7 @@ interface Context {
 }
 
 const test = anyTest as TestFn<Context>;
-const inBrowser = chromium === undefined ? test.skip : test.serial;
+const inBrowser = needs("Chromium", chromium, test.serial);
 
 const executablePath = chromium;
 if (executablePath !== undefined) {

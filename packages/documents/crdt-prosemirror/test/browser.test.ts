@@ -3,11 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { build } from "esbuild";
 import { chromium as browser } from "playwright-core";
 
-const inBrowser = chromium === undefined ? test.skip : test;
+const inBrowser = needs("Chromium", chromium, test);
 
 inBrowser("two users edit one document with real keys", async (t) => {
   const { outputFiles } = await build({

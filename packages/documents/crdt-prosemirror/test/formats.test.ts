@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import { createRichText } from "@coterie/crdt";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { build } from "esbuild";
 import { chromium as browser } from "playwright-core";
@@ -381,7 +382,7 @@ test("a page that converts HTML bundles no DOM and no Markdown library", async (
   t.notRegex(inputs, /linkedom|parse5|markdown/);
 });
 
-const inBrowser = chromium === undefined ? test.skip : test;
+const inBrowser = needs("Chromium", chromium, test);
 
 inBrowser("a browser converts like a server, and runs no code of the file", async (t) => {
   const html = `<style>.c1{font-weight:700}</style><H2>A &amp; B</H2><p style="white-space:pre-wrap">two  <span class=c1>spaces</span><p><b>open <i>tags</b> stay</i>

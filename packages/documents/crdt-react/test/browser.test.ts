@@ -1,9 +1,10 @@
 import { chromium, chromiumFlags } from "@coterie/browser";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { chromium as launcher } from "playwright-core";
 import { serveExample } from "../examples/server.ts";
 
-const inBrowser = chromium === undefined ? test.skip : test;
+const inBrowser = needs("Chromium", chromium, test);
 
 inBrowser("two users edit the example with real keys and an input method", async (t) => {
   const { address, stop } = await serveExample();

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import type { Text } from "@coterie/crdt";
-import { temporaryFolder, until } from "@coterie/test-support";
+import { needs, temporaryFolder, until } from "@coterie/test-support";
 import anyTest, { type ExecutionContext, type TestFn } from "ava";
 import { build } from "esbuild";
 import { type Browser, chromium as browser, type Page } from "playwright-core";
@@ -30,7 +30,7 @@ declare global {
 }
 
 const test = anyTest as TestFn<Context>;
-const inBrowser = chromium === undefined ? test.skip : test.serial;
+const inBrowser = needs("Chromium", chromium, test.serial);
 
 const program = `
   import { createText } from "@coterie/crdt";
@@ -161,7 +161,11 @@ inBrowser(
   },
 );
 
-(nginx === undefined ? test.skip : inBrowser)(
+needs(
+  "nginx and Chromium",
+  nginx && chromium,
+  test.serial,
+)(
   "behind nginx, the site's own pages connect, and other pages and a missing upgrade are reported",
   async (t) => {
     const { port: server, host } = await serve(t, temporaryFolder(t));

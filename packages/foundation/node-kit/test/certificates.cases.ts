@@ -2,12 +2,12 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ManualClock, temporaryFolder } from "@coterie/test-support";
+import { ManualClock, needs, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { CertificateWatch } from "../src/certificates/index.ts";
 import { dayMs } from "../src/certificates/validity.ts";
 
-const withOpenssl = test.runIf(spawnSync("openssl", ["version"]).status === 0);
+const withOpenssl = needs("openssl", spawnSync("openssl", ["version"]).status === 0, test);
 
 /** The result issues a certificate, which is valid from now. */
 function issuer(t) {

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { fileDisk, isDamage, lockFolder, openJournal } from "../src/index.ts";
 import { canMount, ownMounts } from "./support/namespaces.ts";
@@ -82,7 +83,11 @@ test("a file where a folder should be causes an error", (t) =>
     await t.throwsAsync(fileDisk(root).createFolder("journal"), { code: "DISK_FAILED", message: /EEXIST/ });
   }));
 
-test.runIf(canMount)("a read-only file system is reported as read-only, not as missing", (t) =>
+needs(
+  "the right to mount",
+  canMount,
+  test,
+)("a read-only file system is reported as read-only, not as missing", (t) =>
   folder(async (root) => {
     const program = `
       const { fileDisk } = await import(${JSON.stringify(import.meta.resolve("../src/index.ts"))});

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { lockFolder } from "../src/index.ts";
 import { canMount, container, hasContainers } from "./support/namespaces.ts";
@@ -44,7 +45,11 @@ function start(directory: string, wrapper: readonly string[] = [], mode = "proce
 
 test.beforeEach((t) => t.timeout(180_000));
 
-test.runIf(hasContainers)("a lock holds between containers, and ends when its process is killed", (t) =>
+needs(
+  "unshare",
+  hasContainers,
+  test,
+)("a lock holds between containers, and ends when its process is killed", (t) =>
   folder(async (directory) => {
     const first = start(directory, container);
     t.is(await first.said, "held");
@@ -55,7 +60,11 @@ test.runIf(hasContainers)("a lock holds between containers, and ends when its pr
   }),
 );
 
-test.runIf(hasContainers && canMount)("the lock holds for every path to the folder", (t) =>
+needs(
+  "unshare",
+  hasContainers && canMount,
+  test,
+)("the lock holds for every path to the folder", (t) =>
   folder(async (directory) => {
     const [real, other] = [join(directory, "real"), join(directory, "other")];
     await Promise.all([mkdir(real), mkdir(other)]);

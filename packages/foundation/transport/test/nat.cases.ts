@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { needs } from "@coterie/test-support";
 import {
   bytesCodec,
   createRpc,
@@ -70,7 +71,11 @@ test.serial(`${title}, with a secret`, async (t) => {
 test.serial(`${title}, with keys`, async (t) => {
   await onAllPairs(t, { security: { ...keys.server, peers } }, { security: { ...keys.caller, peers } });
 });
-(hasOpenssl ? test.serial : test.serial.skip)(`${title}, with certificates`, async (t) => {
+needs(
+  "openssl",
+  hasOpenssl,
+  test.serial,
+)(`${title}, with certificates`, async (t) => {
   const options = { certificates: authority(t)("node"), sockets: "net" };
   await exchange(t, options, options);
 });
@@ -86,30 +91,31 @@ const firewall = `table inet test {
 }
 `;
 
-(hasNamespaces ? test : test.skip)(
-  "a call from a network namespace that refuses or drops incoming connections is answered",
-  async (t) => {
-    const network = makeNetwork();
-    t.teardown(() => network[Symbol.dispose]());
-    const [outside, inside] = network.machines;
-    execFileSync("ip", [...inside.enter.slice(1), "nft", firewall]);
-    const script = fileURLToPath(new URL("support/nat-node.ts", import.meta.url));
-    const node = ({ enter, address }, role) => [
-      ...enter.slice(1),
-      process.execPath,
-      "--conditions=@coterie/source",
-      script,
-      role,
-      address,
-    ];
-    const server = spawn("ip", node(outside, "server"));
-    t.teardown(() => server.kill());
-    const addresses = `${await once(server.stdout, "data")}`.trim().split(" ");
-    const { stdout } = await promisify(execFile)("ip", [...node(inside, "caller"), ...addresses]);
-    const callers = ["net-7000", "libzmq-7010", "net-8000", "libzmq-8010"];
-    t.deepEqual(
-      stdout.trim().split("\n"),
-      callers.flatMap((id, i) => kinds.map((kind) => `${kind} answers ${id}: ${i + 1}`)),
-    );
-  },
-);
+needs(
+  "network namespaces",
+  hasNamespaces,
+  test,
+)("a call from a network namespace that refuses or drops incoming connections is answered", async (t) => {
+  const network = makeNetwork();
+  t.teardown(() => network[Symbol.dispose]());
+  const [outside, inside] = network.machines;
+  execFileSync("ip", [...inside.enter.slice(1), "nft", firewall]);
+  const script = fileURLToPath(new URL("support/nat-node.ts", import.meta.url));
+  const node = ({ enter, address }, role) => [
+    ...enter.slice(1),
+    process.execPath,
+    "--conditions=@coterie/source",
+    script,
+    role,
+    address,
+  ];
+  const server = spawn("ip", node(outside, "server"));
+  t.teardown(() => server.kill());
+  const addresses = `${await once(server.stdout, "data")}`.trim().split(" ");
+  const { stdout } = await promisify(execFile)("ip", [...node(inside, "caller"), ...addresses]);
+  const callers = ["net-7000", "libzmq-7010", "net-8000", "libzmq-8010"];
+  t.deepEqual(
+    stdout.trim().split("\n"),
+    callers.flatMap((id, i) => kinds.map((kind) => `${kind} answers ${id}: ${i + 1}`)),
+  );
+});

@@ -2,6 +2,7 @@
 import { execFile, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { needs } from "@coterie/test-support";
 import {
   createPusher,
   createRpc,
@@ -38,7 +39,11 @@ peer = Peer("python", keys=${keys}); peer.connect("node", "${address}"); rpc = R
 
 for (const sockets of ["net", "libzmq"] as const) {
   for (const COTERIE_SECRET of ["", secret])
-    test.serial.runIf(COTERIE_SECRET ? hasKeys : hasZmq)(
+    needs(
+      "python3-zmq and python3-cryptography",
+      COTERIE_SECRET ? hasKeys : hasZmq,
+      test.serial,
+    )(
       `Python uses all patterns in both directions with ${sockets} sockets${COTERIE_SECRET && " and a secret"}`,
       async (t) => {
         const env = { ...process.env, PYTHON: python, COTERIE_SOCKETS: sockets, COTERIE_SECRET };
@@ -56,7 +61,11 @@ for (const sockets of ["net", "libzmq"] as const) {
       },
     );
 
-  test.serial.runIf(hasKeys)(`Python proves its id with its own key to ${sockets} sockets`, async (t) => {
+  needs(
+    "python3-zmq and python3-cryptography",
+    hasKeys,
+    test.serial,
+  )(`Python proves its id with its own key to ${sockets} sockets`, async (t) => {
     const [ofNode, ofPython, ofOther] = [generateKeys(), generateKeys(), generateKeys()];
     const peers = new Map(Object.entries({ python: ofPython.publicKey, other: ofOther.publicKey }));
     const transport = await listenOnLoopback(t, "node", { sockets, security: { ...ofNode, peers } });
@@ -73,24 +82,29 @@ for (const sockets of ["net", "libzmq"] as const) {
   });
 }
 
-test.serial.runIf(hasKeys)(
-  "Python refuses a Hello with a wrong proof, and admits the right one",
-  async (t) => {
-    const transport = await listenOnLoopback(t, "node", { security: keysFromSecret(secret) });
-    const said = await script(
-      t,
-      transport.address,
-      `Keys.from_secret("${secret}")`,
-      `
+needs(
+  "python3-zmq and python3-cryptography",
+  hasKeys,
+  test.serial,
+)("Python refuses a Hello with a wrong proof, and admits the right one", async (t) => {
+  const transport = await listenOnLoopback(t, "node", { security: keysFromSecret(secret) });
+  const said = await script(
+    t,
+    transport.address,
+    `Keys.from_secret("${secret}")`,
+    `
 hello = encode(HELLO, sender="node", to="python")
 for route in b"another connection", b"route":
     print(decode(LINK, peer._answer(b"route", hello, peer.keys.proof("node", route, hello))[1:]).kind, len(peer.senders))`,
-    );
-    t.is(said, "6 0\n5 1\n");
-  },
-);
+  );
+  t.is(said, "6 0\n5 1\n");
+});
 
-test.serial.runIf(hasZmq)("failures of calls and tasks cross the languages in both directions", async (t) => {
+needs(
+  "python3-zmq and python3-cryptography",
+  hasZmq,
+  test.serial,
+)("failures of calls and tasks cross the languages in both directions", async (t) => {
   const transport = await listenOnLoopback(t, "node");
   const parts = { transport, clock };
   const rpc = createRpc(parts);
@@ -119,7 +133,11 @@ for attempt in lambda: rpc.call("node", "Fail", 0, timeout=60), lambda: pusher.p
   t.is(said, "ERR_INTERNAL ERR_UNKNOWN_METHOD ERR_INTERNAL\nTrue\nTrue\n");
 });
 
-test.serial.runIf(hasZmq)("Python introduces itself again to a node that has restarted", async (t) => {
+needs(
+  "python3-zmq and python3-cryptography",
+  hasZmq,
+  test.serial,
+)("Python introduces itself again to a node that has restarted", async (t) => {
   const first = await listenOnLoopback(t, "node", { listen: ownLoopback(77) });
   const waiting = `\nstops = []; rpc.serve("Stop", stops.append); peer.run(lambda: stops, 120)`;
   const running = script(t, first.address, "None", waiting);

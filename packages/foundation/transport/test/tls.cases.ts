@@ -4,6 +4,7 @@ import { copyFileSync, readFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import tls from "node:tls";
+import { needs } from "@coterie/test-support";
 import { generateKeys, keysFromSecret, keysFromSecrets } from "@coterie/transport";
 import test from "ava";
 import { PreSharedKey } from "../src/tls/pre-shared-key.ts";
@@ -18,7 +19,7 @@ const [old, next] = [keysFromSecret("3f9a1c7e5b2d4860"), keysFromSecret("0684d2b
 const both = keysFromSecrets(["0684d2b5e7c1a9f3", "3f9a1c7e5b2d4860"]);
 /** The keys as earlier versions derive them, so the node has only CURVE. */
 const withoutTls = ({ shared: _, ...keys }) => keys;
-const withOpenssl = hasOpenssl ? test.serial : test.serial.skip;
+const withOpenssl = needs("openssl", hasOpenssl, test.serial);
 
 async function node(t, id, options) {
   const [heard, refusals] = [[], []];

@@ -1,5 +1,6 @@
 // These tests run one after another, because they share a server.
 import { setTimeout as sleep } from "node:timers/promises";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { createPool } from "mysql2";
 import type { Pool } from "mysql2/promise";
@@ -57,7 +58,7 @@ test("XA ids keep their format, because servers store them", (t) => {
   t.is(databasePrefixOf("shop", "stock", "production"), "3mpgev2upuyt2:");
 });
 
-const onMariadb = test.serial.skipIf(!hasMariadb);
+const onMariadb = needs("MariaDB", hasMariadb, test.serial);
 
 test.before(async () => {
   if (!hasMariadb) return;

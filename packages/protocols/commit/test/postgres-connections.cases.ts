@@ -1,5 +1,5 @@
 import { createHost } from "@coterie/host";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { Client, Pool } from "pg";
 import { transactionId } from "../src/core/transaction-id.ts";
@@ -96,7 +96,7 @@ async function withServer(t: ExecutionContext): Promise<{ pool: Pool }> {
   return { pool: accounts };
 }
 
-const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 onPostgres(
   "a connection that breaks at any query leaves no locks and no undecided transaction",
@@ -149,25 +149,26 @@ onPostgres("slow PREPARE TRANSACTION and COMMIT are waited for", async (t) => {
   t.deepEqual(await Promise.all(committed), [true, true]);
 });
 
-onPostgres.skipIf(pgbouncer === undefined)(
-  "behind PgBouncer, an abandoned query keeps no lock",
-  async (t) => {
-    const { pool } = await withServer(t);
-    const { pool: pooler, stop } = await startPgbouncer((await sharedServers())[0]);
-    t.teardown(stop);
-    const participant = await open(pooler);
-    const id = next();
-    await participant.perform(id, { text: "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE" });
-    await participant.perform(id, { text: "UPDATE account SET money = 1 WHERE id = 1" });
-    const slow = t.throwsAsync(participant.perform(id, { text: "SELECT pg_sleep(1000)" }));
-    await pause(500);
-    await participant.abort(id);
-    await slow;
-    t.true(await run(participant, next(), "UPDATE account SET money = 2 WHERE id = 1", "commit"));
-    const { rows } = await pool.query("SELECT 1 FROM pg_stat_activity WHERE query LIKE '%pg_sleep(1000)'");
-    t.deepEqual(rows, []);
-  },
-);
+needs(
+  "PgBouncer",
+  postgresPrograms && pgbouncer,
+  test.serial,
+)("behind PgBouncer, an abandoned query keeps no lock", async (t) => {
+  const { pool } = await withServer(t);
+  const { pool: pooler, stop } = await startPgbouncer((await sharedServers())[0]);
+  t.teardown(stop);
+  const participant = await open(pooler);
+  const id = next();
+  await participant.perform(id, { text: "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE" });
+  await participant.perform(id, { text: "UPDATE account SET money = 1 WHERE id = 1" });
+  const slow = t.throwsAsync(participant.perform(id, { text: "SELECT pg_sleep(1000)" }));
+  await pause(500);
+  await participant.abort(id);
+  await slow;
+  t.true(await run(participant, next(), "UPDATE account SET money = 2 WHERE id = 1", "commit"));
+  const { rows } = await pool.query("SELECT 1 FROM pg_stat_activity WHERE query LIKE '%pg_sleep(1000)'");
+  t.deepEqual(rows, []);
+});
 
 onPostgres("queries that PostgreSQL cannot prepare are rejected", async (t) => {
   const { pool } = await withServer(t);

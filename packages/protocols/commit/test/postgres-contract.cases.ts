@@ -1,10 +1,11 @@
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { type ParticipantUnderTest, participantContract } from "../src/contract.ts";
 import { type PostgresSession, postgres } from "../src/index.ts";
 import { diskHost } from "./support/disk-host.ts";
 import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
-const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 onPostgres("PostgreSQL: the whole contract", async (t) => {
   t.timeout(300_000);

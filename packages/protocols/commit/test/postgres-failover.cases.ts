@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { postgres } from "../src/index.ts";
@@ -7,7 +8,7 @@ import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
 const id = (serial: number): string => transactionId({ node: "a", log: "log", startedAt: 1_000, serial });
 
-const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 onPostgres(
   "transactions that a lagging replica has missed are not mistaken for its later ones",

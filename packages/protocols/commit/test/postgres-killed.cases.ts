@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createHost } from "@coterie/host";
-import { temporaryFolder } from "@coterie/test-support";
+import { needs, temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import type { Pool } from "pg";
 import { moneyOfEach, openBank, phases, trapped } from "./support/bank.ts";
@@ -52,7 +52,7 @@ function runTeller(folder: string, servers: readonly PostgresServer[], ...trap: 
   });
 }
 
-const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 onPostgres("the total is unchanged when the coordinator's process is killed at any phase", async (t) => {
   t.timeout(patienceMs);

@@ -1,8 +1,9 @@
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 import { runExample } from "./support/run-example.ts";
 
-const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 onPostgres("PostgreSQL: the README's example moves money between two servers", async (t) => {
   const servers = await sharedServers();

@@ -6,6 +6,7 @@ import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect, promisify } from "node:util";
 import { createHost } from "@coterie/host";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import knex from "knex";
 import type { Pool as MysqlPool } from "mysql2/promise";
@@ -32,7 +33,7 @@ import { runExample } from "./support/run-example.ts";
 process.env.TZ = "Asia/Kolkata";
 
 const hasServers = hasMariadb && postgresPrograms !== undefined;
-const onServers = test.serial.skipIf(!hasServers);
+const onServers = needs("PostgreSQL and MariaDB", hasServers, test.serial);
 const dialects = ["pg", "mysql2"] as const;
 const stack = new AsyncDisposableStack();
 let pools: { pg: Pool; mysql2: MysqlPool };

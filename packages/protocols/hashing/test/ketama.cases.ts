@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { BoundedLoads, Ketama, type Key, type Node, planKeys, planMigration } from "../src/index.ts";
@@ -23,7 +24,11 @@ function positions(placement: Ketama, keys: readonly Key[]): number[] {
   return keys.map((key) => ids.indexOf(placement.owner(key)));
 }
 
-test.skipIf(!hasLibrary)("ketama: keys have the same owners as in libmemcached", (t) => {
+needs(
+  "libmemcached",
+  hasLibrary,
+  test,
+)("ketama: keys have the same owners as in libmemcached", (t) => {
   const bytes = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 250, size: "max" }), {
     seed: 1,
     numRuns: 100,

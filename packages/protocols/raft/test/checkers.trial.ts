@@ -1,6 +1,7 @@
 // These tests judge the specification and the simulations, and not the product. Each starts a compiler or another process.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { needs } from "@coterie/test-support";
 import { hunt as huntByReplay, search } from "@coterie/test-support/specification";
 import { hasSpin, Verifier } from "@coterie/test-support/spin";
 import test from "ava";
@@ -9,7 +10,7 @@ import { specification } from "../spec/checks.ts";
 import * as runs from "../spec/runs.ts";
 
 const { file, searches, bugs } = specification;
-const withSpin = hasSpin ? test.serial : test.serial.skip;
+const withSpin = needs("spin", hasSpin, test.serial);
 
 withSpin("the specification keeps its promises in every state with one restored disk", (t) => {
   const { isAsExpected, text } = search(file, searches.find(({ name }) => name === "one restored")!);

@@ -1,4 +1,5 @@
 import { type Random, seededRandom } from "@coterie/host";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
 import { Client } from "./client.ts";
@@ -106,8 +107,7 @@ function plain(value: unknown): unknown {
   );
 }
 
-const run = hasEtcd ? test.serial : test.serial.skip;
-if (!hasEtcd) console.log("Skipped: install Debian's package etcd-server to compare with etcd.");
+const run = needs("etcd", hasEtcd, test.serial);
 
 run("hundreds of random requests get the same responses as from etcd, including errors", async (t) => {
   await using original = await Original.start();

@@ -1,3 +1,4 @@
+import { needs } from "@coterie/test-support";
 import * as grpc from "@grpc/grpc-js";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
@@ -57,17 +58,18 @@ const story = [
 
 const servers = { "this server": startServer, etcd: () => Original.start() };
 for (const [name, start] of Object.entries(servers))
-  test.serial.runIf(name !== "etcd" || hasEtcd)(
-    `${name} serves 64-bit numbers, leases and users in JSON`,
-    async (t) => {
-      await using server = await start();
-      for (const [path, request, expected] of story) {
-        const body = typeof request === "string" ? request : JSON.stringify(request);
-        const response = await fetch(`http://${server.address}/v3/${path}`, { method: "POST", body });
-        t.like(await response.json(), { code: undefined, ...expected }, `${path} ${body}`);
-      }
-    },
-  );
+  needs(
+    "etcd",
+    name !== "etcd" || hasEtcd,
+    test.serial,
+  )(`${name} serves 64-bit numbers, leases and users in JSON`, async (t) => {
+    await using server = await start();
+    for (const [path, request, expected] of story) {
+      const body = typeof request === "string" ? request : JSON.stringify(request);
+      const response = await fetch(`http://${server.address}/v3/${path}`, { method: "POST", body });
+      t.like(await response.json(), { code: undefined, ...expected }, `${path} ${body}`);
+    }
+  });
 
 test.serial("the role root shows all keys, as in etcd 3.6", async (t) => {
   await using server = await startServer();

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
 import { Client } from "./client.ts";
@@ -194,7 +195,11 @@ for (const [name, story] of Object.entries({ locks, elections })) {
     await using server = await startServer();
     t.deepEqual(await story(server.address), expected[name as keyof typeof expected]);
   });
-  (hasEtcd ? test.serial : test.serial.skip)(`${name}: etcd gives the same responses`, async (t) => {
+  needs(
+    "etcd",
+    hasEtcd,
+    test.serial,
+  )(`${name}: etcd gives the same responses`, async (t) => {
     await using server = await Original.start();
     t.deepEqual(await story(server.address), expected[name as keyof typeof expected]);
   });

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
 import { Client } from "../src/run/client.ts";
@@ -101,10 +102,12 @@ test.serial("HTTP/1 is served on the same port", async (t) => {
 });
 
 const hasEtcdctl = spawnSync("etcdctl", ["version"]).status === 0;
-if (!hasEtcdctl)
-  console.log("Skipped: install Debian's package etcd-client to check snapshots with etcdctl.");
 
-(hasEtcdctl ? test.serial : test.serial.skip)("etcdctl can read a snapshot of any size", async (t) => {
+needs(
+  "etcdctl",
+  hasEtcdctl,
+  test.serial,
+)("etcdctl can read a snapshot of any size", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "etcd-snapshot-"));
   for (const count of [0, 1, 9_000]) {
     const items = Array.from({ length: count }, (_, i) => {

@@ -1,3 +1,4 @@
+import { needs } from "@coterie/test-support";
 import * as grpc from "@grpc/grpc-js";
 import test from "ava";
 import type { Calls, Codec } from "../src/calls.ts";
@@ -389,13 +390,14 @@ test.serial("each call needs the same permissions as in etcd", async (t) => {
   );
 });
 
-(hasEtcd ? test.serial : test.serial.skip)(
-  "etcd 3.4.23 needs the same permissions, except for its known leaks",
-  async (t) => {
-    await using original = await Original.start();
-    t.deepEqual(
-      await seen(original.address),
-      titled(({ may, before }) => before ?? may),
-    );
-  },
-);
+needs(
+  "etcd",
+  hasEtcd,
+  test.serial,
+)("etcd 3.4.23 needs the same permissions, except for its known leaks", async (t) => {
+  await using original = await Original.start();
+  t.deepEqual(
+    await seen(original.address),
+    titled(({ may, before }) => before ?? may),
+  );
+});

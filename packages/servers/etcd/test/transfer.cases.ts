@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { freePorts } from "@coterie/test-support";
+import { freePorts, needs } from "@coterie/test-support";
 import test from "ava";
 import { Acknowledged } from "../src/gen/etcd.ts";
 import { ImportRequest } from "../src/gen/transfer.ts";
@@ -9,7 +9,7 @@ import { Copy } from "../src/run/copy.ts";
 import { hasEtcd, Original } from "./original.ts";
 import { connect, etcdctl, hasEtcdctl, servers, until } from "./run.ts";
 
-const withEtcd = hasEtcd && hasEtcdctl ? test.serial : test.serial.skip;
+const withEtcd = needs("etcdctl", hasEtcd && hasEtcdctl, test.serial);
 const onDisk = `--quota-backend-bytes=${8 * 2 ** 30}`;
 const bump = 1_000_000_000;
 /** Needs all 63 bits. */

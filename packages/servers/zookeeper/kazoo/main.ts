@@ -78,7 +78,7 @@ async function run(name: string, count: number): Promise<boolean> {
 
 if (!isThere())
   console.log(
-    `Skipped: ${python} needs ${modules.join(", ")}. Install Debian's packages python3-kazoo, python3-pytest, python3-pytest-timeout and python3-objgraph.`,
+    `Skipped: ${python} needs ${modules.join(", ")}. Install Debian's packages python3-kazoo, python3-pytest, python3-pytest-timeout and python3-objgraph. [needs kazoo]`,
   );
 else {
   const wanted = process.argv.slice(2);

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Random, seededRandom } from "@coterie/host";
-import { freePorts } from "@coterie/test-support";
+import { freePorts, needs } from "@coterie/test-support";
 import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
@@ -164,8 +164,7 @@ function plain(type: number, { error, record }: Answer): unknown {
   }
 }
 
-const run = existsSync(jar) ? test.serial : test.serial.skip;
-if (!existsSync(jar)) console.log("Skipped: install Debian's package zookeeper to compare with ZooKeeper.");
+const run = needs("ZooKeeper", existsSync(jar), test.serial);
 
 run("hundreds of random operations get the same replies as from ZooKeeper, including errors", async (t) => {
   await using ensemble = await Ensemble.start(1, { tickMs: 2_000 });

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { temporaryFolder, until } from "@coterie/test-support";
+import { needs, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { branchFolder } from "../src/backup/layout.ts";
 import { archiveSettings } from "../src/backup/settings.ts";
@@ -14,7 +14,7 @@ import { checkBucket } from "./bucket-contract.ts";
 import { findWeed, startWeed } from "./seaweed.ts";
 
 const weed = findWeed();
-const withS3 = weed ? test.serial : test.serial.skip;
+const withS3 = needs("SeaweedFS", weed, test.serial);
 let s3: Awaited<ReturnType<typeof startWeed>>;
 test.before(async () => {
   if (weed) s3 = await startWeed(weed);

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { leafHash, nodeHash } from "../src/core/hashes.ts";
@@ -122,15 +123,16 @@ const verifiers: Readonly<Record<string, (vector: Vector) => boolean>> = {
 };
 
 for (const [kind, isValid] of Object.entries(verifiers))
-  (existsSync(join(folder, kind)) && folder !== "" ? test : test.skip)(
-    `all 98 published ${kind} proofs are verified correctly (MERKLE_VECTORS)`,
-    (t) => {
-      const files = readdirSync(join(folder, kind), { recursive: true, encoding: "utf8" });
-      const vectors = files.filter((file) => file.endsWith(".json"));
-      t.is(vectors.length, 98);
-      for (const file of vectors) {
-        const vector = JSON.parse(readFileSync(join(folder, kind, file), "utf8")) as Vector;
-        t.is(isValid(vector), !vector.wantErr, file);
-      }
-    },
-  );
+  needs(
+    "MERKLE_VECTORS",
+    existsSync(join(folder, kind)) && folder !== "",
+    test,
+  )(`all 98 published ${kind} proofs are verified correctly (MERKLE_VECTORS)`, (t) => {
+    const files = readdirSync(join(folder, kind), { recursive: true, encoding: "utf8" });
+    const vectors = files.filter((file) => file.endsWith(".json"));
+    t.is(vectors.length, 98);
+    for (const file of vectors) {
+      const vector = JSON.parse(readFileSync(join(folder, kind, file), "utf8")) as Vector;
+      t.is(isValid(vector), !vector.wantErr, file);
+    }
+  });

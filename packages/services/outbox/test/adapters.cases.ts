@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { until } from "@coterie/test-support";
+import { needs, until } from "@coterie/test-support";
 import test from "ava";
 import Database from "better-sqlite3";
 import { sql } from "drizzle-orm";
@@ -18,7 +18,7 @@ import { begin, services } from "./contract.ts";
 import { checkLibrary } from "./libraries.ts";
 import { database, pool, server } from "./postgres.cases.ts";
 
-const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 const ofDrizzle = (root) => ({
   root,

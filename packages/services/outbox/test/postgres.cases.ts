@@ -1,13 +1,13 @@
 import { readFile } from "node:fs/promises";
 import { testCluster } from "@coterie/cluster/testing";
-import { until } from "@coterie/test-support";
+import { needs, until } from "@coterie/test-support";
 import test from "ava";
 import { Pool, type PoolClient } from "pg";
 import { PostgresServer, postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
 import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
 import { begin, checkRows, contract, host, services, withPut } from "./contract.ts";
 
-const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 export let server: PostgresServer;
 export let pool: Pool;

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { PostgresServer, postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
 import { fromPrisma, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
@@ -73,7 +74,11 @@ async function check(t, provider, adapter, open) {
   await prisma.$disconnect();
 }
 
-test.serial.skipIf(postgresPrograms === undefined)("Prisma on PostgreSQL", async (t) => {
+needs(
+  "PostgreSQL",
+  postgresPrograms,
+  test.serial,
+)("Prisma on PostgreSQL", async (t) => {
   await using server = await PostgresServer.create();
   const { PrismaPg } = require("@prisma/adapter-pg");
   const pool = server.pool();

@@ -1,3 +1,4 @@
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import type { Answer, Comparison, Done, Operation } from "../src/core/commands.ts";
@@ -93,7 +94,11 @@ const steps = fc
   );
 const transaction = fc.record({ if: fc.array(comparison, { maxLength: 2 }), do: steps, else: steps });
 
-test.runIf(hasEtcd)("returns the same as etcd for random transactions and old revisions", async (t) => {
+needs(
+  "etcd",
+  hasEtcd,
+  test,
+)("returns the same as etcd for random transactions and old revisions", async (t) => {
   await using etcd = await Etcd.start();
   const state = new State(stateLimits);
   for (const [i, drawn] of fc.sample(transaction, { numRuns: 150, seed: 1 }).entries()) {

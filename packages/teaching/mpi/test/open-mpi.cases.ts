@@ -1,6 +1,7 @@
 import { execFile, spawnSync } from "node:child_process";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 
 const execute = promisify(execFile);
@@ -12,7 +13,7 @@ const isThere =
   spawnSync("unshare", [...inside, "mpirun", "--version"]).status === 0 &&
   spawnSync("/usr/bin/python3", ["-c", "import mpi4py"]).status === 0;
 
-const run = isThere ? test : test.skip;
+const run = needs("Open MPI", isThere, test);
 if (!isThere) console.log("Open MPI and mpi4py are not installed or cannot run: the comparison is skipped.");
 
 run("small programs return the same as on Open MPI", async (t) => {

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { needs } from "@coterie/test-support";
 import test from "ava";
 import { type Header, parseHeader } from "../../src/index.ts";
 
@@ -15,7 +16,7 @@ const exists = existsSync(file);
 if (!exists)
   console.log("The file with Bitcoin's headers (BITCOIN_HEADERS) is missing, so its tests are skipped");
 
-export const withMainnet = exists ? test : test.skip;
+export const withMainnet = needs("Bitcoin's headers", exists, test);
 
 export function mainnetHeaders(): { readonly height: number; readonly header: Header }[] {
   const data = readFileSync(file);

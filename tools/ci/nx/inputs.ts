@@ -1,0 +1,52 @@
+// nx knows a project's dependencies from its package.json. Tests also reach other files by relative paths, such as a fake of
+// another package or a page of the manual. This file finds those, so that the cache never hides a change to one.
+import { globSync, readFileSync, statSync } from "node:fs";
+import { join, posix } from "node:path";
+import { packageFolders } from "../../launch/projects.mjs";
+
+export type Input = string | { readonly runtime: string };
+
+/** A relative path or one of our packages, at the start of a string. Of a template, it matches the fixed part. */
+const reference = /["`](\.\.?\/[^"`$\s]*)|"@coterie\/([\w-]+)/g;
+
+/** The inputs of a project's tests that lie outside its folder. */
+export function outsideInputs(workspace: string, project: string): Input[] {
+  const packages = packageFolders(workspace);
+  const read = (file: string): string => readFileSync(join(workspace, file), "utf8");
+  const isOwn = (path: string): boolean => `${path}/`.startsWith(`${project}/`);
+  const found = new Map<string, Input>();
+  const pending = new Set(
+    globSync(`${project}/{src,test,simulation,examples}/**/*.{ts,tsx,mjs}`, { cwd: workspace })
+      .map((file) => file.replaceAll("\\", "/"))
+      .filter((file) => !/\.trial\.ts$|\/gen\//.test(file)),
+  );
+
+  function addPath(path: string): void {
+    // These exist only after a first run. The lockfile and the outputs of other tasks cover them.
+    if (/(^|\/)(node_modules|dist|gen|out)(\/|$)/.test(path)) return;
+    const stats = statSync(join(workspace, path), { throwIfNoEntry: false });
+    if (stats === undefined) return;
+    if (path.startsWith("..")) {
+      if (stats.isFile()) found.set(path, { runtime: `git hash-object ${path}` });
+      return;
+    }
+    if (!isOwn(path)) found.set(path, posix.join("{workspaceRoot}", path, stats.isFile() ? "" : "**/*"));
+    if (/\.(tsx?|m?js)$/.test(path)) pending.add(path);
+  }
+
+  function addPackage(name: string): void {
+    const folder = packages.get(name);
+    if (folder === undefined || isOwn(folder) || found.has(`${folder}/package.json`)) return;
+    for (const part of ["package.json", "src"]) addPath(`${folder}/${part}`);
+    const { dependencies, peerDependencies } = JSON.parse(read(`${folder}/package.json`));
+    for (const other of Object.keys({ ...dependencies, ...peerDependencies }))
+      if (other.startsWith("@coterie/")) addPackage(posix.basename(other));
+  }
+
+  for (const file of pending)
+    for (const [, path, name] of read(file).matchAll(reference)) {
+      if (path !== undefined) addPath(posix.join(file, "..", path).replace(/\/$/, ""));
+      else if (!isOwn(file)) addPackage(name!);
+    }
+  return [...found.keys()].sort().map((path) => found.get(path)!);
+}
