@@ -1814,6 +1814,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -2616,6 +2619,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
 
   packages/testing/checker:
     devDependencies:

@@ -1,4 +1,4 @@
-# The trials that are too long for `npm test`. They use fresh seeds, so a failure may be older than the last commit.
+# The trials that are too long for `.ci/run`. They use fresh seeds, so a failure may be older than the last commit.
 # No job repeats a failure.
 name: Nightly
 
@@ -22,6 +22,8 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/prepare-checks
       - run: .ci/run --no-repeats --listed-skips
+      # .ci/run runs the tests only at full depth.
+      - run: npm test
 
   upgrade:
     runs-on: ubuntu-latest

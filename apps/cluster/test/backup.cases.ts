@@ -39,7 +39,7 @@ async function filled(t: ExecutionContext) {
   return { ...source, file, said };
 }
 
-test("a backup restores values, types and revisions, and no revision is reused", async (t) => {
+test("a backup restores values, types and revisions, and no revision is reused [slow]", async (t) => {
   const { url, client, file, said } = await filled(t);
   t.regex(said.join(), /has the 7 keys of cluster shop, up to revision 9/);
   // Windows has no permission bits.
@@ -97,7 +97,7 @@ test("a backup is not restored into a cluster with keys", async (t) => {
   t.is(target.store.size(), 1);
 });
 
-test("after an interrupted restore the cluster serves nothing, and can be restored again", async (t) => {
+test("after an interrupted restore the cluster serves nothing, and can be restored again [slow]", async (t) => {
   const { file } = await filled(t);
   const target = await cluster(t, "staging");
   const execute = target.store.execute.bind(target.store);
@@ -140,7 +140,7 @@ test("an interrupted backup leaves the earlier file unchanged", async (t) => {
   t.deepEqual(await readdir(join(file, "..")), ["shop.backup"]);
 });
 
-test("a restored backup survives a restart, on nodes with other names and another number of nodes", async (t) => {
+test("a restored backup survives a restart, on nodes with other names and another number of nodes [slow]", async (t) => {
   t.timeout(300_000);
   const { file } = await filled(t);
   const layout = { nodes: 1, cluster: "other", directory: temporaryFolder(t), port: 0, consensus };

@@ -28,7 +28,7 @@ async function refusal(t: ExecutionContext, start: Promise<unknown>): Promise<st
   return error!.message;
 }
 
-test.serial("with an HTTP port in use the node does not start, and names the port", async (t) => {
+test.serial("with an HTTP port in use the node does not start, and names the port [slow]", async (t) => {
   const supervisor = await supervise(t, temporaryFolder(t));
   const member = supervisor.members[0]!;
   const { host, port } = member.settings.http;
@@ -40,7 +40,7 @@ test.serial("with an HTTP port in use the node does not start, and names the por
   t.false(member.running);
 });
 
-test.serial("with a peer port in use the node does not start, and names the port", async (t) => {
+test.serial("with a peer port in use the node does not start, and names the port [slow]", async (t) => {
   const supervisor = await supervise(t, temporaryFolder(t));
   const member = supervisor.members[0]!;
   const address = member.settings.peers.get(member.id)!;
@@ -52,7 +52,7 @@ test.serial("with a peer port in use the node does not start, and names the port
 });
 
 test.serial(
-  "a node does not start on the folder of another cluster, and changes nothing in it",
+  "a node does not start on the folder of another cluster, and changes nothing in it [slow]",
   async (t) => {
     const directory = temporaryFolder(t);
     const [ours] = await layOut({ nodes: 1, cluster: "ours", directory, port: 0, consensus });
@@ -92,7 +92,7 @@ async function flipBitIn(path: string, text: string): Promise<void> {
 }
 
 test.serial(
-  "with a flipped bit in its journal a node does not start, and the others lose nothing",
+  "with a flipped bit in its journal a node does not start, and the others lose nothing [slow]",
   async (t) => {
     const directory = temporaryFolder(t);
     const supervisor = await supervise(t, directory);

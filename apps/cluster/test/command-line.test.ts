@@ -101,7 +101,7 @@ function nodesIn(out: string): { readonly pids: number[]; readonly urls: string[
 
 // Windows has no signals.
 test.serial.skipIf(process.platform === "win32")(
-  "start prints addresses, restarts a killed node, and stops all processes on Ctrl-C",
+  "start prints addresses, restarts a killed node, and stops all processes on Ctrl-C [slow]",
   async (t) => {
     const run = coterie(t, "start", "--nodes", "2", "--port", "0", "--directory", temporaryFolder(t));
     const { pids, urls } = nodesIn(await run.saw("Ctrl-C stops the cluster."));
@@ -118,7 +118,7 @@ test.serial.skipIf(process.platform === "win32")(
   },
 );
 
-test.serial("the error for a port in use names an option of start", async (t) => {
+test.serial("the error for a port in use names an option of start [slow]", async (t) => {
   const [port] = await freePorts(1, "127.0.0.1");
   const squatter = createSocketServer().listen(port, "127.0.0.1");
   t.teardown(() => squatter.close());
@@ -128,7 +128,7 @@ test.serial("the error for a port in use names an option of start", async (t) =>
   t.regex(err, /^coterie: n1 did not start: 127\.0\.0\.1:\d+ is in use by another process: .* --port$/m);
 });
 
-test.serial("a node stops when its supervisor is killed", async (t) => {
+test.serial("a node stops when its supervisor is killed [slow]", async (t) => {
   const run = coterie(t, "start", "--nodes", "1", "--port", "0", "--directory", temporaryFolder(t));
   const { pids } = nodesIn(await run.saw("Ctrl-C stops the cluster."));
   run.child.kill("SIGKILL");
@@ -150,7 +150,7 @@ test.serial("--once loads a file, kills the leader half-way and loses nothing", 
 
 // Windows has no signals.
 test.serial.skipIf(process.platform === "win32")(
-  "Ctrl-C interrupts --once, and its folder is removed",
+  "Ctrl-C interrupts --once, and its folder is removed [slow]",
   async (t) => {
     const scratch = temporaryFolder(t);
     const lines = join(scratch, "lines.txt");
@@ -237,7 +237,7 @@ for (const [name, args, code, message] of usage)
     t.false(ended.err.trim().includes("\n    at "), "no stack");
   });
 
-test.serial("a closed output pipe ends the command without an error", async (t) => {
+test.serial("a closed output pipe ends the command without an error [slow]", async (t) => {
   const server = createServer(new LocalStore(), { cluster: "test" });
   t.teardown(() => server.close());
   const url = await server.listen({ host: "127.0.0.1", port: 0 });
@@ -248,7 +248,7 @@ test.serial("a closed output pipe ends the command without an error", async (t) 
   t.deepEqual([code, err], [0, ""]);
 });
 
-test.serial("put, get, delete, status and load against a node", async (t) => {
+test.serial("put, get, delete, status and load against a node [slow]", async (t) => {
   const server = createServer(new LocalStore(), { cluster: "test" });
   t.teardown(() => server.close());
   const nodes = ["--nodes", await server.listen({ host: "127.0.0.1", port: 0 })];

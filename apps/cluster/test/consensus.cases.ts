@@ -17,7 +17,7 @@ for (const [kept, other] of [
   ["raft", "paxos"],
   ["paxos", "raft"],
 ] as const)
-  test.serial(`data written by ${kept} is not opened with ${other}, and not changed`, async (t) => {
+  test.serial(`data written by ${kept} is not opened with ${other}, and not changed [slow]`, async (t) => {
     const [node] = await nodesOf(t, 1);
     const client = new StoreClient([urlOf(node!)], { timeoutMs: 60_000 });
     {
@@ -33,7 +33,7 @@ for (const [kept, other] of [
     t.is(Buffer.from((await client.get("key"))!.value).toString(), "value");
   });
 
-test.serial("a node with another protocol is reported, and cannot become a member", async (t) => {
+test.serial("a node with another protocol is reported, and cannot become a member [slow]", async (t) => {
   const all = await nodesOf(t, 4);
   const voters = all.slice(0, 3).map(({ id }) => id);
   const [first, second, wrong, joining] = all.map((node, i) => ({

@@ -31,7 +31,7 @@ async function coterie(...args: string[]): Promise<string> {
   }
 }
 
-test.serial("the commands work through a console that gets only its exact path", async (t) => {
+test.serial("the commands work through a console that gets only its exact path [slow]", async (t) => {
   await using cluster = await openCluster({ id: "one", cluster: "shop", inMemory: true, log: () => {} });
   const rights = new Map<unknown, "read" | "write">([
     ["Bearer w", "write"],

@@ -11,7 +11,7 @@ import { quiet } from "./nodes.ts";
 const keyCount = 24;
 const keyOf = (i: number): string => `key/${String(i).padStart(2, "0")}`;
 
-test.serial("keys are distributed to new groups without a visible change for clients", async (t) => {
+test.serial("keys are distributed to new groups without a visible change for clients [slow]", async (t) => {
   t.timeout(300_000);
   const directory = temporaryFolder(t);
   const [settings] = await layOut({ nodes: 1, cluster: "test", directory, port: 0, consensus });

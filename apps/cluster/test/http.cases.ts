@@ -1,5 +1,6 @@
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { StoreUnavailableError } from "../src/errors.ts";
@@ -101,7 +102,7 @@ test("a key can have any characters, and its slashes need no escape", async (t) 
     await puts(key);
   await fc.assert(
     fc.asyncProperty(fc.string({ unit: "grapheme", minLength: 1, maxLength: 40 }), async (key) => puts(key)),
-    { numRuns: 30 },
+    { numRuns: depth(30) },
   );
 });
 
@@ -273,7 +274,7 @@ for (const { name, sent, status, code } of notHttp)
     t.is(JSON.parse(body).error.code, code);
   });
 
-test("a value of the maximum size is accepted", async (t) => {
+test("a value of the maximum size is accepted [slow]", async (t) => {
   const { server } = serve();
   const body = Buffer.alloc(1024 * 1024, 1);
   t.is((await server.inject({ method: "PUT", url: "/kv/a", body })).statusCode, 200);

@@ -41,7 +41,7 @@ async function clone(t: ExecutionContext) {
   return { root, npm, launch, launchOn, runOn, asked: () => readFile(join(root, "asked"), "utf8") };
 }
 
-test("the first start installs packages and reports that on standard error, the second installs nothing", async (t) => {
+test("the first start installs packages and reports that on standard error, the second installs nothing [slow]", async (t) => {
   const { root, launch, asked } = await clone(t);
   const first = await launch("get", "a b");
   t.is(first.out, "get,a b\n");
@@ -54,7 +54,7 @@ test("the first start installs packages and reports that on standard error, the 
 });
 
 // Windows has no signals.
-test.skipIf(process.platform === "win32")("a signal to npm stops the program", async (t) => {
+test.skipIf(process.platform === "win32")("a signal to npm stops the program [slow]", async (t) => {
   const { root, npm, launch } = await clone(t);
   await launch("get", "a");
   const { scripts } = JSON.parse(await readFile(join(import.meta.dirname, "../../../package.json"), "utf8"));
@@ -67,7 +67,7 @@ test.skipIf(process.platform === "win32")("a signal to npm stops the program", a
   t.is(await new Promise((resolve) => child.once("exit", resolve)), 7);
 });
 
-test("a failed installation is reported, and retried at the next start", async (t) => {
+test("a failed installation is reported, and retried at the next start [slow]", async (t) => {
   const { npm, launch } = await clone(t);
   await writeFile(npm, 'console.error("getaddrinfo ENOTFOUND"); process.exit(1);');
   for (const _ of [1, 2]) {
@@ -93,7 +93,7 @@ test("on a platform without a prebuilt Node, the error names the version to inst
   );
 });
 
-test("on macOS a newer Node is installed from npm", async (t) => {
+test("on macOS a newer Node is installed from npm [slow]", async (t) => {
   const { npm, launchOn } = await clone(t);
   const asked = `if (process.argv.includes("node")) console.log(${JSON.stringify(process.execPath)});`;
   await writeFile(npm, asked);
@@ -102,7 +102,7 @@ test("on macOS a newer Node is installed from npm", async (t) => {
   t.regex(err, /getting Node 24 from npm/);
 });
 
-test("the sources are bundled again after a change, and run unbundled if bundling fails", async (t) => {
+test("the sources are bundled again after a change, and run unbundled if bundling fails [slow]", async (t) => {
   const { root, launch } = await clone(t);
   await mkdir(join(root, "tools/bundle"), { recursive: true });
   await mkdir(join(root, "packages/protocols/raft/src"), { recursive: true });
@@ -127,7 +127,7 @@ test("the sources are bundled again after a change, and run unbundled if bundlin
 // Only Linux has the workspace's Node for Linux.
 for (const platform of ["linux", "darwin", "win32"])
   test.skipIf(platform === "linux" && process.platform !== "linux")(
-    `on ${platform} a script gets its arguments unchanged and pnpm on its path, and returns its exit code`,
+    `on ${platform} a script gets its arguments unchanged and pnpm on its path, and returns its exit code [slow]`,
     async (t) => {
       const { root, npm, runOn, asked } = await clone(t);
       const printed = { "process.execPath": process.execPath, "process.env.PATH": "path-with-pnpm" };

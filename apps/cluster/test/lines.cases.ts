@@ -2,6 +2,7 @@ import { mkdtempSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { type Line, linesOf, openText, type TextFileOptions } from "../src/client/lines.ts";
@@ -92,7 +93,7 @@ test("lines do not depend on how the file is split into reads", async (t) => {
       const ends = content.length === 0 || content.at(-1) === 10;
       t.is(Buffer.compare(ends ? joined : joined.subarray(0, -1), withoutMark(content)), 0);
     }),
-    { numRuns: 50 },
+    { numRuns: depth(50) },
   );
 });
 

@@ -13,7 +13,7 @@ interface Answer {
   readonly error?: { readonly code: string };
 }
 
-test.serial("a lock has one holder in the whole cluster, and goes to a waiting client", async (t) => {
+test.serial("a lock has one holder in the whole cluster, and goes to a waiting client [slow]", async (t) => {
   const directory = temporaryFolder(t);
   const layout = await layOut({ nodes: 4, cluster: "test", directory, port: 0, consensus });
   const [first, second, third, fourth] = layout.map((settings, i) => ({

@@ -40,7 +40,7 @@ async function until(t: ExecutionContext, url: string, wanted: string): Promise<
   }
 }
 
-test.serial("members are listed, added, replaced and removed while the cluster serves", async (t) => {
+test.serial("members are listed, added, replaced and removed while the cluster serves [slow]", async (t) => {
   t.timeout(300_000);
   const { start, url, nodes } = await layOutFive(t);
   await start("n1", "n2", "n3");
@@ -69,7 +69,7 @@ test.serial("members are listed, added, replaced and removed while the cluster s
   await client.put("key", "two");
 });
 
-test.serial("a change without a reachable majority afterwards is rejected", async (t) => {
+test.serial("a change without a reachable majority afterwards is rejected [slow]", async (t) => {
   t.timeout(300_000);
   const { start, stop, nodes } = await layOutFive(t);
   await start("n1", "n2", "n3");

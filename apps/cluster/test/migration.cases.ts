@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Machine } from "@coterie/store/face";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import type { Command, Condition, Entry, Outcome } from "../src/gen/store.ts";
@@ -118,7 +119,7 @@ test("results and revisions are the same before and after the migration", async 
         t.deepEqual(plain(node.entries), plain(before.entries.values()));
       },
     ),
-    { numRuns: 60 },
+    { numRuns: depth(60) },
   );
 });
 

@@ -8,7 +8,7 @@ import { layOut } from "../src/lab/supervisor/layout.ts";
 import { startNode } from "../src/node/node.ts";
 
 test.serial(
-  "nodes find each other by a DNS name, and by a file that is written after their start",
+  "nodes find each other by a DNS name, and by a file that is written after their start [slow]",
   async (t) => {
     const directory = temporaryFolder(t);
     const [first, second, third] = await layOut({ nodes: 3, cluster: "test", directory, port: 0 });

@@ -23,19 +23,22 @@ const layOutIn = async (t, options) =>
     ...options,
   });
 
-test.serial("a mixed cluster has both kinds of sockets, and replicates writes between them", async (t) => {
-  t.timeout(120_000);
-  // With two nodes, every write needs both kinds.
-  const nodes = await layOutIn(t, { nodes: 2, sockets: "mixed" });
-  await using _first = await start(nodes[0]);
-  await using _second = await start(nodes[1]);
-  t.deepEqual(await Promise.all(nodes.map(socketsOf)), ["libzmq", "net"]);
-  for (const [writer, reader] of [nodes, nodes.toReversed()]) {
-    await clientOf(writer).put("writer", Buffer.from(writer.id));
-    t.is(Buffer.from((await clientOf(reader).get("writer")).value).toString(), writer.id);
-  }
-  t.like(await joinNext(nodes.toReversed()), { id: "n3", sockets: "libzmq" });
-});
+test.serial(
+  "a mixed cluster has both kinds of sockets, and replicates writes between them [slow]",
+  async (t) => {
+    t.timeout(120_000);
+    // With two nodes, every write needs both kinds.
+    const nodes = await layOutIn(t, { nodes: 2, sockets: "mixed" });
+    await using _first = await start(nodes[0]);
+    await using _second = await start(nodes[1]);
+    t.deepEqual(await Promise.all(nodes.map(socketsOf)), ["libzmq", "net"]);
+    for (const [writer, reader] of [nodes, nodes.toReversed()]) {
+      await clientOf(writer).put("writer", Buffer.from(writer.id));
+      t.is(Buffer.from((await clientOf(reader).get("writer")).value).toString(), writer.id);
+    }
+    t.like(await joinNext(nodes.toReversed()), { id: "n3", sockets: "libzmq" });
+  },
+);
 
 test.serial("a node uses libzmq by default, and net with a warning where the addon cannot run", async (t) => {
   t.timeout(120_000);

@@ -121,7 +121,7 @@ test("links lead to pages, to copies of sources or to the repository", async (t)
   );
 });
 
-test("the home page begins as the README does: with the protocols, the transport and both ways in", async (t) => {
+test("the home page begins as the README does: with the protocols, the transport and both ways in [slow]", async (t) => {
   t.deepEqual(excerptOf("# A\n\nAbout.\n\nTry it.\n\n## Services\n\nJobs.\n\n## Install\n\nx\n\n## More\n"), {
     about: "About.\n",
     introduction: "Try it.\n\n## Services\n\nJobs.\n",
@@ -169,7 +169,7 @@ test("the server serves the site's folder on loopback, and no other files", asyn
   for (const path of ["b/", "..%2fother", "%", "%00"]) t.is(await get(`/docs/${path}`), "404 no", path);
 });
 
-test("on request, the site has its pages and the files that they link to, and uses no outdated build", async (t) => {
+test("on request, the site has its pages and the files that they link to, and uses no outdated build [slow]", async (t) => {
   const withBuild = (hash: string) =>
     siteOnRequest(join(folderWith(t, { "site/changelogs/index.html": "built", "site.hash": hash }), "site"));
   const current = withBuild(siteHash({ base: "/docs/", repository }));

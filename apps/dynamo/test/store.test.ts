@@ -16,7 +16,7 @@ test("a removal reaches a node that was down, and survives a crash of all nodes"
   for (const id of world.ids) t.deepEqual(await world.call(id, (store) => store.values("cart")), ["tea"]);
 });
 
-test("the same faults cause a stale read with quorums of one, and none with quorums of two", async (t) => {
+test("the same faults cause a stale read with quorums of one, and none with quorums of two [slow]", async (t) => {
   const run = (quorum: number) =>
     simulate({
       name: "dynamo",

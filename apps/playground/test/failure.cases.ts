@@ -5,7 +5,7 @@ import { frameAt } from "../src/recording.ts";
 import { failure } from "./failing-suite.ts";
 
 test.serial(
-  "the player reads the page of a failing simulation: its channels, calls and violation",
+  "the player reads the page of a failing simulation: its channels, calls and violation [slow]",
   async (t) => {
     const report = await failure();
     const html = await report.diagram();

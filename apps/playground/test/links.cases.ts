@@ -84,7 +84,7 @@ test.serial("a damaged link says what is wrong", async (t) => {
 });
 
 for (const { name } of catalog)
-  test.serial(`no node of the page ${name} fails, whatever the reader does`, async (t) => {
+  test.serial(`no node of the page ${name} fails, whatever the reader does [slow]`, async (t) => {
     const setups = await setupsOf(name);
     for (const { name: setup, groups, commands, fromMs } of setups) {
       const random = seededRandom(process.env.SEED ?? setup);

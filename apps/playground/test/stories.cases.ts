@@ -327,7 +327,7 @@ for (const { name: page } of catalog)
     });
 
 test.serial(
-  "the participants of 2PC cannot tell the story that aborts from the story that commits",
+  "the participants of 2PC cannot tell the story that aborts from the story that commits [slow]",
   async (t) => {
     const [aborts, commits] = [(await play("commit", "blocks"))(5), (await play("commit", "guess"))(4)];
     const heard = ({ sent }: typeof aborts): string[] =>

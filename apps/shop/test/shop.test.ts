@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type Simulation, simulateCluster, testCluster } from "@coterie/cluster/testing";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { createHttp } from "../src/http.ts";
 import type { Providers } from "../src/providers.ts";
@@ -9,7 +10,7 @@ import { fakeProviders } from "./fakes.ts";
 const [hour, day] = [3_600_000, 86_400_000];
 const customer = "ada@example.com";
 
-test("an order is shipped once, and appears in the export and in the nightly report", async (t) => {
+test("an order is shipped once, and appears in the export and in the nightly report [slow]", async (t) => {
   await using cluster = await testCluster({ now: new Date("2030-01-01T12:00Z") });
   const { providers, effects } = fakeProviders();
   const http = createHttp(cluster, await startShop(cluster, providers, "worker"));
@@ -65,11 +66,11 @@ async function sellAndRefund(simulation: Simulation, change = (providers: Provid
 }
 
 test("no crash or partition loses or repeats a payment, a refund, a parcel or a mail", async (t) => {
-  const { repeats } = await simulateCluster(sellAndRefund, { runs: Number(process.env.SEEDS ?? 12) });
+  const { repeats } = await simulateCluster(sellAndRefund, { runs: Number(process.env.SEEDS ?? depth(12)) });
   t.true(repeats > 0);
 });
 
-test("the simulation would catch a charge without an idempotency key", async (t) => {
+test("the simulation would catch a charge without an idempotency key [slow]", async (t) => {
   const withoutKey = ({ payments, ...others }: Providers): Providers => ({
     ...others,
     payments: { ...payments, charge: (who, cents) => payments.charge(who, cents, crypto.randomUUID()) },

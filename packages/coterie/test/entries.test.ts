@@ -19,7 +19,7 @@ test("every published package is a dependency", async (t) => {
     );
 });
 
-test("every public entry of every package is re-exported as the same module", async (t) => {
+test("every public entry of every package is re-exported as the same module [slow]", async (t) => {
   for (const { manifest } of others)
     for (const entry of Object.keys(manifest.exports ?? {})) {
       if (entry === "./package.json") continue;

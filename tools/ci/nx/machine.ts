@@ -7,7 +7,7 @@ import { projectFolders } from "../../launch/projects.mjs";
 
 const sources = globSync(projectFolders().map((folder) => `${folder}/{src,test,simulation}/**/*.ts`));
 const named = new Set(
-  sources.flatMap((file) => readFileSync(file, "utf8").match(/(?<=env\.)[A-Z_]+/g) ?? []),
+  sources.flatMap((file) => readFileSync(file, "utf8").match(/(?<=env\.|env\[")[A-Z_]+/g) ?? []),
 );
 const variables = Object.entries(process.env).filter(
   ([name]) =>

@@ -38,7 +38,7 @@ async function runProject(t, files, rules = {}, env = {}) {
   return { ...results.summary(), twice: runs.filter((name, i) => runs.indexOf(name) < i).sort() };
 }
 
-test("of the tests that run at once in a file, only the failed real ones are repeated", async (t) => {
+test("of the tests that run at once in a file, only the failed real ones are repeated [slow]", async (t) => {
   const { text, hasPassed, twice } = await runProject(t, {
     mixed: `
       spawnSync(process.execPath, ["-v"]);
@@ -62,7 +62,7 @@ test("of the tests that run at once in a file, only the failed real ones are rep
   t.false(hasPassed);
 });
 
-test("a failure outside the tests repeats the file only if it has a real test", async (t) => {
+test("a failure outside the tests repeats the file only if it has a real test [slow]", async (t) => {
   const { text, twice } = await runProject(t, {
     hook: `test.after((t) => t.true(isRepeat("hook"))); test("a", async (t) => t.falsy(await sleep(1)));`,
     pure: `test("a", (t) => { if (!isRepeat("pure")) Promise.reject(new Error("stray")); t.pass(); });`,
@@ -71,7 +71,7 @@ test("a failure outside the tests repeats the file only if it has a real test", 
   t.regex(text, /\n1 repeated:\n.*\n2 passed, 1 failed$/);
 });
 
-test("strict rules repeat nothing, and fail on a skip that is not listed", async (t) => {
+test("strict rules repeat nothing, and fail on a skip that is not listed [slow]", async (t) => {
   const { text, twice } = await runProject(
     t,
     { a: `failsOnce("timer", () => sleep(1)); test.skip("listed", () => {}); test.skip("other", () => {});` },

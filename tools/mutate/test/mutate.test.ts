@@ -7,7 +7,7 @@ const main = join(import.meta.dirname, "../src/main.ts");
 const mutate = (...args) =>
   promisify(execFile)(process.execPath, ["--conditions=@coterie/source", main, ...args, "--json"]);
 
-test("changes that tests find are counted, and the others are listed", async (t) => {
+test("changes that tests find are counted, and the others are listed [slow]", async (t) => {
   const { stdout } = await mutate(
     "clocks",
     "--files",

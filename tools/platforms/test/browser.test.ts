@@ -39,7 +39,7 @@ async function bundle(contents: string, conditions: string[] = []): Promise<stri
 }
 
 for (const [origin, conditions] of Object.entries({ sources: ["@coterie/source"], "published files": [] }))
-  test(`the ${origin} of the protocols and the simulator bundle for browsers`, async (t) => {
+  test(`the ${origin} of the protocols and the simulator bundle for browsers [slow]`, async (t) => {
     const all = portable.map((name, i) => `export * as p${i} from "${name}";`);
     const code = await bundle(all.join("\n"), conditions);
     // @bufbuild/protobuf has its own check.

@@ -5,7 +5,7 @@ import test from "ava";
 import { run } from "../command.ts";
 import { startRegistry } from "../registry.ts";
 
-test("the registry runs until it is disposed of, and a release requires the repository's address", async (t) => {
+test("the registry runs until it is disposed of, and a release requires the repository's address [slow]", async (t) => {
   const folder = temporaryFolder(t);
   let url: string;
   {

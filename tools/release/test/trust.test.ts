@@ -95,7 +95,7 @@ for (const [title, latest, outcome, expected] of [
   ],
   ["no publisher is registered while it has nothing to publish", { version: "0.3.0" }, "postponed", []],
 ])
-  withNpm(title, async (t) => {
+  withNpm(`${title} [slow]`, async (t) => {
     const { npm, changes } = await registryWith(t, latest);
     t.is(await introduce(manifest, publisher, npm), outcome);
     t.deepEqual(changes, expected);
@@ -109,7 +109,7 @@ withNpm("a package keeps another publisher", async (t) => {
   t.deepEqual(changes, []);
 });
 
-withNpm("the owner learns of a missing login or second factor", async (t) => {
+withNpm("the owner learns of a missing login or second factor [slow]", async (t) => {
   await t.throwsAsync(checkNpm(await registry(t, () => [401, {}])), { message: /run `npm login`/ });
   const npm = await registry(t, () => [401, {}, { "www-authenticate": "OTP" }], { token: "owner" });
   await t.throwsAsync(trust("coterie", publisher, npm), { message: /skip the second factor/ });

@@ -34,7 +34,7 @@ function simulate(...args: string[]): Promise<Ended> {
   return new Promise((resolve) => child.on("close", (code) => resolve({ code, output, errors })));
 }
 
-test("successful worlds exit with 0 and print a summary", async (t) => {
+test("successful worlds exit with 0 and print a summary [slow]", async (t) => {
   const { code, output } = await simulate("number", "--seeds", "6", "--twice", "--jobs", "2");
   t.is(code, 0, output);
   t.regex(
@@ -49,7 +49,7 @@ test("successful worlds exit with 0 and print a summary", async (t) => {
   t.true(summary.answers.put.answered > 0);
 });
 
-test("a violation exits with 1, and is shrunk, printed, drawn and saved for a replay", async (t) => {
+test("a violation exits with 1, and is shrunk, printed, drawn and saved for a replay [slow]", async (t) => {
   const { code, output } = await simulate("naive", "--seeds", "20");
   t.is(code, 1, output);
   t.regex(output, /violation: seed \d+: history/);
@@ -65,7 +65,7 @@ test("a violation exits with 1, and is shrunk, printed, drawn and saved for a re
   t.is(JSON.parse(again.output).violation.kind, "history");
 });
 
-test("with a time limit, each run begins at a fresh seed", async (t) => {
+test("with a time limit, each run begins at a fresh seed [slow]", async (t) => {
   const first = async () =>
     /^number, from seed (\d+)\nnumber: [1-9]/.exec(
       (await simulate("number", "--minutes", "0.001")).output,
@@ -73,7 +73,7 @@ test("with a time limit, each run begins at a fresh seed", async (t) => {
   t.not(await first(), await first());
 });
 
-test("all suites share the time, and one that fails does not stop the others", async (t) => {
+test("all suites share the time, and one that fails does not stop the others [slow]", async (t) => {
   const suites = findSuites();
   const some = new Map([
     ["naive", suites.get("naive")],
@@ -95,7 +95,7 @@ test("all suites share the time, and one that fails does not stop the others", a
   );
 });
 
-test("--keep-going lists all failing seeds", async (t) => {
+test("--keep-going lists all failing seeds [slow]", async (t) => {
   const { code, output } = await simulate("naive", "--seeds", "2", "--keep-going");
   t.is(code, 1);
   t.regex(output, /^seed 2: history: .*; 2 failed; .*^failed seeds: 1, 2$/ms);
@@ -109,7 +109,7 @@ test("the result line counts the worlds with each exception", (t) => {
   t.is(tellTolerated(tally.tolerated), "1 skipped the check of progress; worlds with exceptions: 2 odd");
 });
 
-test("invalid arguments exit with 2 and a one-line error", async (t) => {
+test("invalid arguments exit with 2 and a one-line error [slow]", async (t) => {
   const unknown = await simulate("nothing-of-this-name");
   t.is(unknown.code, 2);
   t.regex(unknown.errors, /there is no suite "nothing-of-this-name"; there are: .*naive/);

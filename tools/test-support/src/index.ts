@@ -1,5 +1,5 @@
 // The small helpers. Larger ones have their own entry points, so that a test loads only what it uses.
-export { depth, isShort, slowUnless } from "./depth.ts";
+export { allowMissIfShort, allTrials, depth, isShort, slowUnless } from "./depth.ts";
 export { idle, ManualClock } from "./manual-clock.ts";
 export { needs } from "./needs.ts";
 export { outcomeOf } from "./outcome.ts";

@@ -68,7 +68,7 @@ test("/overview lists the latest keys, the newest first, and shows values that a
   t.like(latest[2], { key: "k20", text: "<b>é</b>" });
 });
 
-test("the page lists a written key, however many keys the load writes after it", async (t) => {
+test("the page lists a written key, however many keys the load writes after it [slow]", async (t) => {
   const reports = { own: () => ({}), all: async () => new Map() } as never;
   const extension = { addPage: nodePage({ reports }) };
   const server = createServer(new LocalStore(), { cluster: "test", extension });

@@ -107,7 +107,7 @@ test("read-only ranges stop the user, and not others; a read-only editor does no
   t.is(text.toString(), "hEeaody");
 });
 
-test("the caret stays at its word after many remote edits, whatever the line ends are", async (t) => {
+test("the caret stays at its word after many remote edits, whatever the line ends are [slow]", async (t) => {
   for (const [ends, extension] of [
     [["\n"]],
     [["\r\n"]],

@@ -1,5 +1,6 @@
 import { createRichText, type RichText } from "@coterie/crdt";
 import { type Random, seededRandom } from "@coterie/host";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import type { Node } from "prosemirror-model";
 import { documentOf, marksFor, redo, undo } from "../src/index.ts";
@@ -171,7 +172,7 @@ function act(editor: Editor, random: Random): string {
 }
 
 test("after random concurrent changes, each editor shows its text, and both converge", async (t) => {
-  const seeds = Number(process.env.SEEDS ?? 15);
+  const seeds = Number(process.env.SEEDS ?? depth(15));
   for (let seed = 1; seed <= seeds; seed++) {
     const random = seededRandom(`${seed}`);
     const { texts, editors, meet } = await pair();

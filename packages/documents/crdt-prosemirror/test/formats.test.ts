@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import { createRichText } from "@coterie/crdt";
-import { needs } from "@coterie/test-support";
+import { depth, needs } from "@coterie/test-support";
 import test from "ava";
 import { build } from "esbuild";
 import { chromium as browser } from "playwright-core";
@@ -121,7 +121,7 @@ test("random documents full of markup characters return unchanged", (t) => {
     ),
     ...[" ", "    ", "\t", "\n", "\n\n"],
   ];
-  for (let seed = 1; seed <= Number(process.env.SEEDS ?? 150); seed++) {
+  for (let seed = 1; seed <= Number(process.env.SEEDS ?? depth(150)); seed++) {
     let state = seed * 7_919;
     const below = (count: number) => {
       state = (state * 48_271) % 2_147_483_647;

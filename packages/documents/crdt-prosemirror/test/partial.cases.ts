@@ -1,5 +1,6 @@
 import { createRichText, type RichText } from "@coterie/crdt";
 import { type Random, seededRandom } from "@coterie/host";
+import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import {
   joinBackward,
@@ -245,7 +246,7 @@ function act(editor: Editor, random: Random): string {
 }
 
 test("mentions, callouts and charts survive random changes in an older release", async (t) => {
-  for (let seed = 1; seed <= Number(process.env.SEEDS ?? 40); seed++) {
+  for (let seed = 1; seed <= Number(process.env.SEEDS ?? depth(40)); seed++) {
     const random = seededRandom(`${seed}`);
     const { texts, desk, phone, meet } = await releases();
     const before = kinds(desk.state.doc);
@@ -265,7 +266,7 @@ test("mentions, callouts and charts survive random changes in an older release",
 });
 
 test("remote changes that a plugin rejects survive random changes in the editor", async (t) => {
-  for (let seed = 1; seed <= Number(process.env.SEEDS ?? 40); seed++) {
+  for (let seed = 1; seed <= Number(process.env.SEEDS ?? depth(40)); seed++) {
     const random = seededRandom(`${seed}`);
     let isOpen = true;
     const refusing = new Plugin({ filterTransaction: (one) => isOpen || !one.getMeta(fromText) });

@@ -1,5 +1,6 @@
 import { createRichText } from "@coterie/crdt";
 import { type Random, seededRandom } from "@coterie/host";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import type { Node } from "prosemirror-model";
 import { Plugin, Selection, type Transaction } from "prosemirror-state";
@@ -9,7 +10,7 @@ import { assign, documentOf, marksFor, undo } from "../src/index.ts";
 import { commands, type Editor, schema } from "./editor.ts";
 import { documentWith, linesIn, team } from "./team.ts";
 
-const seeds = Number(process.env.SEEDS ?? 8);
+const seeds = Number(process.env.SEEDS ?? depth(8));
 
 /** Each letter is typed only once, so the tests can follow it. */
 const letterOf = (number: number): string => String.fromCharCode(0x4e00 + number);

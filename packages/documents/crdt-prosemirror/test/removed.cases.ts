@@ -189,7 +189,7 @@ function blocksIn({ state }: Editor): { readonly node: Node; readonly pos: numbe
   return blocks;
 }
 
-test("three users type and delete at random: no letter moves to another block, row or column", async (t) => {
+test("three users type and delete at random: no letter moves to another block, row or column [slow]", async (t) => {
   const reached = { hidden: 0, back: 0 };
   for (let seed = 1; seed <= Number(process.env.SEEDS ?? 12); seed++) {
     const random = seededRandom(`${seed}`);

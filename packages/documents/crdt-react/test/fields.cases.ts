@@ -131,7 +131,7 @@ test("an unmounted field is neither read nor changed", async (t) => {
   t.is(text.toString(), "ba");
 });
 
-test("a field follows the text that its selector returns", async (t) => {
+test("a field follows the text that its selector returns [slow]", async (t) => {
   const { url } = await serve(t);
   const { element, render } = page(t);
   let shared!: SharedDocument<typeof board>;
@@ -151,7 +151,7 @@ test("a field follows the text that its selector returns", async (t) => {
   await until(() => field.value === "");
 });
 
-test("a field writes only its user's edits, whatever others do during compositions", (t) => {
+test("a field writes only its user's edits, whatever others do during compositions [slow]", (t) => {
   let [state, count, hidden] = [1, 0, 0];
   const below = (bound) => {
     state = (state * 48_271) % 2_147_483_647;

@@ -16,7 +16,7 @@ async function open(t, url, token, name = "plans") {
   return { text, room };
 }
 
-test("reauthorize on one server withdraws and changes the rights of pages on another", async (t) => {
+test("reauthorize on one server withdraws and changes the rights of pages on another [slow]", async (t) => {
   const rights = { ann: "write", bob: "write", eve: "write" };
   const authorize = ({ token }) => rights[token] && { rights: rights[token], user: token };
   const start = async (id) => serve(t, temporaryFolder(t), { id, peers: ["a", "b"], authorize });
@@ -105,7 +105,7 @@ test("delete closes the pages, rejects later ones, and removes the files", async
   t.is((await open(t, url, "")).room.status.error.code, "deleted");
 });
 
-test("attachments follow the rights of their document, and their limits leave it open", async (t) => {
+test("attachments follow the rights of their document, and their limits leave it open [slow]", async (t) => {
   const options = { authorize: ({ token }) => token, attachmentBytesMax: 3e6, attachmentsBytesMax: 4e6 };
   const { url } = await serve(t, temporaryFolder(t), options);
   const [writer, reader, other] = [

@@ -135,7 +135,7 @@ const corrupt = { code: "SNAPSHOT_CORRUPT", message: /crdt-sync\/documents\/[0-9
 
 const rounds = process.env.EVERY_PLACE ? 128 : 16;
 
-test("damage to any file of one server is found and repaired, and no read is wrong", async (t) => {
+test("damage to any file of one server is found and repaired, and no read is wrong [slow]", async (t) => {
   const { world, ask, write, read, restart, said } = await start(3, { idleMs: 300, history: {} });
   const random = seededRandom("harm");
   const texts = { a: "", b: "" };
@@ -212,7 +212,7 @@ test("a server without peers repairs its files from memory and from its journal"
   t.is(await read("n1", "closed"), "saved and closed");
 });
 
-test("a file without a good copy is refused on all servers, stops nothing else, and is restored by an import", async (t) => {
+test("a file without a good copy is refused on all servers, stops nothing else, and is restored by an import [slow]", async (t) => {
   const { world, ask, write, read, restart, alive } = await start(2);
   alive.delete("n2");
   await write("n1", "other", "words");

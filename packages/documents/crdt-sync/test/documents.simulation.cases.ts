@@ -3,6 +3,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { createDocument, createText, schema } from "@coterie/crdt";
 import { World } from "@coterie/simulation";
 import { memoryDisk } from "@coterie/storage";
+import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { started } from "../../../testing/simulation/test/services.ts";
@@ -31,7 +32,7 @@ test("documents: a stored update is never needed again, in any order, and across
     ...["an update too long for the journal", "the oldest is saved"],
   );
   const content = schema.record(schema.lwwRegister());
-  for (const seed of upTo(8)) {
+  for (const seed of upTo(depth(8))) {
     const settings = { content, idleMs: 20, openMax: 2, forgetAfter: 0, peers: [] };
     let isJournalFull = false;
     const start = async (host) => {
@@ -130,7 +131,7 @@ test("documents: a stored update is never needed again, in any order, and across
       }
     });
   }
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("documents: the index of saved documents survives a compaction of several parts, during which it changes", async (t) => {
@@ -244,7 +245,7 @@ test("documents: onChange reports each change with its user, also one that arriv
         deepEqual([unreported, !!wrong, reports.isDue(`${name}`)], [[], false, false]);
     }
   });
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("documents: synchronize gets all earlier changes, also those made during a round of several pages", async (t) => {
@@ -298,7 +299,7 @@ test("documents: synchronize gets all earlier changes, also those made during a 
     deepEqual(target.counts, source.counts);
     await world.until(() => isOver, 10_000);
   }
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("documents: requests are limited exactly, wait for room, and free their place however they end", async (t) => {
@@ -405,7 +406,7 @@ test("documents: a full archive keeps its named versions and every user, or chan
       ok(usersOf(before).isSubsetOf(usersOf(after)));
     }
   });
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("documents: a page sends two requests at a time, and the next one however an earlier one ends", async (t) => {

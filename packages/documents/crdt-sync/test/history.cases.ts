@@ -18,7 +18,7 @@ async function open(t, url, token, content = createText({ replica: crypto.random
 
 const credits = async (history) => (await history.authors())[0].pieces.map(({ text, user }) => [text, user]);
 
-test("pages without a history of their own save, compare and restore versions, also after a restart", async (t) => {
+test("pages without a history of their own save, compare and restore versions, also after a restart [slow]", async (t) => {
   const content = schema.map({ body: schema.richText(), due: schema.lwwRegister() });
   const [directory, options] = [temporaryFolder(t), { content, authorize, history: true }];
   const page = (url, user) => open(t, url, user, createDocument(content, { replica: crypto.randomUUID() }));

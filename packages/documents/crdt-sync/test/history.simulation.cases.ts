@@ -43,7 +43,7 @@ test("versions are saved without any call: by time, when a document closes, and 
   );
 });
 
-test("automatic versions are thinned out, and named versions are never removed for room", async (t) => {
+test("automatic versions are thinned out, and named versions are never removed for room [slow]", async (t) => {
   const { world, ask, write, all } = await start({ history: { versionsMax: 6 } });
   await write("named");
   await ask((history) => history.save("Mine"));
@@ -61,7 +61,7 @@ test("automatic versions are thinned out, and named versions are never removed f
 });
 
 for (const content of ["text", schema.richText()])
-  test(`bytesMax bounds the history of a ${content.kind ?? content}`, async (t) => {
+  test(`bytesMax bounds the history of a ${content.kind ?? content} [slow]`, async (t) => {
     const bytesMax = 12_000;
     const { world, ask, write } = await start({ content, history: { bytesMax } });
     const words = () => world.host("n1").random.uint32().toString(36);

@@ -8,7 +8,7 @@ import { serve } from "./served.ts";
 const until = (room, holds) =>
   new Promise((resolve) => room.onStatus((status) => holds(status) && resolve()));
 
-test.serial("pages leave nothing behind", async (t) => {
+test.serial("pages leave nothing behind [slow]", async (t) => {
   const { url, documents } = await serve(t, temporaryFolder(t), {
     authorize: ({ token, document }) =>
       document === "forbidden" ? undefined : { rights: "write", user: token, expiresInMs: 600_000 },

@@ -2,6 +2,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createDocument, decodeDocumentVersion, encodeDocumentVersion, schema } from "@coterie/crdt";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { settles, sleep, started } from "../../../testing/simulation/test/services.ts";
 import { serveDocuments } from "../src/index.ts";
@@ -78,6 +79,7 @@ test.serial(
   "an edit that was reported as stored survives saving, closing and discarding history",
   async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       ...usual,
       async prepare() {
         const settings = { content, idleMs, openMax: 10, forgetAfter: 1, peers: [] };
@@ -235,7 +237,7 @@ const operations = {
           equal(await server.use("a", String).catch(({ code }) => code), "SYNC_DOCUMENT_DELETED");
         });
     },
-    trialsMax: 14,
+    trialsMax: depth(14),
   },
 
   "after synchronize, each server has the documents of both on its disk": {
@@ -251,7 +253,7 @@ const operations = {
     async check(_, { shared }) {
       for (const id of ["n1", "n2"]) await shows(shared, id, { a: whole, b: ["other", file] });
     },
-    trialsMax: 12,
+    trialsMax: depth(12),
   },
 
   "an import is on disk when it resolves, also after a reader has stopped halfway": {
@@ -320,6 +322,11 @@ const operations = {
 
 for (const [title, operation] of Object.entries(operations))
   test.serial(title, async (t) => {
-    const counts = await faultAtEveryStep({ ...usual, repeats: 1, ...operation });
-    t.true(counts.unknown > 0);
+    const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
+      ...usual,
+      repeats: 1,
+      ...operation,
+    });
+    t.true(isShort || counts.unknown > 0);
   });

@@ -124,37 +124,42 @@ test.serial("a silent connection ends after the timeout, and one with pings stay
   t.deepEqual([wasConnected, page.room.status.isConnected], [true, false]);
 });
 
-test.serial("servers share documents and presences, and forget those of a server that is gone", async (t) => {
-  using world = new Pages();
-  const peers = ["a", "b"];
-  const [a, b] = [await served(world, { peers }, "a"), await served(world, { peers }, "b")];
-  const [ann, bob] = peers.map((server) => world.open(`at ${server}`, { server }));
-  write(ann, "from a");
-  t.true(await shows(world, bob, "from a"));
-  ann.do(() => ann.room.others.set({ name: "Ann" }));
-  t.true(await world.until(() => bob.room.others.states.get("at a")?.name === "Ann"));
-  a.isCut = true;
-  write(bob, ", and b");
-  write(ann, "!");
-  await world.runFor(13_000);
-  t.is(bob.room.others.states.size, 1);
-  await world.runFor(12_000);
-  t.is(bob.room.others.states.size, 0);
-  a.isCut = false;
-  t.true(await world.until(() => `${ann.content}` === `${bob.content}` && bob.room.others.states.size === 1));
-  t.is(bob.content.length, "from a, and b!".length);
-  ann.close();
-  t.true(await world.until(() => bob.room.others.states.size === 0));
-  t.is(await a.read(), `${bob.content}`);
-  bob.close();
-  await world.runFor(60_000);
-  t.deepEqual(
-    [a.documents.count, b.documents.count, world.left.timers],
-    [0, 0, 2],
-    "only the announcements go on",
-  );
-  t.is(await a.read(), `${bob.content}`);
-});
+test.serial(
+  "servers share documents and presences, and forget those of a server that is gone [slow]",
+  async (t) => {
+    using world = new Pages();
+    const peers = ["a", "b"];
+    const [a, b] = [await served(world, { peers }, "a"), await served(world, { peers }, "b")];
+    const [ann, bob] = peers.map((server) => world.open(`at ${server}`, { server }));
+    write(ann, "from a");
+    t.true(await shows(world, bob, "from a"));
+    ann.do(() => ann.room.others.set({ name: "Ann" }));
+    t.true(await world.until(() => bob.room.others.states.get("at a")?.name === "Ann"));
+    a.isCut = true;
+    write(bob, ", and b");
+    write(ann, "!");
+    await world.runFor(13_000);
+    t.is(bob.room.others.states.size, 1);
+    await world.runFor(12_000);
+    t.is(bob.room.others.states.size, 0);
+    a.isCut = false;
+    t.true(
+      await world.until(() => `${ann.content}` === `${bob.content}` && bob.room.others.states.size === 1),
+    );
+    t.is(bob.content.length, "from a, and b!".length);
+    ann.close();
+    t.true(await world.until(() => bob.room.others.states.size === 0));
+    t.is(await a.read(), `${bob.content}`);
+    bob.close();
+    await world.runFor(60_000);
+    t.deepEqual(
+      [a.documents.count, b.documents.count, world.left.timers],
+      [0, 0, 2],
+      "only the announcements go on",
+    );
+    t.is(await a.read(), `${bob.content}`);
+  },
+);
 
 test.serial(
   "a page with an older schema shows the fields that it knows, also after a restart, and removes no others",

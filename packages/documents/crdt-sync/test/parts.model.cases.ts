@@ -34,7 +34,7 @@ async function cases(count, run) {
   }
 }
 
-test("a store has every acknowledged update, under any mix of appends, saves, reads and crashes", async (t) => {
+test("a store has every acknowledged update, under any mix of appends, saves, reads and crashes [slow]", async (t) => {
   const situations = new Situations(
     "an append during a save",
     "a read during a save",
@@ -134,7 +134,7 @@ test("a store has every acknowledged update, under any mix of appends, saves, re
 });
 
 test.serial(
-  "a tab that says that its copy is complete can be restored from the browser's store",
+  "a tab that says that its copy is complete can be restored from the browser's store [slow]",
   async (t) => {
     const situations = new Situations(
       "a failed write",

@@ -82,7 +82,7 @@ test("a second server on one host is rejected, and the first one keeps working",
   await (await serveDocuments(host))[Symbol.asyncDispose]();
 });
 
-test("a long document is sent in parts", async (t) => {
+test("a long document is sent in parts [slow]", async (t) => {
   const { url } = await serve(t, temporaryFolder(t));
   const ann = page(t, url, "ann");
   ann.text.insert(0, "long ".repeat(400_000));
@@ -94,7 +94,7 @@ test("a long document is sent in parts", async (t) => {
   t.is(bob.text.toString(), ann.text.toString());
 });
 
-test("two servers share a document and its presences", async (t) => {
+test("two servers share a document and its presences [slow]", async (t) => {
   const peers = ["a", "b"];
   const a = await serve(t, temporaryFolder(t), { id: "a", peers });
   const b = await serve(t, temporaryFolder(t), { id: "b", peers });

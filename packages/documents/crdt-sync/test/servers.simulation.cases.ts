@@ -39,7 +39,7 @@ test("a new server has a document when it is opened, once it is a peer", async (
   );
 });
 
-test("with keepAll, all servers can be replaced one by one", async (t) => {
+test("with keepAll, all servers can be replaced one by one [slow]", async (t) => {
   const cluster = await start({ keepAll: true, idleMs: 1 }, 2);
   const { ask, world, restart } = cluster;
   // More than one page of changes, and more than may be open.

@@ -1,6 +1,7 @@
 // Whole sessions of pages, a browser and a server that fail at any time.
 import { deepStrictEqual as equal } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { Pages, Server } from "./pages.ts";
 
@@ -99,7 +100,7 @@ async function run(steps) {
 }
 
 test.serial("pages converge and lose nothing that they reported as stored, whatever fails", async (t) => {
-  for (let seed = 0; seed < 5; seed++) {
+  for (let seed = 0; seed < depth(5); seed++) {
     const steps = drawSteps(`${process.env.FC_SEED ?? ""} ${seed}`);
     await run(steps).catch((cause) => {
       throw new Error(

@@ -47,7 +47,7 @@ test.serial("an unused document makes room for another one, and errors free its 
 });
 
 test.serial(
-  "documents are saved, the journal is trimmed, and everything is there after a restart",
+  "documents are saved, the journal is trimmed, and everything is there after a restart [slow]",
   async (t) => {
     using world = new Pages();
     const server = await served(world);
@@ -146,7 +146,7 @@ test.serial("a document that could not be read is opened by the next try", async
   t.true(await is(world, page, "isStored"));
 });
 
-test.serial("changes made while a document is being saved are saved, too", async (t) => {
+test.serial("changes made while a document is being saved are saved, too [slow]", async (t) => {
   using world = new Pages();
   const server = await served(world, { idleMs: 100 });
   const page = world.open("page");
@@ -202,20 +202,23 @@ test.serial(
   },
 );
 
-test.serial("a long paste is stored although another page's update waits for missing changes", async (t) => {
-  using world = new Pages();
-  const server = await served(world);
-  const gone = createText({ replica: "gone" });
-  const [first, second] = ["a", "b"].map((letter) => gone.insert(0, letter) ?? gone.takeUpdate());
-  await server.do(() => server.documents.merge("notes", second));
-  const page = world.open("page");
-  await world.until(() => page.room.status.isStored);
-  page.do((text) => text.insert(0, "x".repeat(2 ** 21)));
-  t.true(await world.until(() => page.room.status.isStored, 1_000));
-  t.deepEqual(server.warnings, []);
-  page.close();
-  server.kill();
-  await server.start();
-  await server.do(() => server.documents.merge("notes", first));
-  t.is((await server.read()).length, 2 ** 21 + 2);
-});
+test.serial(
+  "a long paste is stored although another page's update waits for missing changes [slow]",
+  async (t) => {
+    using world = new Pages();
+    const server = await served(world);
+    const gone = createText({ replica: "gone" });
+    const [first, second] = ["a", "b"].map((letter) => gone.insert(0, letter) ?? gone.takeUpdate());
+    await server.do(() => server.documents.merge("notes", second));
+    const page = world.open("page");
+    await world.until(() => page.room.status.isStored);
+    page.do((text) => text.insert(0, "x".repeat(2 ** 21)));
+    t.true(await world.until(() => page.room.status.isStored, 1_000));
+    t.deepEqual(server.warnings, []);
+    page.close();
+    server.kill();
+    await server.start();
+    await server.do(() => server.documents.merge("notes", first));
+    t.is((await server.read()).length, 2 ** 21 + 2);
+  },
+);

@@ -94,7 +94,7 @@ test("a client that is blocked after a ping reads the answer before it looks for
 });
 
 for (const way of ["a balancer", "a list of addresses"])
-  test(`clients with ${way} spread out after a rolling restart, and no call fails`, async (t) => {
+  test(`clients with ${way} spread out after a rolling restart, and no call fails [slow]`, async (t) => {
     const network = networkOf({ count: 3 });
     const { clock, nodes, track } = network;
     const links = Array.from({ length: 30 }, (_, turn) =>

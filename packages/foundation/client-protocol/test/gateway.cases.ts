@@ -62,7 +62,7 @@ test("a malformed frame ends only its own connection", async (t) => {
   t.deepEqual([gateways[0].size, good.wires.length], [1, 1]);
 });
 
-test("a few bytes that describe a huge value are refused before a method sees them", async (t) => {
+test("a few bytes that describe a huge value are refused before a method sees them [slow]", async (t) => {
   const seen = [];
   const { connect, clock } = gatewaysOf({ note: { run: (argument) => void seen.push(argument) } });
   let doubled = ["x"];
@@ -91,7 +91,7 @@ test("a few bytes that describe a huge value are refused before a method sees th
   t.deepEqual(seen, [cyclic]);
 });
 
-test("a flooding client gets its rate, keeps its connection, and does not delay another client", async (t) => {
+test("a flooding client gets its rate, keeps its connection, and does not delay another client [slow]", async (t) => {
   const ran = { flood: 0, other: 0 };
   const { client, clock } = gatewaysOf(
     { count: { run: (who) => ++ran[who] } },
@@ -124,7 +124,7 @@ test("a client stays through a long pause, and costly work is no costlier at a l
   t.is(one.wires.length, 1);
 });
 
-test("large results are made only as fast as the client reads them", async (t) => {
+test("large results are made only as fast as the client reads them [slow]", async (t) => {
   let made = 0;
   const large = new Uint8Array(4 * 2 ** 20);
   const { connect, clock, gateways } = gatewaysOf({
@@ -193,7 +193,7 @@ test("many connections of one token leave time for the node's timers, and half o
   t.true(meanwhile >= 80 && meanwhile <= 200, `the crowd got ${meanwhile} ms while the other got 100`);
 });
 
-test("a client has a limited number of calls and polls, and silent clients are dropped", async (t) => {
+test("a client has a limited number of calls and polls, and silent clients are dropped [slow]", async (t) => {
   const { connect, clock, gateways } = gatewaysOf({
     never: { run: never },
     poll: { isPoll: true, run: never },
@@ -219,7 +219,7 @@ test("a client has a limited number of calls and polls, and silent clients are d
   t.is(gateways[0].size, 0);
 });
 
-test("calls and polls give their room back, however they end", async (t) => {
+test("calls and polls give their room back, however they end [slow]", async (t) => {
   const ends = {
     answered: () => "done",
     failed: () => Promise.reject(new Error("failed")),

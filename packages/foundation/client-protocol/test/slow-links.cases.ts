@@ -112,7 +112,7 @@ for (const [limit, options, perSecond, timeoutMs, call] of [
     (link, ...rest) => transfers.upload(link, 3_000, ...rest),
   ],
 ])
-  test(`five times the capacity of ${limit} is refused early, and the rest succeeds`, async (t) => {
+  test(`five times the capacity of ${limit} is refused early, and the rest succeeds [slow]`, async (t) => {
     const { connected, track, clock, written } = networkOf(options);
     const link = await connected();
     const [calls, renewals] = [[], []];

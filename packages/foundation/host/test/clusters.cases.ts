@@ -75,7 +75,7 @@ async function folder(use: (directory: string) => Promise<void>): Promise<void> 
 
 test.beforeEach((t) => t.timeout(180_000));
 
-test("an address that leads to another cluster, with nodes of the same names, is refused at both ends", (t) =>
+test("an address that leads to another cluster, with nodes of the same names, is refused at both ends [slow]", (t) =>
   folder(async (directory) => {
     const one = await startCluster(join(directory, "one"));
     const two = await startCluster(join(directory, "two"));
@@ -105,7 +105,7 @@ test("a node that has moved is heard once the original process is silent, and th
     await stop([n1, n2, moved]);
   }));
 
-test("a copy of all nodes becomes a cluster of its own, and so does an adopted backup", (t) =>
+test("a copy of all nodes becomes a cluster of its own, and so does an adopted backup [slow]", (t) =>
   folder(async (directory) => {
     const [original, copy, backup] = ["original", "copy", "backup"].map((name) => join(directory, name));
     await stop(await startCluster(original!));

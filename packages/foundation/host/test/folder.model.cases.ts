@@ -88,7 +88,7 @@ const interludes = [
   [],
 ];
 
-test("only the first start after a copy or an adoption skips epochs and delays the stored addresses", async (t) => {
+test("only the first start after a copy or an adoption skips epochs and delays the stored addresses [slow]", async (t) => {
   const root = temporaryFolder(t);
   let directory = join(root, "original");
   let names = { cluster: "c", id: "a" };

@@ -46,7 +46,7 @@ test("a node keeps the folder that has its data, even if only one copy of its id
   }
 });
 
-test("a secret file gives the keys of its text without white space, and never those of no secret", async (t) => {
+test("a secret file gives the keys of its text without white space, and never those of no secret [slow]", async (t) => {
   const [file, secret] = [join(temporaryFolder(t), "secret"), "correct horse battery stäple"];
   await t.throwsAsync(keysFromSecretFile(file), { name: "HostOptionError" });
   await writeFile(file, " \n");

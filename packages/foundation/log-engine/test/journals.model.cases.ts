@@ -1,5 +1,6 @@
 // Two groups write their logs at once, to journals of their own or to a shared one, on a slow disk that loses power.
 import assert from "node:assert/strict";
+import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -293,7 +294,7 @@ test("journals return and keep what they have acknowledged, under any mix of wri
       await world.restart({ power: false, after: seed % 100 });
       assert.deepEqual(world.failures, []);
     }),
-    { numRuns: 50 },
+    { numRuns: depth(50) },
   );
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });

@@ -1,3 +1,4 @@
+import { depth, isShort } from "@coterie/test-support";
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -136,9 +137,9 @@ test("a crash at any time leaves everything that was reported as durable", (t) =
         "nothing is left to write",
       );
     }),
-    { numRuns: 80 },
+    { numRuns: depth(80) },
   );
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("a completed write that was not the next one, or of an entry that has changed unnoticed, is an error", (t) => {

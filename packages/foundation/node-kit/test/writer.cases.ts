@@ -178,7 +178,7 @@ test("rejects the same values as the original writer", (t) => {
   );
 });
 
-test("finished frames do not change when more is written after them", (t) => {
+test("finished frames do not change when more is written after them [slow]", (t) => {
   fc.assert(
     fc.property(fc.array(steps, { maxLength: 10 }), (frames) => {
       const writer = new FastWriter(16);

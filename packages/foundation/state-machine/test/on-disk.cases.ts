@@ -1,4 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
+import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -271,9 +272,9 @@ test("each command of a session is applied once, and after a crash everything is
         "no record is left behind",
       );
     }),
-    { numRuns: 200 },
+    { numRuns: depth(200) },
   );
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("only changes are stored, however many sessions there are", async (t) => {

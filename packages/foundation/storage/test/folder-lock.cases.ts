@@ -49,7 +49,7 @@ needs(
   "unshare",
   hasContainers,
   test,
-)("a lock holds between containers, and ends when its process is killed", (t) =>
+)("a lock holds between containers, and ends when its process is killed [slow]", (t) =>
   folder(async (directory) => {
     const first = start(directory, container);
     t.is(await first.said, "held");
@@ -75,7 +75,7 @@ needs(
   }),
 );
 
-test("workers of node:cluster and worker threads are refused like other processes", (t) =>
+test("workers of node:cluster and worker threads are refused like other processes [slow]", (t) =>
   folder(async (directory) => {
     t.is(await start(directory, [], "cluster").said, "HOST_FOLDER_IN_USE held");
     const lock = await lockFolder(directory);
@@ -90,7 +90,7 @@ test("workers of node:cluster and worker threads are refused like other processe
 
 // Linux alone says which locks are held.
 test.skipIf(process.platform !== "linux")(
-  "a process without free file descriptors survives, and keeps its lock",
+  "a process without free file descriptors survives, and keeps its lock [slow]",
   (t) =>
     folder(async (directory) => {
       const first = start(directory, ["sh", "-c", 'ulimit -n 200 && exec "$@"', "sh"], "starved");

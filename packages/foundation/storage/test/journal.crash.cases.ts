@@ -101,7 +101,7 @@ const fewBatches = Array.from(
   (_, i) => [[40, 700], [8], [2000], [5, 5, 5], [900, 900]][i % 5]!,
 );
 
-test("a crash at any operation loses no acknowledged record and replays no torn one", async (t) => {
+test("a crash at any operation loses no acknowledged record and replays no torn one [slow]", async (t) => {
   const { disk, history } = await runUntil({}, 0, fewBatches);
   t.true(disk.operations > 60 && history.hasRemoved);
   for (let crashAt = 0; crashAt < disk.operations; crashAt++) {

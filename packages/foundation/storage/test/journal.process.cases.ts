@@ -21,7 +21,7 @@ async function killedAppender(root: string, from: number, lines: number): Promis
   return Number(said.slice(0, said.lastIndexOf("\n")).split("\n").at(-1));
 }
 
-test("a process that is killed during appends loses no acknowledged record", async (t) => {
+test("a process that is killed during appends loses no acknowledged record [slow]", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "journal-"));
   let found = 0;
   for (let life = 0; life < 2; life++) {

@@ -195,7 +195,7 @@ test("a snapshot with the name of another is an error", async (t) => {
   await t.throwsAsync((await openSnapshots(disk, { folder })).latest(), { code: "SNAPSHOT_CORRUPT" });
 });
 
-test("after a crash at any operation, the last committed snapshot or a newer one is whole", async (t) => {
+test("after a crash at any operation, the last committed snapshot or a newer one is whole [slow]", async (t) => {
   for (let seed = 0; seed < 2; seed++) {
     for (let at = 0, done = false; !done; at++) {
       const disk = new CrashDisk(chance(seed));

@@ -2,6 +2,7 @@
 
 import { channelId } from "@coterie/node-kit/wire";
 import type { ChannelOptions, Codec } from "@coterie/ports";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { envelope, envelopeCodec, kinds, readBody } from "../../node-kit/src/rpc/envelope.ts";
@@ -87,7 +88,7 @@ for (const lend of [false, true])
         t.deepEqual(carry(...messages).map(plain), messages.map(plain));
         t.is(counters.malformed, 0);
       }),
-      { numRuns: 30 },
+      { numRuns: depth(30) },
     );
   });
 

@@ -58,7 +58,7 @@ const strangers = {
 
 for (const sockets of ["net", "libzmq"] as const) {
   test.serial(
-    `${sockets} sockets warn once of foreign sockets, and not of health checks or nodes`,
+    `${sockets} sockets warn once of foreign sockets, and not of health checks or nodes [slow]`,
     async (t) => {
       const start = nodes(t);
       const checked = await start("checked", { sockets });

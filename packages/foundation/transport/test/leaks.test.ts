@@ -18,7 +18,7 @@ const options = { sockets: "net", lingerMs: 0 };
 const method = (name) => ({ name, request: jsonCodec(), response: jsonCodec() });
 const [echo, hang] = [method("test/Echo"), method("test/Hang")];
 
-test.serial("peers that come and go leave nothing behind", async (t) => {
+test.serial("peers that come and go leave nothing behind [slow]", async (t) => {
   // A node remembers four times as many peers as `peersMax`.
   const transport = await listenOnLoopback(t, "server", { ...options, peersMax: 10 });
   // What a lost peer has left ends after a time, which the test lets pass.

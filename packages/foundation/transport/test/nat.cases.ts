@@ -62,13 +62,13 @@ const onAllPairs = (t, ofServer, ofCaller) =>
   );
 
 const title = "a caller that cannot be dialed gets answers, streams and messages";
-test.serial(`${title}, without security`, async (t) => {
+test.serial(`${title}, without security [slow]`, async (t) => {
   await onAllPairs(t, {}, { advertise: (await silentServer(t)).address });
 });
-test.serial(`${title}, with a secret`, async (t) => {
+test.serial(`${title}, with a secret [slow]`, async (t) => {
   await onAllPairs(t, { security: secret }, { security: secret });
 });
-test.serial(`${title}, with keys`, async (t) => {
+test.serial(`${title}, with keys [slow]`, async (t) => {
   await onAllPairs(t, { security: { ...keys.server, peers } }, { security: { ...keys.caller, peers } });
 });
 needs(

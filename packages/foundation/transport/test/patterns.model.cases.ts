@@ -1,6 +1,7 @@
 // Calls, streams and pipelines with small limits, on a network that loses and delays messages, between nodes that restart.
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
+import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import { createPusher, createRpc, createStreams, createWorker } from "@coterie/transport";
 import test from "ava";
@@ -177,8 +178,8 @@ test("each call ends in time with its own answer, and a method that is served on
     nodes.s[Symbol.dispose]();
     assert.ok(running.at(-1).signal.aborted, "a handler outlives its server");
   });
-  await fc.assert(property, { numRuns: 100 });
-  t.deepEqual(situations.missed, []);
+  await fc.assert(property, { numRuns: depth(100) });
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("a reader gets each byte once and in order, at any pace, and a stream leaves nothing behind", async (t) => {
@@ -307,7 +308,7 @@ test("a reader gets each byte once and in order, at any pace, and a stream leave
     },
   );
   await fc.assert(property, { numRuns: 80 });
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("each task ends, runs at most attemptsMax times, and counts as done only if it has run", async (t) => {
@@ -402,5 +403,5 @@ test("each task ends, runs at most attemptsMax times, and counts as done only if
     assert.equal(network.clock.waiting, 0);
   });
   await fc.assert(property, { numRuns: 80 });
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });

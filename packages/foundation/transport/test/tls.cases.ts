@@ -209,7 +209,7 @@ test.serial("a long ClientHello is refused at once, and a short one may arrive i
   t.is(await b.discover(await serve(t, proxy), { timeoutMs: 30_000 }), "a");
 });
 
-test.serial("silent connections are bounded in number and time, and keep no member out", async (t) => {
+test.serial("silent connections are bounded in number and time, and keep no member out [slow]", async (t) => {
   const a = await node(t, "a", { security: old, connectTimeoutMs: 600_000 });
   const elsewhere =
     process.platform === "linux" ? dial(t, a.address, { localAddress: "127.0.0.2" }) : undefined;
@@ -270,7 +270,7 @@ withOpenssl("a node sends nothing to a server that ignores the key and shows a c
 });
 
 withOpenssl(
-  "certificates admit the nodes of one authority, with the right name if one is required",
+  "certificates admit the nodes of one authority, with the right name if one is required [slow]",
   async (t) => {
     const [sign, signElsewhere] = [authority(t), authority(t)];
     const certificates = sign("nodes.example");
@@ -308,7 +308,7 @@ withOpenssl(
   },
 );
 
-withOpenssl("renewed files are used without a restart", async (t) => {
+withOpenssl("renewed files are used without a restart [slow]", async (t) => {
   const [files, renewed] = [authority(t)("node"), authority(t)("node")];
   const a = await node(t, "a", { certificates: files });
   for (const name of ["cert", "key", "ca"]) copyFileSync(renewed[name], files[name]);

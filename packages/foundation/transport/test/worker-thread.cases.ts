@@ -9,7 +9,7 @@ for (const [sockets, how] of [
   ["libzmq", "terminate"],
   ["net", "terminate with open transports"],
 ])
-  test.serial(`a worker thread with ${sockets} that ends by ${how} ends alone`, (t) => {
+  test.serial(`a worker thread with ${sockets} that ends by ${how} ends alone [slow]`, (t) => {
     const script = `
       import { Worker } from "node:worker_threads";
       const execArgv = ["--conditions=@coterie/source"];

@@ -219,7 +219,7 @@ test("a broken link is re-established, and waiting messages are then sent", asyn
   t.true(a.metrics().reconnects! >= 1);
 });
 
-test("a half-open link is detected by its heartbeat, and re-established", async (t) => {
+test("a half-open link is detected by its heartbeat, and re-established [slow]", async (t) => {
   // A thread that waits for the processor must not look like a cut connection.
   const heartbeat = { heartbeatIntervalMs: 250, heartbeatTimeoutMs: 1_500, reconnectMs: 10 };
   // No other test uses these names: all tests of this process publish on the same diagnostics channel.
@@ -281,7 +281,7 @@ test("a process exits after closing its transport, even if a peer has not receiv
 // Windows has no ulimit.
 for (const sockets of ["net", "libzmq"])
   test.skipIf(process.platform === "win32")(
-    `${sockets}: a process survives a connection that breaks while it has no free file descriptor`,
+    `${sockets}: a process survives a connection that breaks while it has no free file descriptor [slow]`,
     async (t) => {
       const heard = new Set<string>();
       const start = async (listen: string) => {

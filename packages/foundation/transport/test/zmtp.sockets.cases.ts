@@ -56,7 +56,7 @@ test.serial("a peer that breaks ZMTP loses its connection, and other peers are s
   t.is(await b.discover(a.address, { timeoutMs: 60_000 }), "a");
 });
 
-test.serial("a PING is answered with its context, and a silent handshake is ended", async (t) => {
+test.serial("a PING is answered with its context, and a silent handshake is ended [slow]", async (t) => {
   const a = await listenOnLoopback(t, "a", { sockets: "net", connectTimeoutMs: 1 });
   const ping = frame(command, commandBody("PING", Uint8Array.of(0, 0), Buffer.from("context")));
   const pinging = raw(t, a.address, handshake, ping);
@@ -107,7 +107,7 @@ test.serial.skipIf(process.platform === "win32")(
 );
 
 test.serial(
-  "a process that exits right after closing delivers its messages, without a native addon",
+  "a process that exits right after closing delivers its messages, without a native addon [slow]",
   async (t) => {
     const b = await listenOnLoopback(t, "b", { sockets: "net" });
     let heard = 0;

@@ -210,7 +210,7 @@ test("causal context: non-canonical encodings are rejected even with a valid che
   }
 });
 
-test("the number of replicas with gaps is limited, but exceeds the visitors of many years", (t) => {
+test("the number of replicas with gaps is limited, but exceeds the visitors of many years [slow]", (t) => {
   const gaps = (count: number, from = 0): Record<string, number[]> =>
     Object.fromEntries(Array.from({ length: count }, (_, i) => [`r${from + i}`, [2, 2]]));
   const full = causalContext(gaps(65_536)).toMutable();

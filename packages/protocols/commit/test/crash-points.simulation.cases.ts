@@ -153,7 +153,7 @@ test("C15 a crash at any moment of log compaction loses no decision", async (t) 
   }
 });
 
-test("C22 a timeout at any moment around the last vote leads to the same outcome everywhere", async (t) => {
+test("C22 a timeout at any moment around the last vote leads to the same outcome everywhere [slow]", async (t) => {
   const seen = new Set<string>();
   for (let timeoutMs = 1; timeoutMs < 8; timeoutMs += 1) {
     const world = new World<Member>({ seed: 1, nodes: 3, start: (host) => startMember(host) });
@@ -206,7 +206,7 @@ test("C24 a retry with the same key after any crash of the coordinator runs the 
   }
 });
 
-test("P22 an operator's decision survives a crash at every step, and is compared with the coordinator's", async (t) => {
+test("P22 an operator's decision survives a crash at every step, and is compared with the coordinator's [slow]", async (t) => {
   const steps = [
     ["commit:before-persist", 0],
     ["commit:before-persist", 0.2],

@@ -70,7 +70,7 @@ for (const [name, create, stories] of [
   ["PostgreSQL behind a pooler", pooled, [ends[0], ["UPDATE", "alone"]]],
   ["MySQL", (size) => new FakeMysql(size), [...ends, ["SELECT pay()", "commit"], ["SELECT 1 + 1", "commit"]]],
 ])
-  test(`${name}: after faults at any statements, the server has what the caller was told, and no lock or connection is left`, async (t) => {
+  test(`${name}: after faults at any statements, the server has what the caller was told, and no lock or connection is left [slow]`, async (t) => {
     let pairs = 0;
     for (const [text, end] of stories)
       for (const index of (await trial(create(4), text, end, [])).keys())

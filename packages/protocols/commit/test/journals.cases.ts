@@ -37,7 +37,7 @@ function hostWith(folder) {
   return { host, segments, repair };
 }
 
-test("a coordinator's log keeps each kind of record through compactions, repairs and restarts", async (t) => {
+test("a coordinator's log keeps each kind of record through compactions, repairs and restarts [slow]", async (t) => {
   const kinds = ["commits", "promises", "heuristics", "memberships", "keys"];
   const situations = new Situations(
     ...kinds.flatMap((kind) => [`${kind} in a repair`, `${kind} in a compaction`]),
@@ -209,7 +209,7 @@ for (const size of [1, 64, 129])
     await restart([]);
   });
 
-test("a store whose values do not fit into one segment compacts its journal", async (t) => {
+test("a store whose values do not fit into one segment compacts its journal [slow]", async (t) => {
   const { host, segments } = hostWith("commit/stores/store");
   let store = await openStore(host);
   let serial = 0;

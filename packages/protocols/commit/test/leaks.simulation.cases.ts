@@ -10,7 +10,7 @@ const mapsOf = (least) =>
   ).length;
 
 test.serial(
-  "after transactions that read, write or abort, nodes keep only recent outcomes and responses",
+  "after transactions that read, write or abort, nodes keep only recent outcomes and responses [slow]",
   async (t) => {
     const world = new World({ seed: 1, nodes: 3, start: (host) => startMember(host) });
     await world.runFor(500);

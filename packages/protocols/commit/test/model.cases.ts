@@ -1,5 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { checkStateMachine, createTestLog } from "@coterie/log-engine/testing";
+import { allowMissIfShort, depth } from "@coterie/test-support";
 import test from "ava";
 import { participantContract } from "../src/contract.ts";
 import { decisionMachine } from "../src/core/replicated/decision-machine.ts";
@@ -45,7 +46,7 @@ test("a transaction prepares only if what it has read is current and no other tr
   let model = new Store();
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 30,
+      seeds: depth(30),
       commands: 40,
       situations: [
         "two transactions read a key, and one ends",
@@ -107,7 +108,7 @@ test("a transaction prepares only if what it has read is current and no other tr
         }));
         deepEqual(machine.query({ op: "promised" }), promised);
       },
-    }),
+    }).catch(allowMissIfShort),
   );
 });
 
@@ -176,7 +177,7 @@ test("the first decision about a transaction holds, and only unfinished commits 
       },
       inspect: (machine) =>
         deepEqual(machine.query(null), { commits: model.open.size, aborts: model.aborts.length }),
-    }),
+    }).catch(allowMissIfShort),
   );
 });
 
@@ -194,7 +195,7 @@ test("a coordinator that was slow cannot commit once the aborts of its time are 
   t.true(decide(5, false), "commits are kept");
 });
 
-test("decisions that all participants have carried out leave nothing behind", (t) => {
+test("decisions that all participants have carried out leave nothing behind [slow]", (t) => {
   const machine = decisionMachine();
   const sizeAfter = (from, to) => {
     for (let serial = from; serial < to; serial++) {

@@ -35,7 +35,7 @@ const pointsOf = (form: number) =>
   points.filter((_, index) => process.env.EVERY_PLACE || (index + 2 * form) % 3 === 0);
 
 for (const [form, [name, options]] of Object.entries(forms).entries())
-  test(`${name}: participants do not wait for a coordinator that has failed permanently`, async (t) => {
+  test(`${name}: participants do not wait for a coordinator that has failed permanently [slow]`, async (t) => {
     let crashes = 0;
     for (const [point, nth] of pointsOf(form)) {
       const wrong: string[] = [];
@@ -83,7 +83,7 @@ for (const [form, [name, options]] of Object.entries(forms).entries())
     t.true(crashes >= 2);
   });
 
-test("a transaction with an unresponsive participant is aborted before the caller's time limit", async (t) => {
+test("a transaction with an unresponsive participant is aborted before the caller's time limit [slow]", async (t) => {
   for (const options of Object.values(forms)) {
     const world = new World<Member>({ seed: 2, nodes, start: (host) => startMember(host, options) });
     await world.runFor(2_000);

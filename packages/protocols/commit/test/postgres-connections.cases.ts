@@ -99,7 +99,7 @@ async function withServer(t: ExecutionContext): Promise<{ pool: Pool }> {
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 onPostgres(
-  "a connection that breaks at any query leaves no locks and no undecided transaction",
+  "a connection that breaks at any query leaves no locks and no undecided transaction [slow]",
   async (t) => {
     const { pool } = await withServer(t);
     const check = async (one: Case, row: number): Promise<void> => {
@@ -139,7 +139,7 @@ onPostgres("a transaction that the server prepares late is found and ended as de
   t.deepEqual(coordinator.inDoubt(), []);
 });
 
-onPostgres("slow PREPARE TRANSACTION and COMMIT are waited for", async (t) => {
+onPostgres("slow PREPARE TRANSACTION and COMMIT are waited for [slow]", async (t) => {
   const { pool } = await withServer(t);
   await pool.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(7); RETURN NULL; END $$;
       CREATE CONSTRAINT TRIGGER checked AFTER UPDATE ON account DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow()`);
@@ -252,24 +252,27 @@ onPostgres("a prepared transaction that the server has lost is reported as damag
   t.deepEqual(damaged, ["west"]);
 });
 
-onPostgres("serialization failures on one row are retried without calling the work again", async (t) => {
-  const { pool } = await withServer(t);
-  const directory = temporaryFolder(t);
-  await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
-  const west = postgres({ name: "west", pool });
-  await using coordinator = await createCoordinator(host, { participants: [west], timeoutMs: patienceMs });
-  let calls = 0;
-  const increment = () =>
-    coordinator.transaction(async (tx) => {
-      calls++;
-      await tx.on(west).query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
-      await tx.on(west).query("UPDATE account SET money = money + 1 WHERE id = 1");
-    });
-  await Promise.all(Array.from({ length: 20 }, increment));
-  t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 120);
-  t.is(calls, 20);
-  t.log(`${coordinator.metrics().aborted_total} retries`);
-});
+onPostgres(
+  "serialization failures on one row are retried without calling the work again [slow]",
+  async (t) => {
+    const { pool } = await withServer(t);
+    const directory = temporaryFolder(t);
+    await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
+    const west = postgres({ name: "west", pool });
+    await using coordinator = await createCoordinator(host, { participants: [west], timeoutMs: patienceMs });
+    let calls = 0;
+    const increment = () =>
+      coordinator.transaction(async (tx) => {
+        calls++;
+        await tx.on(west).query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+        await tx.on(west).query("UPDATE account SET money = money + 1 WHERE id = 1");
+      });
+    await Promise.all(Array.from({ length: 20 }, increment));
+    t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 120);
+    t.is(calls, 20);
+    t.log(`${coordinator.metrics().aborted_total} retries`);
+  },
+);
 
 onPostgres(
   "an error that arrives together with the server's greeting does not end the process",
@@ -287,7 +290,7 @@ onPostgres(
   },
 );
 
-onPostgres("after a failover that lost the transaction, it counts as not committed", async (t) => {
+onPostgres("after a failover that lost the transaction, it counts as not committed [slow]", async (t) => {
   const { pool } = await withServer(t);
   const behind = brokenPool(pool, { at: /^COMMIT/, arrives: false });
   const participant = await open({

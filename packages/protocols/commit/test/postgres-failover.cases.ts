@@ -11,7 +11,7 @@ const id = (serial: number): string => transactionId({ node: "a", log: "log", st
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
 onPostgres(
-  "transactions that a lagging replica has missed are not mistaken for its later ones",
+  "transactions that a lagging replica has missed are not mistaken for its later ones [slow]",
   async (t) => {
     t.timeout(300_000);
     const [primary] = await sharedServers();

@@ -54,21 +54,24 @@ function runTeller(folder: string, servers: readonly PostgresServer[], ...trap: 
 
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
-onPostgres("the total is unchanged when the coordinator's process is killed at any phase", async (t) => {
-  t.timeout(patienceMs);
-  const { west, east } = await twoServers();
-  await using stack = new AsyncDisposableStack();
-  const directory = await mkdtemp(join(tmpdir(), "commit-"));
-  stack.defer(() => rm(directory, { recursive: true, force: true }));
-  const pools = [west.pool(), east.pool()];
-  for (const [point, nth] of phasesFrom(3)) {
-    t.is(await runTeller(directory, [west, east], point, String(nth)), "SIGKILL", point);
-    t.is(await runTeller(directory, [west, east]), "committed", point);
-    await checkBooks(t, pools, `${point}, ${nth}`);
-  }
-});
+onPostgres(
+  "the total is unchanged when the coordinator's process is killed at any phase [slow]",
+  async (t) => {
+    t.timeout(patienceMs);
+    const { west, east } = await twoServers();
+    await using stack = new AsyncDisposableStack();
+    const directory = await mkdtemp(join(tmpdir(), "commit-"));
+    stack.defer(() => rm(directory, { recursive: true, force: true }));
+    const pools = [west.pool(), east.pool()];
+    for (const [point, nth] of phasesFrom(3)) {
+      t.is(await runTeller(directory, [west, east], point, String(nth)), "SIGKILL", point);
+      t.is(await runTeller(directory, [west, east]), "committed", point);
+      await checkBooks(t, pools, `${point}, ${nth}`);
+    }
+  },
+);
 
-onPostgres("the total is unchanged when a server is killed at any phase", async (t) => {
+onPostgres("the total is unchanged when a server is killed at any phase [slow]", async (t) => {
   t.timeout(patienceMs);
   const { west, east } = await twoServers();
   await using stack = new AsyncDisposableStack();
@@ -93,7 +96,7 @@ onPostgres("the total is unchanged when a server is killed at any phase", async 
   }
 });
 
-onPostgres("the example moves money until the balance is too low", async (t) => {
+onPostgres("the example moves money until the balance is too low [slow]", async (t) => {
   t.timeout(patienceMs);
   const servers = await sharedServers();
   for (const server of servers) await server.pool().query("CREATE DATABASE example");

@@ -5,7 +5,7 @@ import { runExample } from "./support/run-example.ts";
 
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 
-onPostgres("PostgreSQL: the README's example moves money between two servers", async (t) => {
+onPostgres("PostgreSQL: the README's example moves money between two servers [slow]", async (t) => {
   const servers = await sharedServers();
   const pools = servers.map((server) => server.pool());
   for (const pool of pools)

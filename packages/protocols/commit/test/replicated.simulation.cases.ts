@@ -1,6 +1,7 @@
 import { type Host, sleep } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import {
   type Coordinator,
@@ -76,7 +77,7 @@ const transfer = async (tx: Transaction, { savings, orders }: Member) => {
 const read = (tx: Transaction, { savings, orders }: Member) =>
   Promise.all([tx.on(savings).get("x"), tx.on(orders).get("x")]);
 
-test("transactions on all nodes use the same stores, and none is lost", async (t) => {
+test("transactions on all nodes use the same stores, and none is lost [slow]", async (t) => {
   const world = await cluster(1);
   const all = Array.from({ length: 6 }, (_, i) => begin(world, `n${(i % 3) + 1}`, transfer));
   await world.until(() => all.every(({ outcome }) => outcome !== undefined), 60_000);
@@ -88,7 +89,7 @@ test("transactions on all nodes use the same stores, and none is lost", async (t
   t.deepEqual(world.failures, []);
 });
 
-test("a node that fails permanently during its transaction does not block others", async (t) => {
+test("a node that fails permanently during its transaction does not block others [slow]", async (t) => {
   const points = [
     ["commit:prepare-done", 2],
     ["commit:hear-outcome", 1],
@@ -114,7 +115,7 @@ test("a node that fails permanently during its transaction does not block others
 });
 
 test("write skew: two transactions that each read what the other writes take effect one after the other", async (t) => {
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= depth(2); seed++) {
     const world = await cluster(seed);
     const bothHaveRead = Promise.withResolvers<void>();
     const reads: number[] = [];

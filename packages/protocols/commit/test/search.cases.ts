@@ -4,13 +4,13 @@ import { commitScope } from "./search/commit-scope.ts";
 import { small } from "./search/scopes.ts";
 
 for (const scope of small)
-  test(`no state in the scope ${scope.name} violates a property`, (t) => {
+  test(`no state in the scope ${scope.name} violates a property [slow]`, (t) => {
     const { violation, missed } = search(scope);
     t.is(violation, undefined);
     t.deepEqual(missed, []);
   });
 
-test("the search finds that textbook three-phase commit decides both ways when messages are late", (t) => {
+test("the search finds that textbook three-phase commit decides both ways when messages are late [slow]", (t) => {
   const budgets = { "suspect b": 3 };
   const scope = commitScope({ termination: "skeen-synchronous", budgets, situations: [] });
   t.regex(search(scope).violation, /^Error: AC1/);

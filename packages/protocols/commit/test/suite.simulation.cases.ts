@@ -1,4 +1,5 @@
 import { simulate } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/commit.suite.ts";
 
@@ -15,7 +16,7 @@ test("without faults every transaction is committed", async (t) => {
 });
 
 test("simulated worlds with faults", async (t) => {
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= depth(2); seed++) {
     const report = await simulate({ ...suite, ...short, seed, twice: seed === 1 });
     t.true(report.ok, report.story);
   }

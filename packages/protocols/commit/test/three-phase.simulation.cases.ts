@@ -36,7 +36,7 @@ async function begun(termination: Termination, prepare: (world: World<Member>) =
   return { world, wrong, states: () => ["n2", "n3"].map(stateOf) };
 }
 
-test("with a quorum, participants do not wait for a coordinator that has failed permanently", async (t) => {
+test("with a quorum, participants do not wait for a coordinator that has failed permanently [slow]", async (t) => {
   // The point at which the coordinator crashes, and the outcome at the others.
   const points = [
     ["commit:sent-prepare", 2, "nothing"],
@@ -88,7 +88,7 @@ test("simulated worlds with faults, decided by a majority", async (t) => {
   t.true(report.ok, report.story);
 });
 
-test("participants that compete to lead the decision finish on slow links without jitter", async (t) => {
+test("participants that compete to lead the decision finish on slow links without jitter [slow]", async (t) => {
   const participants = ["n2", "n3", "n4"];
   for (const minMs of [70, 150, 400]) {
     const world = new World<Member>({

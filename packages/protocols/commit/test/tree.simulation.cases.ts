@@ -74,7 +74,7 @@ test("with Paxos Commit, participants in a tree do not wait for the root coordin
   t.deepEqual(world.failures, []);
 });
 
-test("a crash of any coordinator of a tree at any step leads to the same outcome everywhere", async (t) => {
+test("a crash of any coordinator of a tree at any step leads to the same outcome everywhere [slow]", async (t) => {
   const points = [
     ["root", "commit:after-persist", 1],
     ["west", "commit:hear-prepare", 1],

@@ -1,4 +1,5 @@
 import { World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import { bytesCodec } from "@coterie/transport";
 import test from "ava";
 import {
@@ -55,7 +56,7 @@ const alike = (world: World<Node>): boolean => new Set(encodings(world)).size ==
 for (const forget of [false, true])
   test(`documents converge under loss, duplication, reordering and partitions${forget ? ", while discarding history" : ""}`, async (t) => {
     let forgettings = 0;
-    for (let seed = 1; seed <= 2; seed++) {
+    for (let seed = 1; seed <= depth(2); seed++) {
       const world = worldOf(seed, forget);
       for (let at = 0; at < 40; at++) {
         const heal = at % 13 === 4 ? world.partition(["n1", "n2"], ["n3", "n4"]) : undefined;
@@ -231,7 +232,7 @@ test("a peer that is removed gets no more parts, and gets everything when it is 
   t.is(bob.length, 100_001);
 });
 
-test("a document of 4 MiB reaches all replicas at 10 % message loss, each from a single peer", async (t) => {
+test("a document of 4 MiB reaches all replicas at 10 % message loss, each from a single peer [slow]", async (t) => {
   const long = "0123456789abcdef".repeat((4 << 20) / 16);
   const world = new World<Node>({
     seed: 11,

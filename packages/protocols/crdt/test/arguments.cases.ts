@@ -275,7 +275,7 @@ test("all rejections are errors of this package, wherever they are detected", (t
   t.deepEqual([tags.values(set), flag.value(off), siblings.values(none)], [[], false, []]);
 });
 
-test("a call accepts as many values as JavaScript allows", (t) => {
+test("a call accepts as many values as JavaScript allows [slow]", (t) => {
   const many = Array.from({ length: 60_000 }, (_, at) => at);
   const lists = schema.map({ list: schema.list(integer), moving: schema.movableList(integer) });
   const document = createDocument(lists, { replica: "a" });

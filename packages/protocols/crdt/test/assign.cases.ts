@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -85,7 +86,7 @@ test("assign: turns any value into any other, on all replicas, as one undo step"
       undo.undo();
       t.deepEqual(plain(ann!.value()), plain(all[1]!));
     }),
-    { numRuns: 30 },
+    { numRuns: depth(30) },
   );
 });
 

@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -80,7 +81,7 @@ function kind<Sequence extends Replicated & { readonly length: number }>(
           t.deepEqual(decode(bytes, { replica: "d", history }).encode({ history: kept }), bytes);
         }
       }),
-      { numRuns: 8 },
+      { numRuns: depth(8) },
     );
   });
 
@@ -97,7 +98,7 @@ function kind<Sequence extends Replicated & { readonly length: number }>(
           t.deepEqual(read.encode(), plain.encode());
         }
       }),
-      { numRuns: 10 },
+      { numRuns: depth(10) },
     );
   });
 }

@@ -1,4 +1,6 @@
 // Grow-only and bounded parts in documents: in records, with resets, undo and time travel.
+
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 // Internal: the lattice of a bounded counter in a document.
@@ -197,6 +199,6 @@ test("resettable counters obey the laws and never fall below zero", (t) => {
       }
       t.deepEqual(brokenLaws(type, states), []);
     }),
-    { numRuns: 40 },
+    { numRuns: depth(40) },
   );
 });

@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { createDocument, decodeDocument, type FormattedText, schema } from "../src/index.ts";
@@ -101,7 +102,7 @@ test("rich texts and movable lists in documents always match the papers' models,
       t.deepEqual(again.value(), world[0]!.value());
       t.deepEqual(again.encode(), world[0]!.encode());
     }),
-    { numRuns: 40 },
+    { numRuns: depth(40) },
   );
 });
 

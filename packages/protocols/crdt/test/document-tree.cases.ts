@@ -149,7 +149,7 @@ test("a replica that learns late of discarded history rebases its later moves", 
   t.deepEqual(b.at(version), was);
 });
 
-test("a tree with ten thousand levels can be read and written", (t) => {
+test("a tree with ten thousand levels can be read and written [slow]", (t) => {
   const [a, b] = pair();
   a.transact(({ outline }) => {
     // From the bottom, because moving a node checks all its ancestors.
@@ -198,7 +198,7 @@ const actions = fc.array(
   { maxLength: 60, size: "max" },
 );
 
-test("discarding history at any time does not change trees on any replica", (t) => {
+test("discarding history at any time does not change trees on any replica [slow]", (t) => {
   let forgotten = 0;
   fc.assert(
     fc.property(actions, (steps) => {

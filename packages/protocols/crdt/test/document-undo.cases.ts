@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { createDocument, schema } from "../src/index.ts";
 import { DocumentWorld, documentSteps } from "./worlds/document-world.ts";
 
-test("undo and redo go through all transactions of a document", (t) => {
+test("undo and redo go through all transactions of a document [slow]", (t) => {
   fc.assert(
     fc.property(documentSteps(1, 20), fc.integer({ min: 1, max: 3 }), (script, rounds) => {
       const world = new DocumentWorld(1);

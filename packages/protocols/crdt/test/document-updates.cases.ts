@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -54,11 +55,11 @@ test("documents converge although updates are lost, duplicated and reordered", (
         }
       },
     ),
-    { numRuns: 40 },
+    { numRuns: depth(40) },
   );
 });
 
-test("every flipped bit and every truncation of an update or document is detected and changes nothing", (t) => {
+test("every flipped bit and every truncation of an update or document is detected and changes nothing [slow]", (t) => {
   const ann = createDocument(everything, { replica: "ann" });
   fill(ann);
   const update = ann.takeUpdate()!;

@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { createDocument, decodeDocument, schema } from "../src/index.ts";
@@ -24,7 +25,7 @@ test("nested documents always match the model under concurrent edits and removal
       t.deepEqual(again.value(), first!.value());
       t.deepEqual(again.encode(), first!.encode());
     }),
-    { numRuns: 40 },
+    { numRuns: depth(40) },
   );
 });
 

@@ -28,7 +28,7 @@ n3 { title: 'hello', votes: 5 } forgot 1 times
 };
 
 for (const file of readdirSync(folder))
-  test.serial(`the example ${file} works as documented`, async (t) => {
+  test.serial(`the example ${file} works as documented [slow]`, async (t) => {
     const args = ["--conditions=@coterie/source", join(folder, file)];
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 120_000 });
     t.is(stdout, says[file]!);

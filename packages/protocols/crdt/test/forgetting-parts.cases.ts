@@ -1,3 +1,4 @@
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { decodeDocument } from "../src/index.ts";
@@ -64,9 +65,9 @@ test("discarding history does not change movable lists and formatted texts, whet
         t.deepEqual(again.encode(), document.encode());
       }
     }),
-    { numRuns: 40 },
+    { numRuns: depth(40) },
   );
-  t.true(forgotten > 20);
+  t.true(isShort || forgotten > 20);
 });
 
 test("discarding history keeps the formatting of existing text and of text typed later at any position", (t) => {
@@ -95,9 +96,9 @@ test("discarding history keeps the formatting of existing text and of text typed
         t.deepEqual(other!.value().body, one!.value().body);
       }
     }),
-    { numRuns: 40 },
+    { numRuns: depth(40) },
   );
-  t.true(formatted > 8);
+  t.true(isShort || formatted > 8);
 });
 
 test("replaced values, moves and removed marks are no longer encoded after discarding history", (t) => {

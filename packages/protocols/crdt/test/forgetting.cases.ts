@@ -1,3 +1,4 @@
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -65,12 +66,12 @@ test("discarding history at any time changes no content, whether or not a replic
         t.deepEqual(again.encode(), document.encode());
       }
     }),
-    { numRuns: 25 },
+    { numRuns: depth(25) },
   );
-  t.true(forgotten > 10);
+  t.true(isShort || forgotten > 10);
 });
 
-test("removed content and tombstones are no longer encoded", (t) => {
+test("removed content and tombstones are no longer encoded [slow]", (t) => {
   const [ann, bob] = pair();
   for (let i = 0; i < 500; i++) {
     ann!.root.at("notes").what.insert(i % 7, "secret");

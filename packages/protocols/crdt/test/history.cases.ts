@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -153,7 +154,7 @@ test("erasing the history at any time changes no content, and later versions can
       restore(stored, { content, version });
       t.deepEqual(stored.value(), value);
     }),
-    { numRuns: 20 },
+    { numRuns: depth(20) },
   );
 });
 

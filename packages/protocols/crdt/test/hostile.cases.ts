@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import {
   CrdtError,
@@ -22,7 +23,7 @@ import { resealed } from "./worlds/mutations.ts";
 // applied completely.
 
 /** For each kind of bytes; `crdt:fuzz` runs more. */
-const runs = 40;
+const runs = depth(40);
 
 for (const target of targets)
   test(`${target.name}: mutated bytes are rejected completely or are valid`, (t) => {

@@ -1,4 +1,6 @@
 // Updates that are late, duplicated or received in two forms must be recognised, and nothing may be lost.
+
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -271,6 +273,6 @@ test("newer and older programs lose nothing, although updates are late, duplicat
         for (const [shown, written] of programs.settled()) t.deepEqual(shown, written);
       },
     ),
-    { numRuns: 160 },
+    { numRuns: depth(160) },
   );
 });

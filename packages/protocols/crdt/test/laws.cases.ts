@@ -1,4 +1,5 @@
 import { compare } from "@coterie/clocks";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -63,7 +64,7 @@ function laws<State>(type: Lattice<State>, ...mutators: readonly Mutator<State>[
         for (const delta of [...deltas.toReversed(), ...deltas]) type.merge(late, delta);
         t.true(type.equals(late, all));
       }),
-      { numRuns: 40 },
+      { numRuns: depth(40) },
     );
   });
 }

@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { createList, decodeList, json, type List, text } from "../src/index.ts";
@@ -12,7 +13,7 @@ const script = fc.array(
   { maxLength: 40 },
 );
 
-test("replicas of a list converge, keep their own insertions in order, and survive encoding", (t) => {
+test("replicas of a list converge, keep their own insertions in order, and survive encoding [slow]", (t) => {
   fc.assert(
     fc.property(script, (steps) => {
       const lists = ["a", "b", "c"].map((replica) => createList(json, { replica }));
@@ -100,6 +101,6 @@ test("a list supports events, time travel and undo", (t) => {
         t.deepEqual(list!.toArray(), past.at(-1)!.values);
       }
     }),
-    { numRuns: 20 },
+    { numRuns: depth(20) },
   );
 });

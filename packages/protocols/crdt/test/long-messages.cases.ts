@@ -1,4 +1,5 @@
 import { type NetworkModel, World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import { bytesCodec } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
@@ -60,7 +61,7 @@ test("messages of any length arrive completely and once over a channel that lose
         t.deepEqual(world.failures, []);
       },
     ),
-    { numRuns: 30 },
+    { numRuns: depth(30) },
   );
 });
 

@@ -36,7 +36,7 @@ test("a version can have more than 65,536 writers", (t) => {
   t.is(decodeDocumentVersion(encodeDocumentVersion({ epoch: 0, mark: 0, seen })).seen.size, 65_537);
 });
 
-test("a document keeps what hundreds of writers add to its lattices", (t) => {
+test("a document keeps what hundreds of writers add to its lattices [slow]", (t) => {
   const server = visited(300);
   const page = decodeDocument(content, server.encode(), { replica: "late" });
   t.deepEqual([page.value().visits, page.value().tags.length], [600, 300]);

@@ -1,4 +1,6 @@
 // Updates sent to all, mixed with replies to requests: every update must eventually be applied everywhere.
+
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { createDocument, createText, type DocumentVersion, schema, type Version } from "../src/index.ts";
@@ -94,7 +96,7 @@ function reachesAll<V>(name: string, make: () => Peer<V>[]): void {
           t.deepEqual(peer.read(), peers[0]!.read());
         }
       }),
-      { numRuns: 200 },
+      { numRuns: depth(200) },
     );
   });
 }

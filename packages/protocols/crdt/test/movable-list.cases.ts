@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -95,7 +96,7 @@ test("every replica always matches the paper's registers", (t) => {
       lists[1]!.apply(copy.takeUpdate()!);
       t.deepEqual(lists[1]!.toArray(), copy.toArray());
     }),
-    { numRuns: 100 },
+    { numRuns: depth(100) },
   );
 });
 
@@ -123,7 +124,7 @@ test("a list with history returns the content at any version and the steps betwe
         }
       t.deepEqual(lists[1]!.encode(), again.encode());
     }),
-    { numRuns: 60 },
+    { numRuns: depth(60) },
   );
   const forgetful = createMovableList(integer, { replica: "a" });
   t.throws(() => forgetful.at(forgetful.version()), { code: "CRDT_HISTORY_NOT_KEPT" });

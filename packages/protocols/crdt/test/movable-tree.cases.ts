@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -76,7 +77,7 @@ test("concurrent moves always result in the tree of all moves in order, without 
       t.deepEqual(all[2], all[0]);
       t.is(check(decode(movableTree, all[0]!)), undefined);
     }),
-    { numRuns: 200 },
+    { numRuns: depth(200) },
   );
 });
 

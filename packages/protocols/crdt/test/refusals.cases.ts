@@ -1,5 +1,7 @@
 // A call that fails must leave nothing behind. Each session runs on two replicas with the same id. One of them also gets calls
 // that fail, and must stay equal to the other in everything that a user can see.
+
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -274,9 +276,9 @@ for (const [name, { create, edit, bad, read }] of Object.entries(kinds))
           both(read);
         },
       ),
-      { numRuns: 12 },
+      { numRuns: depth(12) },
     );
-    t.true(failed > 80, `${failed}`);
+    t.true(isShort || failed > 80, `${failed}`);
   });
 
 test("if one part of an update is invalid, nothing of its other parts stays behind", (t) => {

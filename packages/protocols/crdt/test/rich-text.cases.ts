@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -106,7 +107,7 @@ test("every replica always matches the paper's model, and so do events", (t) => 
       first!.apply(copy.takeUpdate()!);
       t.deepEqual(first!.runs(), copy.runs());
     }),
-    { numRuns: 50 },
+    { numRuns: depth(50) },
   );
 });
 
@@ -168,7 +169,7 @@ test("undo and redo restore text and marks", (t) => {
       }
       backAndForth(t, undo, states, () => text.runs());
     }),
-    { numRuns: 30 },
+    { numRuns: depth(30) },
   );
 });
 
@@ -343,7 +344,7 @@ test("a text with hundreds of marks has the same formatting with and without a l
       }
       t.deepEqual(watched.runs(), plain.runs());
     }),
-    { numRuns: 2, endOnFailure: true },
+    { numRuns: depth(2), endOnFailure: true },
   );
 });
 

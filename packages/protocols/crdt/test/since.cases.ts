@@ -83,7 +83,7 @@ test("the changes of a large set since a context are small, with or without remo
   t.deepEqual(encodeCausalContext(here.context), encodeCausalContext(there.context));
 });
 
-test("the whole state is sent if removals exceed the ranges of a context", (t) => {
+test("the whole state is sent if removals exceed the ranges of a context [slow]", (t) => {
   const [here, there] = [tags.bottom(), tags.bottom()];
   for (let n = 0; n < 40_000; n++) tags.add(here, "ann", `element ${n}`);
   tags.merge(there, here);
@@ -101,7 +101,7 @@ test("the whole state is sent if removals exceed the ranges of a context", (t) =
   t.is(tags.values(here).length, 0);
 });
 
-test("a delta that would exceed the ranges of a context is rejected and changes nothing", (t) => {
+test("a delta that would exceed the ranges of a context is rejected and changes nothing [slow]", (t) => {
   const [there, here] = [tags.bottom(), tags.bottom()];
   let added = 0;
   const afterGap = () => {

@@ -65,7 +65,7 @@ const step = fc.record({
   what: fc.constantFrom("add", "remove", "offer", "deliver", "deliver", "double", "lose", "offer", "restart"),
 });
 
-test("replicas converge by deltas over a faulty network, and after restarts with or without their state", (t) => {
+test("replicas converge by deltas over a faulty network, and after restarts with or without their state [slow]", (t) => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.constantFrom(2, 1024), (script, deltasMax) => {
       const network = new Network(deltasMax);

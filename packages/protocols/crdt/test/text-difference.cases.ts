@@ -106,7 +106,7 @@ test("update: the difference of short sequences is the shortest", (t) => {
   t.pass();
 });
 
-test("update: thousands of edits and a large insertion stay small, and unrelated texts are replaced", (t) => {
+test("update: thousands of edits and a large insertion stay small, and unrelated texts are replaced [slow]", (t) => {
   for (const kinds of [1, 30, 5_000]) {
     const before = words(30_000, 1, kinds);
     const after = before.map((word, at) => (at % 20 === 7 ? "CHANGED" : word));

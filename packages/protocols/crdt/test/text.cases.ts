@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import fc from "fast-check";
 import {
@@ -12,7 +13,7 @@ import {
 } from "../src/index.ts";
 import { steps, TextWorld } from "./worlds/text-world.ts";
 
-test("every replica always matches the Fugue paper's algorithm", (t) => {
+test("every replica always matches the Fugue paper's algorithm [slow]", (t) => {
   fc.assert(
     fc.property(steps(4, 60), fc.boolean(), (script, history) => {
       const world = new TextWorld(4, history);
@@ -44,7 +45,7 @@ test("a decoded text equals the original, and equal states have equal bytes", (t
       const [first, ...others] = world.texts.map((text) => text.encode());
       for (const other of others) t.deepEqual(other, first);
     }),
-    { numRuns: 120 },
+    { numRuns: depth(120) },
   );
 });
 
@@ -76,7 +77,7 @@ test("a long session that splits leaves and inner nodes stays correct", (t) => {
       t.is(peer.toString(), plain);
       for (const at of [0, 1, plain.length >> 1, plain.length]) t.is(peer.indexOf(text.cursorAt(at)), at);
     }),
-    { numRuns: 4 },
+    { numRuns: depth(4) },
   );
 });
 
@@ -129,7 +130,7 @@ test("removed content is not encoded, unless history is kept", (t) => {
   }
 });
 
-test("any version can be read again, and differences lead from any version to any other", (t) => {
+test("any version can be read again, and differences lead from any version to any other [slow]", (t) => {
   fc.assert(
     fc.property(steps(3, 25), (script) => {
       const world = new TextWorld(3, true);
@@ -427,7 +428,7 @@ for (const [kind, make] of Object.entries(kinds)) {
 
   // All sequences share their listeners' code, and each run takes 65,536 changes.
   if (kind === "text" || kind === "document")
-    test(`${kind}: an endless loop of listeners is stopped with an error`, (t) => {
+    test(`${kind}: an endless loop of listeners is stopped with an error [slow]`, (t) => {
       const subject = make("a");
       subject.onChange(() => subject.insert(0, "x"));
       t.throws(() => subject.insert(0, "x"), {

@@ -1,4 +1,5 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
@@ -69,7 +70,7 @@ test("every version of a nested document can be read again on all replicas, also
         t.deepEqual(document.encode({ history: true }), bytes);
       }
     }),
-    { numRuns: 15 },
+    { numRuns: depth(15) },
   );
 });
 
@@ -109,7 +110,7 @@ test("the changes between two versions contain exactly the differences", (t) => 
   );
 });
 
-test("the changes of rich texts and movable lists lead from any version to any other one", (t) => {
+test("the changes of rich texts and movable lists lead from any version to any other one [slow]", (t) => {
   fc.assert(
     fc.property(
       partSteps(40, "sync", "sync"),

@@ -107,7 +107,7 @@ test("a move that is skipped for a cycle leaves the order alone", (t) => {
   t.deepEqual([order(a), order(b)], ["zyw", "zyw"]);
 });
 
-test("positions stay short if writers keep inserting at one spot", (t) => {
+test("positions stay short if writers keep inserting at one spot [slow]", (t) => {
   const spots = [(n: number) => n, () => 0, (n: number) => Math.min(n, 1), (n: number) => Math.max(0, n - 1)];
   const runs = spots.flatMap((spot) => [1, 3].map((writers) => ({ spot, writers })));
   for (const { spot, writers } of [...runs, { spot: (n: number) => n >> 1, writers: 1 }]) {

@@ -1,4 +1,5 @@
 import { type CrdtVersion, compare, type Ordering, versionVector } from "@coterie/clocks";
+import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import fc from "fast-check";
 import {
@@ -50,7 +51,7 @@ function checkOrder<Version>(
   };
   fc.assert(
     fc.property(histories, (history) => run(history).every((a, _, all) => all.every((b) => agree(a, b)))),
-    { numRuns: 20 },
+    { numRuns: depth(20) },
   );
   t.is(reached.size, 4);
 }

@@ -5,7 +5,7 @@ import { Table } from "../simulation/table.ts";
 import { identifierOf } from "../src/core/identifiers.ts";
 import { type Chord, createChord, createDht } from "../src/index.ts";
 
-test("nodes join a ring of five through two seeds, and lookups find the owner, also after failures", async (t) => {
+test("nodes join a ring of five through two seeds, and lookups find the owner, also after failures [slow]", async (t) => {
   const start = (host: Host, ids: readonly string[]): Chord => {
     const placeOf = (id: string) => [id, host.transport.address.replace(host.id, id)] as const;
     const founders = Object.fromEntries(ids.slice(0, 5).map(placeOf));

@@ -1,3 +1,4 @@
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { churn, contactAt, RingWorld, stabilizeIntervalMs } from "../simulation/ring-world.ts";
 import type { ChordCore } from "../src/core/chord/chord-core.ts";
@@ -6,8 +7,8 @@ import type { Contact } from "../src/gen/dht.ts";
 
 test("nodes join, fail and return at random: the invariant holds after every event, and the ring heals", (t) => {
   let failures = 0;
-  for (let seed = 1; seed <= 60; seed++) failures += churn(seed).failures;
-  t.true(failures > 300, `${failures} failures`);
+  for (let seed = 1; seed <= depth(60); seed++) failures += churn(seed).failures;
+  t.true(isShort || failures > 300, `${failures} failures`);
 });
 
 function asked(core: ChordCore): string[] {

@@ -3,7 +3,7 @@ import { hasBase, hasSuccessors, isOneRing, search } from "./ring-model.ts";
 
 const size = { identifiers: 5, successors: 2 };
 
-test("the ring survives in every reachable state, if r + 1 members remain that no list skips", (t) => {
+test("the ring survives in every reachable state, if r + 1 members remain that no list skips [slow]", (t) => {
   const { states, broken } = search({
     ...size,
     assumes: (state, r) => hasSuccessors(state) && hasBase(state, r),

@@ -18,7 +18,7 @@ async function valuesOf(table: Table, key: string, ids: readonly string[]): Prom
 }
 
 for (const geometry of ["members", "ring", "kademlia"] as const) {
-  test(`${geometry}: a value expires on time although clocks differ, nodes restart and a node joins`, async (t) => {
+  test(`${geometry}: a value expires on time although clocks differ, nodes restart and a node joins [slow]`, async (t) => {
     const table = await tableOf({ geometry, nodes: 6, first: 5 });
     const { world } = table;
     world.jump("n2", hour);

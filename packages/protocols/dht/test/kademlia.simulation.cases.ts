@@ -44,7 +44,7 @@ class Peers {
 
 const keys = Array.from({ length: 25 }, (_, i) => `key ${i}`);
 
-test("lookups find the nearest of all nodes, although each node knows few", async (t) => {
+test("lookups find the nearest of all nodes, although each node knows few [slow]", async (t) => {
   for (const [paths, nodes] of [
     [1, 24],
     [3, 50],

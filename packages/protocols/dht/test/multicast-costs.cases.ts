@@ -49,7 +49,7 @@ for (const { size, isNear, ...expected } of [
   { size: 1_000, isNear: false, stress: 4.1, rad: 6.9, fanOut: 26 },
   { size: 1_000, isNear: true, stress: 2.9, rad: 3.2, fanOut: 18 },
 ])
-  test(`groups of ${size} among 1,000 hosts have the expected cost, with ${isNear ? "near fingers" : "plain fingers"}`, (t) => {
+  test(`groups of ${size} among 1,000 hosts have the expected cost, with ${isNear ? "near fingers" : "plain fingers"} [slow]`, (t) => {
     const seen = meanCosts(networks, size, isNear);
     for (const [name, wanted] of Object.entries(expected)) {
       const off = Math.abs(seen[name as keyof typeof expected] / wanted - 1);

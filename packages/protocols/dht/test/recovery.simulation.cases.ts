@@ -38,7 +38,7 @@ for (const kind of Object.keys(kinds))
     t.true(await world.until(() => world.node("n3").metrics().entries === 3, 60_000));
   });
 
-test("a journal that fills the disk does not stop the host", async (t) => {
+test("a journal that fills the disk does not stop the host [slow]", async (t) => {
   const { world, put } = tableOf("table", { nodes: 1, machines: { health: true } });
   await put("n1", 1);
   const platter = world.platter("n1");
@@ -90,7 +90,7 @@ test("a node that has lost its disk does not count while another owner is dead",
 const thin = (mbit) => ({ delay: { minMs: 15, meanMs: 1 }, bytesPerMs: 125 * mbit });
 
 for (const kind of Object.keys(kinds)) {
-  test(`${kind}: reads find all keys while most nodes are new`, async (t) => {
+  test(`${kind}: reads find all keys while most nodes are new [slow]`, async (t) => {
     // The earlier nodes hand over nothing before the reads.
     const options = kind === "table" ? { membersIntervalMs: 60_000 } : {};
     const { world, members, put, countMissing } = tableOf(kind, { nodes: 14, running: 3, options });
@@ -118,7 +118,7 @@ for (const kind of Object.keys(kinds)) {
     t.deepEqual([world.node("n1").metrics().entries, world.node("n2").metrics().entries], [40, 40]);
   });
 
-  test(`${kind}: calls succeed while a node gets its values over a thin link`, async (t) => {
+  test(`${kind}: calls succeed while a node gets its values over a thin link [slow]`, async (t) => {
     const { world, members, put } = tableOf(kind, { nodes: 3, running: 2, network: thin(0.5) });
     members.pop();
     await world.runFor(1_000);

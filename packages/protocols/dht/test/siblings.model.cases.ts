@@ -71,7 +71,7 @@ test("siblings: overlapping writes leave exactly the values that no writer has s
   t.deepEqual(situations.missed, []);
 });
 
-test("siblings: a node's simultaneous puts all stay, round after round", async (t) => {
+test("siblings: a node's simultaneous puts all stay, round after round [slow]", async (t) => {
   const table = new Table({ seed: 1, nodes: 3, first: 3, siblings: true });
   await table.world.run(5_000);
   for (const [round, id] of ["n1", "n1", "n2", "n1", "n2"].entries()) {

@@ -17,7 +17,7 @@ for (const [name, start] of Object.entries(tables))
     [1, 30],
     [20, 1_000],
   ])
-    test(`${name} at ${mbit} Mbit/s and ${roundTripMs} ms: large values are sent once, and an empty node gets them`, async (t) => {
+    test(`${name} at ${mbit} Mbit/s and ${roundTripMs} ms: large values are sent once, and an empty node gets them [slow]`, async (t) => {
       const world = new World({ seed: 1, nodes: 3, network: networkOf(mbit, roundTripMs), start });
       await world.runFor(40_000);
       const value = "x".repeat(300_000);
@@ -34,7 +34,7 @@ for (const [name, start] of Object.entries(tables))
     });
 
 for (const [name, start] of Object.entries(tables))
-  test(`${name}: a lasting overload refuses some writes unsent, and the others succeed`, async (t) => {
+  test(`${name}: a lasting overload refuses some writes unsent, and the others succeed [slow]`, async (t) => {
     const world = new World({ seed: 1, nodes: 3, network: networkOf(1, 30), start });
     await world.runFor(2_000);
     const outcomes = [];

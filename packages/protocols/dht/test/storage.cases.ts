@@ -137,7 +137,7 @@ const nodes = Array.from({ length: 12 }, (_, i) => `n${i}`);
 const placement = (self: string, members: readonly string[], zones = 12) =>
   new MemberPlacement({ self, copies: 3, zoneOf: (id) => `${Number(id.slice(1)) % zones}` }, members);
 
-test("a node owns exactly the arcs whose owners include it, for any history of members and any zones", (t) => {
+test("a node owns exactly the arcs whose owners include it, for any history of members and any zones [slow]", (t) => {
   for (const zones of [12, 4, 3, 2, 1])
     for (const count of [1, 2, 3, 4, 12]) {
       const members = nodes.slice(0, count);

@@ -28,7 +28,7 @@ const paces = { members: [1_000, 2_000], ring: [4_000, 5_000], kademlia: [4_000,
 
 for (const geometry of Object.keys(geometries) as (keyof typeof geometries)[]) {
   const [beforeMs, afterMs] = paces[geometry];
-  test(`${geometry}: every node is replaced, one by one, under load, and every value is readable at all times`, async (t) => {
+  test(`${geometry}: every node is replaced, one by one, under load, and every value is readable at all times [slow]`, async (t) => {
     const table = new Table({ seed: 1, nodes: 10, first: 5, geometry });
     const { world, members } = table;
     await world.run(5_000);
@@ -63,7 +63,7 @@ for (const geometry of Object.keys(geometries) as (keyof typeof geometries)[]) {
     t.deepEqual(world.failures, []);
   });
 
-  test(`${geometry}: two nodes join and leave while 20 clients write, and no confirmed write is lost`, async (t) => {
+  test(`${geometry}: two nodes join and leave while 20 clients write, and no confirmed write is lost [slow]`, async (t) => {
     const table = new Table({ seed: 1, nodes: 7, first: 5, geometry });
     const { world } = table;
     await world.run(5_000);

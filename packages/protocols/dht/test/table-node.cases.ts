@@ -131,7 +131,7 @@ for (const kind of Object.keys(kinds)) {
   });
 }
 
-test("tables of different names, kinds and formats on one host keep their own values", async (t) => {
+test("tables of different names, kinds and formats on one host keep their own values [slow]", async (t) => {
   const hosts = new HandHosts();
   const variants = Object.values(kinds).flatMap((create) =>
     [{}, { name: "other" }, { siblings: true }].map((options) => (host) => create(host, "a", options)),

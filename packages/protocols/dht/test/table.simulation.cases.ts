@@ -9,7 +9,7 @@ const keys = Array.from({ length: 30 }, (_, i) => `key ${i}`);
 /** How many of them the tests of deletions delete. */
 const half = keys.length / 2;
 
-test("deleted keys stay deleted when a node returns that was away longer than tombstones are kept", async (t) => {
+test("deleted keys stay deleted when a node returns that was away longer than tombstones are kept [slow]", async (t) => {
   const table = new Table({ seed: 1, nodes: 4, first: 4, keepDeletedMs: 20_000 });
   const { world } = table;
   await world.run(10);
@@ -39,7 +39,7 @@ for (const [geometry, bytesMax] of [
   ["kademlia", 2 ** 28],
   ["kademlia", 8_000],
 ] as const)
-  test(`${geometry}: deleted keys stay deleted after a long absence, with room for ${bytesMax} bytes`, async (t) => {
+  test(`${geometry}: deleted keys stay deleted after a long absence, with room for ${bytesMax} bytes [slow]`, async (t) => {
     const table = new Table({ seed: 1, nodes: 7, first: 6, geometry, keepDeletedMs: 20_000, bytesMax });
     const { world } = table;
     await world.runFor(5_000);
@@ -90,7 +90,7 @@ for (const [geometry, isLast] of [
   ["kademlia", false],
   ["kademlia", true],
 ] as const)
-  test(`${geometry}: a node that was away long restores what all others have lost with their disks${isLast ? ", after they have started again" : ""}`, async (t) => {
+  test(`${geometry}: a node that was away long restores what all others have lost with their disks${isLast ? ", after they have started again" : ""} [slow]`, async (t) => {
     const table = new Table({ seed: 1, nodes: 5, first: 5, geometry, keepDeletedMs: 20_000 });
     const { world } = table;
     await world.runFor(5_000);
@@ -221,7 +221,7 @@ test("a second table with the same name on a host is rejected, and the first is 
   }
 });
 
-test("both halves of a partitioned table work, and after the partition the later of two writes wins", async (t) => {
+test("both halves of a partitioned table work, and after the partition the later of two writes wins [slow]", async (t) => {
   const table = new Table({ seed: 1, nodes: 6, first: 6 });
   const { world } = table;
   await world.run(10);
@@ -243,7 +243,7 @@ test("both halves of a partitioned table work, and after the partition the later
 });
 
 for (const geometry of ["members", "ring", "kademlia"] as const)
-  test(`${geometry}: merged values contain all writes of both sides of a partition`, async (t) => {
+  test(`${geometry}: merged values contain all writes of both sides of a partition [slow]`, async (t) => {
     const merge = (one: unknown, other: unknown) => [
       ...new Set([...(one as string[]), ...(other as string[])]),
     ];
@@ -267,7 +267,7 @@ for (const geometry of ["members", "ring", "kademlia"] as const)
     t.is((await table.ask("n5", (node) => node.get("list"))).value, undefined);
   });
 
-test("with siblings a write only replaces values that its writer has seen", async (t) => {
+test("with siblings a write only replaces values that its writer has seen [slow]", async (t) => {
   const table = new Table({ seed: 1, nodes: 8, first: 8, siblings: true });
   const { world } = table;
   await world.run(5_000);
@@ -362,7 +362,7 @@ test("values of a new owner are kept until it has them, however long it is unrea
 });
 
 for (const geometry of ["members", "kademlia"] as const)
-  test(`${geometry}: with disks slower than a request may take, writes are confirmed, and a new node gets its values`, async (t) => {
+  test(`${geometry}: with disks slower than a request may take, writes are confirmed, and a new node gets its values [slow]`, async (t) => {
     const disk = { sync: { minMs: 1_000, meanMs: 300 } };
     const table = new Table({ seed: 1, nodes: 8, first: 7, disk, repairIntervalMs: 10_000, geometry });
     const { world } = table;
@@ -401,7 +401,7 @@ test("a journal compacted in parts contains all values, including concurrent cha
     t.is((await table.ask("n1", (node) => node.get(key))).value, valueFor(i < 50 ? 30 : 1, i), key);
 });
 
-test("when one node joins many, only nodes whose values it takes over are asked", async (t) => {
+test("when one node joins many, only nodes whose values it takes over are asked [slow]", async (t) => {
   const table = new Table({ seed: 1, nodes: 25, first: 24, copies: 2, repairIntervalMs: 60_000 });
   const { world } = table;
   const requests = () => world.ids.reduce((sum, id) => sum + world.node(id)!.metrics().requests!, 0);

@@ -30,7 +30,7 @@ const steps = swarm(
 );
 const settings = fc.record({ batchBytesMax: fc.constantFrom(300, 4_000), origin: origins });
 
-test("reads return the last confirmed write while nodes join, leave, fail and restart", (t) => {
+test("reads return the last confirmed write while nodes join, leave, fail and restart [slow]", (t) => {
   const situations = new Situations(
     ...["join", "fail", "leave", "an unconfirmed write", "two writes at once"],
     ...["a write during a handover", "a restart during a handover", "an entry that fills a message"],

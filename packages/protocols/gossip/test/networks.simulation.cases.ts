@@ -49,7 +49,7 @@ test("a failed member that one member removes has left for all, and can still re
   t.true(allSee(4));
 });
 
-test("a map catches up in few round trips, and on a thin link without repeating itself", async (t) => {
+test("a map catches up in few round trips, and on a thin link without repeating itself [slow]", async (t) => {
   for (const isPlain of [false, true]) {
     const far = await catchUp({ roundTripMs: 1_500, isPlain }, 1_000, 100);
     t.true(far.seconds < 30, JSON.stringify(far));
@@ -58,7 +58,7 @@ test("a map catches up in few round trips, and on a thin link without repeating 
   t.true(thin.seconds < 150 && thin.copies < 1.6, JSON.stringify(thin));
 });
 
-test("bursts of events from several members are delivered or refused", async (t) => {
+test("bursts of events from several members are delivered or refused [slow]", async (t) => {
   t.like(await burst({}, "events", { senders: 2, count: 4_100 }), { accepted: 8_192, share: 1 });
 });
 
@@ -67,12 +67,12 @@ test("on a thin link, a burst waits in the protocol rather than in the transport
   t.true(share === 1 && queued < 300_000, `${share} ${queued}`);
 });
 
-test("more rumors than are spread at once wait for their turn", async (t) => {
+test("more rumors than are spread at once wait for their turn [slow]", async (t) => {
   const { accepted, share } = await burst({ nodes: 2 }, "rumors", { count: 17_000 });
   t.deepEqual([accepted, share], [16_384, 1]);
 });
 
-test("a burst that is larger than the outbox is delivered or refused", async (t) => {
+test("a burst that is larger than the outbox is delivered or refused [slow]", async (t) => {
   t.like(await burst({ nodes: 2, mbit: 100 }, "broadcast", { count: 20, bytes: 1e6 }), {
     accepted: 17,
     share: 1,

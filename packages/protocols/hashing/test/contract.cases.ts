@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -289,7 +290,7 @@ testEach("any value is placed as a key or throws a HashingError", (t, { make }) 
         }
       },
     ),
-    { numRuns: 100 },
+    { numRuns: depth(100) },
   );
 });
 

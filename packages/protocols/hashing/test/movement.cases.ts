@@ -153,7 +153,7 @@ test("ring: after many changes of nodes with weights, arcs are those of a new ri
   }
 });
 
-test("skeleton: adding a node to ten thousand moves at most five times its share", (t) => {
+test("skeleton: adding a node to ten thousand moves at most five times its share [slow]", (t) => {
   const before = new SkeletonRendezvous(nodeIds(10_000));
   const after = new SkeletonRendezvous(nodeIds(10_001));
   const { share } = planKeys(before, after, keys.concat(keys.map((key) => `${key}'`)));

@@ -1,4 +1,5 @@
 import { type Suite, simulate, World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite as paxos } from "../simulation/paxos.suite.ts";
 import { suite as contract } from "../simulation/paxos-contract.suite.ts";
@@ -15,8 +16,8 @@ import "./recovery.simulation.cases.ts";
 import "./synod-node.simulation.cases.ts";
 
 function worlds<Node, Call>(suite: Suite<Node, Call>, count: number) {
-  test.serial(`${suite.name}, seeds 1 to ${count}`, async (t) => {
-    for (let seed = 1; seed <= count; seed++) {
+  test.serial(`${suite.name}, seeds 1 to ${depth(count)}`, async (t) => {
+    for (let seed = 1; seed <= depth(count); seed++) {
       const report = await simulate({ ...suite, seed });
       t.true(report.ok, report.story);
     }

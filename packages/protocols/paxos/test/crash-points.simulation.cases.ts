@@ -1,4 +1,5 @@
 import { worldCases } from "@coterie/raft/contract";
+import { slowUnless } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/paxos.suite.ts";
 
@@ -7,4 +8,6 @@ const usual = /^(a follower loses power|all members lose power when a leader|a f
 
 for (const { name, run } of worldCases(suite, { lacking: true }))
   if (process.env.EVERY_PLACE || usual.test(name))
-    test.serial(name, (t) => t.notThrowsAsync(async () => run()));
+    test.serial(slowUnless(name.startsWith("a follower loses"), name), (t) =>
+      t.notThrowsAsync(async () => run()),
+    );

@@ -15,7 +15,7 @@ for (const [limit, create, limits, { timeoutMs, hasSession } = {}] of [
   ["the disk", createPaxos, { diskBytesPerMs: 125 }],
   ["the CPU, through a session", createRaft, { applyMs: 80 }, { hasSession: true }],
 ])
-  test(`a group keeps working during a burst, and recovers, if the limit is ${limit}`, async (t) => {
+  test(`a group keeps working during a burst, and recovers, if the limit is ${limit} [slow]`, async (t) => {
     const group = await loadedGroup(create, limits);
     const { world, leader } = group;
     const session = hasSession && (await world.call(leader, (node) => node.openSession()));
@@ -55,7 +55,7 @@ for (const [what, limits, count, length] of [
   ["on a long link", { rttMs: 800 }, 500, 10_000],
   ["of one large command", { mbit: 1 }, 1, 900_000],
 ])
-  test(`a burst ${what} is not refused`, async (t) => {
+  test(`a burst ${what} is not refused [slow]`, async (t) => {
     const { world, leader } = await loadedGroup(createRaft, limits);
     await t.notThrowsAsync(
       world.call(leader, (node) => Promise.all(many(count, () => node.propose(work(length))))),
@@ -71,7 +71,7 @@ for (const [what, happen] of Object.entries({
   "the links become long": ({ world }) =>
     world.network.remodel(world.ids, { ...calmNetwork, ...linkOf({ rttMs: 600 }) }),
 }))
-  test(`a steady load is not refused when ${what}`, async (t) => {
+  test(`a steady load is not refused when ${what} [slow]`, async (t) => {
     const group = await loadedGroup(createRaft);
     const load = (ms) => group.steadily([group.follower], 25, ms, (node) => node.propose(work(10_000)));
     await load(200);
@@ -83,7 +83,7 @@ for (const [what, happen] of Object.entries({
 
 const change = ({ world }, link) => world.network.remodel(world.ids, { ...calmNetwork, ...linkOf(link) });
 
-test("a light load on a fast link earns no window that blocks the link once it is narrow", async (t) => {
+test("a light load on a fast link earns no window that blocks the link once it is narrow [slow]", async (t) => {
   const group = await loadedGroup(createRaft, { rttMs: 0.2 });
   const { world, leader, begin, steadily } = group;
   const write = (node) => node.propose(work(10_000));
@@ -151,7 +151,7 @@ test("a window stops spreading its commands once its way is empty, or has become
   }
 });
 
-test.serial("a follower spreads its commands over a long and full way", async (t) => {
+test.serial("a follower spreads its commands over a long and full way [slow]", async (t) => {
   const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
   const write = (node) => node.propose(work(10_000));
   await steadily([follower], 30, 25_000, write);
@@ -171,7 +171,7 @@ test.serial("a follower spreads its commands over a long and full way", async (t
   t.true(starts.length > 0.75 * 250 && bunch <= 8, `${starts.length} commands, up to ${bunch} at once`);
 });
 
-test("on a long link, old commands give way to younger ones before the rate is known", async (t) => {
+test("on a long link, old commands give way to younger ones before the rate is known [slow]", async (t) => {
   const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
   const calls = await steadily([follower], 12, 14_000, (node) => node.propose(work(50_000)));
   await world.runFor(10_000);

@@ -23,7 +23,7 @@ function hunt(name: string): Promise<string> {
 // The whole table takes minutes: `npm run simulate -- paxos --planted`. This test runs those that are found early.
 const soon = inWorlds.filter(({ withinSeeds }) => withinSeeds <= 20);
 
-test("simulations find the bugs that show early", async (t) => {
+test("simulations find the bugs that show early [slow]", async (t) => {
   t.true(soon.length >= 1);
   for (const { name } of soon) t.regex(await hunt(name), /^seed \d+: /, name);
 });

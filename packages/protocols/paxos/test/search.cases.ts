@@ -3,7 +3,7 @@ import test from "ava";
 import { small } from "./search/scopes.ts";
 
 for (const scope of small)
-  test(`no state in the scope ${scope.name} violates a property`, (t) => {
+  test(`no state in the scope ${scope.name} violates a property [slow]`, (t) => {
     const { violation, missed } = search(scope);
     t.is(violation, undefined);
     t.deepEqual(missed, []);

@@ -11,7 +11,7 @@ for (const [role, slow] of [
   ["leader", "n1"],
   ["follower", "n2"],
 ])
-  test(`a ${role} takes no commands while its snapshot lags, and goes on afterwards`, async (t) => {
+  test(`a ${role} takes no commands while its snapshot lags, and goes on afterwards [slow]`, async (t) => {
     let isSlow = true;
     using world = new World({
       seed: 1,
@@ -46,7 +46,7 @@ for (const [role, slow] of [
     t.true(await world.until(() => count === 24, 400), "no member waits for a timeout");
   });
 
-test("a shared journal frees large entries soon after their snapshot", async (t) => {
+test("a shared journal frees large entries soon after their snapshot [slow]", async (t) => {
   const stateMachine = {
     commands: same,
     results: same,

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { followLog, openFollowed } from "@coterie/log-engine";
 import { Registers } from "@coterie/log-engine/contract";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { RegistersOnDisk } from "../simulation/registers-on-disk.ts";
 import { createRaft, createRaftGroups } from "../src/index.ts";
@@ -44,9 +45,9 @@ for (const [what, options] of [
           assert.equal(await member.read("later"), 2);
           assert.equal(await member.propose(first, { once }), true, "the command is not applied again");
         }),
-      trialsMax: 12,
+      trialsMax: depth(12),
     });
-    t.true(counts.unknown > 0 && counts.failed > 0);
+    t.true(isShort || (counts.unknown > 0 && counts.failed > 0));
   });
 
 test("a member can return to memory until its state on disk is synced, and afterwards loses nothing by trying", async (t) => {

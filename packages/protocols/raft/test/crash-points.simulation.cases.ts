@@ -1,3 +1,4 @@
+import { slowUnless } from "@coterie/test-support";
 import test from "ava";
 import { suite as raft } from "../simulation/raft.suite.ts";
 import { suite as groups } from "../simulation/raft-groups.suite.ts";
@@ -12,10 +13,12 @@ const usual = /^(a leader loses|all members .* follower|a failing sync|a disk th
 
 for (const { name, run } of worldCases(raft, { lacking: false }))
   if (process.env.EVERY_PLACE || usual.test(name))
-    test.serial(name, (t) => t.notThrowsAsync(async () => run()));
+    test.serial(slowUnless(name.startsWith("a leader loses"), name), (t) =>
+      t.notThrowsAsync(async () => run()),
+    );
 
 const { name, run } = namedCrashCase(onDisk, ["sync", "mark"]);
-test.serial(`${name}; its state is on disk`, (t) => t.notThrowsAsync(async () => run()));
+test.serial(`${name}; its state is on disk [slow]`, (t) => t.notThrowsAsync(async () => run()));
 
 for (const one of groupsCrashCases(groups))
   if (process.env.EVERY_PLACE || one.name.startsWith("all hosts"))

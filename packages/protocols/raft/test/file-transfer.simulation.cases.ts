@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { Registers } from "@coterie/log-engine/contract";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { DiskFullError } from "@coterie/storage";
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { RegistersOnDisk } from "../simulation/registers-on-disk.ts";
 import { createRaft } from "../src/index.ts";
@@ -59,7 +60,7 @@ async function behind() {
   return scene;
 }
 
-test("a member receives files only from a member with the same format that can copy them, and only intact ones", async (t) => {
+test("a member receives files only from a member with the same format that can copy them, and only intact ones [slow]", async (t) => {
   const damage = Object.assign(new Error("The file is damaged."), { code: "TEST_CORRUPT" });
   for (const [format, faults, expected] of [
     ["1", {}, /^copy install$/],
@@ -121,7 +122,7 @@ test("a member catches up with files after a fault at any step", async (t) => {
       await scene.check();
     },
     only: ({ type }) => type !== "message",
-    trialsMax: 10,
+    trialsMax: depth(10),
   });
-  t.true(counts.unknown > 0);
+  t.true(isShort || counts.unknown > 0);
 });

@@ -3,6 +3,7 @@ import { sleep } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
 import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../src/index.ts";
 
@@ -37,7 +38,7 @@ const leaseRead = (member) => member.read("k", { consistency: "lease", timeoutMs
 
 for (const [name, start] of Object.entries({ "a group": alone, "a quiet group": shared })) {
   test.serial(`${name} serves forwarded calls soon after the leader's process has ended`, async (t) => {
-    for (let seed = 1; seed <= 12; seed++) {
+    for (let seed = 1; seed <= depth(12); seed++) {
       const { world, leader, followers, termsSince } = await settled(start, seed, {
         nodes: seed % 2 ? 3 : 5,
       });
@@ -98,7 +99,7 @@ for (const [name, start] of Object.entries({ "a group": alone, "a quiet group": 
 }
 
 test.serial("followers far from each other do not split their votes after a hint", async (t) => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= depth(20); seed++) {
     const network = { delay: { minMs: 40, meanMs: 10 } };
     const { world, leader, followers, termsSince } = await settled(shared, seed, { network });
     world.crash(leader, "process");

@@ -49,7 +49,7 @@ class Blocks implements StateMachine<number, number, null, string> {
 
 type Member = Raft<number, number, null, string>;
 
-test("a follower that was down receives a snapshot of 4 MiB and restarts from it", async (t) => {
+test("a follower that was down receives a snapshot of 4 MiB and restarts from it [slow]", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "coterie-large-"));
   const voters = ["a", "b", "c"];
   const addresses = new Map<string, string>();

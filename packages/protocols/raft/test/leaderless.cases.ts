@@ -9,7 +9,7 @@ import { smallJournal } from "./small-journal.ts";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state, by: number) => (state.total += by) });
 
-test("a member without a leader reports which members it does not hear", async (t) => {
+test("a member without a leader reports which members it does not hear [slow]", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "coterie-leaderless-"));
   try {
     await using host = await hostOnLoopback("a", directory);

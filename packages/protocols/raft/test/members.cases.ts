@@ -325,7 +325,7 @@ test("a change of the commit quorum, or of a voter in a group that has one, uses
   t.deepEqual(quorum(), { commitQuorum: undefined, outgoingCommitQuorum: undefined, isJoint: false });
 });
 
-test("in every change, the quorums of each configuration intersect those of the next", (t) => {
+test("in every change, the quorums of each configuration intersect those of the next [slow]", (t) => {
   const targets = ["a", "ab", "abc", "abd", "abcd", "abcde"].flatMap((voters) =>
     Array.from({ length: voters.length + 1 }, (_, commitQuorum) => ({ ...want(voters), commitQuorum })),
   );

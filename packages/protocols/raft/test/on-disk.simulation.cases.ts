@@ -1,6 +1,7 @@
 import { type Host, type NodeId, seededRandom } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { RegistersOnDisk } from "../simulation/registers-on-disk.ts";
 import type { RegistersMember as Member } from "../src/contract/calls.ts";
@@ -386,7 +387,7 @@ test("a member that finds damage while it copies its state for a damaged member 
 });
 
 test("members whose states are damaged during writes and crashes end with the same state", async (t) => {
-  for (let seed = 1; seed <= Number(process.env.REPAIR_SEEDS ?? 2); seed++) {
+  for (let seed = 1; seed <= Number(process.env.REPAIR_SEEDS ?? depth(2)); seed++) {
     const { scene, damage } = damageable(seed);
     const { world } = scene;
     const random = seededRandom(seed);

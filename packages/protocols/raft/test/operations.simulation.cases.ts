@@ -2,6 +2,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { Registers } from "@coterie/log-engine/contract";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { RegistersOnDisk } from "../simulation/registers-on-disk.ts";
 import { createRaft, createRaftGroups, recoverGroups, recoverQuorum } from "../src/index.ts";
@@ -149,6 +150,7 @@ for (const [what, layout] of Object.entries(layouts)) {
     `a member with ${what} begins, takes snapshots and frees its journal, and keeps every write`,
     async (t) => {
       const counts = await faultAtEveryStep({
+        trialsMax: allTrials,
         prepare: async () => new Group(layout, ["n1"]),
         call: async ({ opening }, scene) =>
           scene.write(await opening, 24 - scene.keys.length, "-".repeat(4_000)),
@@ -194,7 +196,7 @@ for (const [what, layout] of Object.entries(layouts)) {
         faults: ["power", "error", "slow"],
         only: (step) => matters(step) && (step.node === "n3" || /snapshot|bulk/.test(step.text)),
         repeats: 2,
-        trialsMax: 20,
+        trialsMax: depth(20),
       });
       t.true(counts.kinds.some((kind) => /^caller: rename .*snapshot/.test(kind)));
     },
@@ -204,6 +206,7 @@ for (const [what, layout] of Object.entries(layouts)) {
     `a member with ${what} is recovered, although the others were lost while it installed a snapshot`,
     async (t) => {
       const counts = await faultAtEveryStep({
+        trialsMax: allTrials,
         prepare: behind,
         call: async ({ opening }, _, { outcomes }) => outcomes.length > 0 || (await opening).barrier(),
         meanwhile: (scene) => scene.close("n1", "n3"),
@@ -225,12 +228,13 @@ for (const [what, layout] of Object.entries(layouts)) {
         faults: [],
         only: (step) => step.node === "n3" && step.type === "sync",
       });
-      t.true(counts.unknown > 3);
+      t.true(isShort || counts.unknown > 3);
     },
   );
 
   test.serial(`the recovery of a member with ${what} is complete once it succeeds`, async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       async prepare() {
         const scene = await new Group(layout, three, [...three, "n4"]).begin(15);
         scene.close(...scene.world.ids);
@@ -250,6 +254,7 @@ for (const [what, layout] of Object.entries(layouts)) {
 
   test.serial(`a member with ${what} is destroyed completely or not at all`, async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       prepare: () => new Group(layout, ["n1"]).begin(25),
       call: async ({ opening }) => (await opening).destroy(),
       atOnce: cutPower,
@@ -337,7 +342,7 @@ for (const [what, { before, change, after, lost }] of Object.entries(changes))
       },
       faults: ["power", "blackout", "error", "slow", "cut", "twice"],
       only: matters,
-      trialsMax: 16,
+      trialsMax: depth(16),
     });
-    t.true(counts.unknown > 0);
+    t.true(isShort || counts.unknown > 0);
   });

@@ -1,4 +1,5 @@
 import { type Suite, simulate } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/raft.suite.ts";
 import { suite as contract } from "../simulation/raft-contract.suite.ts";
@@ -14,8 +15,8 @@ import { suite as stale } from "../simulation/raft-stale.suite.ts";
 // are checked, at the end linearizability; once a core is healthy, progress. The first world runs twice, to the same digest.
 // For more worlds, run `npm run simulate -- raft --seeds 10000`.
 function worlds<Node, Call>(tried: Suite<Node, Call>, count: number): void {
-  test.serial(`${tried.name}, seeds 1 to ${count}`, async (t) => {
-    for (let seed = 1; seed <= count; seed++) {
+  test.serial(`${tried.name}, seeds 1 to ${depth(count)}`, async (t) => {
+    for (let seed = 1; seed <= depth(count); seed++) {
       const report = await simulate({ ...tried, seed, twice: tried.name === suite.name && seed === 1 });
       t.true(report.ok, report.story);
     }

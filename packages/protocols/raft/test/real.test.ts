@@ -12,7 +12,7 @@ import "./leaderless.cases.ts";
 
 // Runs on ZeroMQ over loopback, files and the real clock. The simulation tests the protocol itself.
 
-test("three members on real hosts replicate, read, lose their leader, continue, and restart with everything", async (t) => {
+test("three members on real hosts replicate, read, lose their leader, continue, and restart with everything [slow]", async (t) => {
   await using group = await Group.start(3);
   for (let i = 1; i <= 20; i++) await group.get(group.voters[i % 3]!).propose({ add: 1 });
   for (const member of group.members.values()) t.is(await member.read(null), 20);
@@ -42,7 +42,7 @@ test("a member reports how long its disk writes take", async (t) => {
   t.true(group.hosts.get("a")!.metrics!().raft_counter_disk_syncs_total! >= syncs!, "its host tells it, too");
 });
 
-test("without a majority, a call ends at its deadline with an error that tells whether it may still take effect", async (t) => {
+test("without a majority, a call ends at its deadline with an error that tells whether it may still take effect [slow]", async (t) => {
   await using group = await Group.start(3);
   await group.get("a").propose({ add: 1 });
   await group.stopOne("b");
@@ -59,7 +59,7 @@ test("without a majority, a call ends at its deadline with an error that tells w
   await t.throwsAsync(waiting, { message: "changed my mind" });
 });
 
-test.serial("the leadership is transferred without waiting for an election timeout", async (t) => {
+test.serial("the leadership is transferred without waiting for an election timeout [slow]", async (t) => {
   await using group = await Group.start(3);
   const session = await group.get("a").openSession();
   t.is(await session.propose({ add: 1 }), 1);
@@ -80,7 +80,7 @@ test.serial("the leadership is transferred without waiting for an election timeo
   await session.close();
 });
 
-test("a member is replaced by a new node, which catches up first", async (t) => {
+test("a member is replaced by a new node, which catches up first [slow]", async (t) => {
   await using group = await Group.start(3);
   for (let i = 0; i < 70; i++) await group.get("a").propose({ add: 1 });
   await group.startOne("d", []);
@@ -100,7 +100,7 @@ test("a member is replaced by a new node, which catches up first", async (t) => 
   t.is(await group.get("d").read(null), 71, "what it has become a member of is on its disk");
 });
 
-test("a member that has moved is found at its new address, also after other members are added and after a restart", async (t) => {
+test("a member that has moved is found at its new address, also after other members are added and after a restart [slow]", async (t) => {
   await using group = await Group.start(1);
   await group.startOne("d", []);
   await group.get("a").addLearner("d", group.hosts.get("d")!.transport.address);

@@ -21,7 +21,7 @@ async function threeOfWhichTwoAreLost(writes: number): Promise<{ group: Group; f
   return { group, folder: join(group.directory, "c") };
 }
 
-test("the last of three members continues alone, and others can be added again", async (t) => {
+test("the last of three members continues alone, and others can be added again [slow]", async (t) => {
   // Enough for a snapshot.
   const writes = 60;
   const { group, folder } = await threeOfWhichTwoAreLost(writes);
@@ -89,7 +89,7 @@ test("a survivor that died between a leader's snapshot and its journal is recove
   }
 });
 
-test("two survivors of three continue together", async (t) => {
+test("two survivors of three continue together [slow]", async (t) => {
   const { group, folder } = await threeOfWhichTwoAreLost(10);
   await using _ = group;
   await recoverQuorum(fileDisk(folder), { group: "counter", id: "c", voters: ["c", "b"], acceptLoss: true });
@@ -100,7 +100,7 @@ test("two survivors of three continue together", async (t) => {
   t.deepEqual(group.get("b").status().voters, ["b", "c"]);
 });
 
-test("a folder that is in use, damaged or without the group is refused and not changed, and so are voters without this node", async (t) => {
+test("a folder that is in use, damaged or without the group is refused and not changed, and so are voters without this node [slow]", async (t) => {
   const { group, folder } = await threeOfWhichTwoAreLost(10);
   await using _ = group;
   const options = { group: "counter", id: "c", acceptLoss: true };

@@ -100,7 +100,7 @@ test("members with disks that are slower than the election timeout elect a leade
   t.true((await write("n1", 1)) < 10_000);
 });
 
-test("a snapshot arrives once, although newer ones replace it and its link fails for a while", async (t) => {
+test("a snapshot arrives once, although newer ones replace it and its link fails for a while [slow]", async (t) => {
   const network = (...ends) => link(ends.includes("n3") ? 0.5 : 0);
   const start = single({ snapshotEntries: 4, trailingEntries: 0 });
   const { world, write, received } = await scene(start, network);
@@ -171,7 +171,7 @@ test("a listening client gets a large answer once, and still leaves a silent mem
   t.is(world.node("n2").moves, 1);
 });
 
-test("an import through a follower fills its link in both directions", async (t) => {
+test("an import through a follower fills its link in both directions [slow]", async (t) => {
   const { world, begin, terms } = await scene(shared, link(2));
   const before = terms();
   const calls = Array.from({ length: 40 }, () => begin("n2", 100_000));

@@ -1,4 +1,5 @@
 import { type Suite, simulate } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite as contract } from "../simulation/zab-contract.suite.ts";
 import { suite as elections } from "../simulation/zab-elections.suite.ts";
@@ -10,8 +11,8 @@ import "./recovery.simulation.cases.ts";
 // For more worlds, run `npm run simulate -- zab`.
 
 function worlds<Node, Call>(suite: Suite<Node, Call>, count: number) {
-  test.serial(`${suite.name}, seeds 1 to ${count}`, async (t) => {
-    for (let seed = 1; seed <= count; seed++) {
+  test.serial(`${suite.name}, seeds 1 to ${depth(count)}`, async (t) => {
+    for (let seed = 1; seed <= depth(count); seed++) {
       const report = await simulate({ ...suite, seed });
       t.true(report.ok, report.story);
     }

@@ -198,7 +198,7 @@ function compare({ server: { admin, logins }, state }, model, isThorough) {
     }
 }
 
-test("drawn changes: lists, logins, rights, connections and the limits of queues are those of the model", async (t) => {
+test("drawn changes: lists, logins, rights, connections and the limits of queues are those of the model [slow]", async (t) => {
   const situations = new Situations(
     ...[
       "a user with a connection is deleted",

@@ -224,7 +224,7 @@ test("a change that waits for an upgrade is refused in the end, and is never app
   );
 });
 
-test("the first clients of a new cluster get the latest rules, unless a member stays away", async (t) => {
+test("the first clients of a new cluster get the latest rules, unless a member stays away [slow]", async (t) => {
   for (const isComplete of [true, false]) {
     const world = await startBrokers(3, {}, 0);
     world.crash("n3");

@@ -21,35 +21,38 @@ async function canLogIn({ address }, login, vhost = "") {
 const closing = async ({ connection }) =>
   (await new Promise((resolve) => connection.on("close", resolve))).message;
 
-test.serial("permissions allow and refuse the same requests as in RabbitMQ, in the same words", async (t) => {
-  await using brokers = await Brokers.start(1);
-  const [{ admin, address }] = brokers.nodes;
-  await Promise.all([
-    ...Object.entries(rabbit.users).map(([name, tags]) =>
-      admin.putUser({ name, tags, passwordHash: rabbit.passwordHash }),
-    ),
-    ...rabbit.permissions.map((permission) => admin.putPermission(permission)),
-    ...rabbit.topicPermissions.map((permission) => admin.putTopicPermission(permission)),
-  ]);
-  await rabbit.declareExisting(address);
-  for (const row of rabbit.table) t.is(await rabbit.answerTo(address, row), row[1], String(row.slice(2)));
-  // RabbitMQ accepts these hashes for the passwords `pä` and `p`.
-  for (const [hashingAlgorithm, password, passwordHash] of [
-    [
-      "sha512",
-      "pä",
-      "c2FsdMxF/SsgvRtisEQJMNDorwWc+LJvOb9rGLoj8iKJ/CbC9rUR0p0mH31QxKkvKVFdfeM9e2B7rcheT7G/AZQSeCU=",
-    ],
-    ["md5", "p", "c2FsdBnxnpwxhT38j58ZNQngE7Y="],
-  ]) {
-    await admin.putUser({ name: "app", hashingAlgorithm, passwordHash });
-    await (await connect(`amqp://${address}`, { credentials: credentials.plain("app", password) })).close();
-  }
-  t.false(await canLogIn({ address }, "stranger:test12"));
-  t.false(await canLogIn({ address }, "app:test12"));
-});
+test.serial(
+  "permissions allow and refuse the same requests as in RabbitMQ, in the same words [slow]",
+  async (t) => {
+    await using brokers = await Brokers.start(1);
+    const [{ admin, address }] = brokers.nodes;
+    await Promise.all([
+      ...Object.entries(rabbit.users).map(([name, tags]) =>
+        admin.putUser({ name, tags, passwordHash: rabbit.passwordHash }),
+      ),
+      ...rabbit.permissions.map((permission) => admin.putPermission(permission)),
+      ...rabbit.topicPermissions.map((permission) => admin.putTopicPermission(permission)),
+    ]);
+    await rabbit.declareExisting(address);
+    for (const row of rabbit.table) t.is(await rabbit.answerTo(address, row), row[1], String(row.slice(2)));
+    // RabbitMQ accepts these hashes for the passwords `pä` and `p`.
+    for (const [hashingAlgorithm, password, passwordHash] of [
+      [
+        "sha512",
+        "pä",
+        "c2FsdMxF/SsgvRtisEQJMNDorwWc+LJvOb9rGLoj8iKJ/CbC9rUR0p0mH31QxKkvKVFdfeM9e2B7rcheT7G/AZQSeCU=",
+      ],
+      ["md5", "p", "c2FsdBnxnpwxhT38j58ZNQngE7Y="],
+    ]) {
+      await admin.putUser({ name: "app", hashingAlgorithm, passwordHash });
+      await (await connect(`amqp://${address}`, { credentials: credentials.plain("app", password) })).close();
+    }
+    t.false(await canLogIn({ address }, "stranger:test12"));
+    t.false(await canLogIn({ address }, "app:test12"));
+  },
+);
 
-test.serial("a change on one node applies to logins and open connections of the others", async (t) => {
+test.serial("a change on one node applies to logins and open connections of the others [slow]", async (t) => {
   await using brokers = await Brokers.start(3);
   const [a, b, c] = brokers.nodes;
   await a.admin.putVhost({ name: "team" });

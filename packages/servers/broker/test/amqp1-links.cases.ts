@@ -164,7 +164,7 @@ test("closed links and sessions return their messages, leave other sessions alon
   t.deepEqual([...state().channels.keys()], [1, 2]);
 });
 
-test("a connection has at most 1,000 links, and a link holds at most 1,000 messages", async (t) => {
+test("a connection has at most 1,000 links, and a link holds at most 1,000 messages [slow]", async (t) => {
   const { node, client, conditions, bodies, state } = await connect();
   const amqp = await node.amqp();
   await amqp.ask(...Array(1_002).fill([1, "basic.publish", { exchange: "", key: "q" }, Buffer.alloc(0)]));
@@ -175,7 +175,7 @@ test("a connection has at most 1,000 links, and a link holds at most 1,000 messa
   t.deepEqual([conditions, state().channels.size], [["amqp:resource-limit-exceeded"], 1_000]);
 });
 
-test("exchanges are read by key and written by subject, and a plain name keeps the queue that exists", async (t) => {
+test("exchanges are read by key and written by subject, and a plain name keeps the queue that exists [slow]", async (t) => {
   const { node, client, conditions, bodies } = await connect();
   const amqp = await node.amqp();
   await amqp.ask([

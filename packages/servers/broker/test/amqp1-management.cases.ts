@@ -39,7 +39,7 @@ async function start() {
   return Object.assign(brokers, { connection, request, publish });
 }
 
-test.serial("/management declares, shows, purges and deletes queues", async (t) => {
+test.serial("/management declares, shows, purges and deletes queues [slow]", async (t) => {
   await using broker = await start();
   const { request, publish, connection } = broker;
   t.like(connection.properties, { product: "RabbitMQ" });

@@ -18,7 +18,7 @@ function connect(address: string, more = {}): Connection {
 const next = async (at: { readonly on: unknown }, name: string) =>
   (await once(at as never, name))[0] as EventContext;
 
-test.serial("clients of AMQP 1.0 and 0-9-1 exchange messages", async (t) => {
+test.serial("clients of AMQP 1.0 and 0-9-1 exchange messages [slow]", async (t) => {
   await using brokers = await Brokers.start(1);
   const { address } = brokers.nodes[0]!;
   await using old = await Client.connect(address);

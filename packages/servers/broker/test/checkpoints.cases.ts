@@ -105,7 +105,7 @@ async function restored(chunks) {
   return machine;
 }
 
-test("after a crash at any point, a member has its checkpoint, and in the end it has freed all its pages", async (t) => {
+test("after a crash at any point, a member has its checkpoint, and in the end it has freed all its pages [slow]", async (t) => {
   const situations = new Situations(
     "messages leave while a checkpoint is being saved",
     "a checkpoint fails on a full disk",

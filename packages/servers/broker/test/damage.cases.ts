@@ -13,7 +13,7 @@ for (const [count, log, source] of [
   [1, smallRaft, "its log"],
   [3, compacting, "another member's snapshot"],
 ] as const)
-  test(`a node with a flipped bit in its messages rebuilds them from ${source}`, async (t) => {
+  test(`a node with a flipped bit in its messages rebuilds them from ${source} [slow]`, async (t) => {
     await using brokers = await Brokers.start(count, { log });
     const { address } = brokers.nodes[0]!;
     {

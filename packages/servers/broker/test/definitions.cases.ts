@@ -12,7 +12,7 @@ import { startApi, startHeldApi } from "./management-api.ts";
 
 const vhost = "/";
 
-test.serial("imported queues and exchanges are durable unless they say otherwise", async (t) => {
+test.serial("imported queues and exchanges are durable unless they say otherwise [slow]", async (t) => {
   const { api, brokers } = await startApi(t);
   const definitions = {
     vhosts: [{ name: "shop", default_queue_type: "quorum", metadata: { default_queue_type: "undefined" } }],

@@ -277,7 +277,7 @@ test("a disk without correct synchronous reads is not used", async (t) => {
   }
 });
 
-test("a folder whose messages are in snapshots opens completely, and stores them outside of the log from then on", async (t) => {
+test("a folder whose messages are in snapshots opens completely, and stores them outside of the log from then on [slow]", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "coterie-broker-"));
   const log: Parameters<typeof createBroker>[1]["log"] = (host, options) =>
     smallRaft(host, { ...options, snapshotEntries: 5, trailingEntries: 0 });

@@ -132,7 +132,7 @@ test("a message that was fetched but not acknowledged is back in its queue, when
   t.true(failed > 1);
 });
 
-test("interrupted calls of purge and move leave nothing behind, and end in time", async (t) => {
+test("interrupted calls of purge and move leave nothing behind, and end in time [slow]", async (t) => {
   const world = await open(2);
   const check = { at: "n1", left };
   const purging = {
@@ -166,7 +166,7 @@ test("a call that was aborted before it began does nothing, and a closed broker 
   t.deepEqual(outcomes, ["aborted", 2, "StoppedError"]);
 });
 
-test("the timeout of a move is for all of its steps together", async (t) => {
+test("the timeout of a move is for all of its steps together [slow]", async (t) => {
   const world = await open(4);
   const others = world.ids.slice(1);
   let began = 0;
@@ -192,7 +192,7 @@ test("the timeout of a move is for all of its steps together", async (t) => {
   t.true(ended - began < 9_100, `${ended - began}`);
 });
 
-test("many clients leave nothing in memory, whether they close their connection or lose it", async (t) => {
+test("many clients leave nothing in memory, whether they close their connection or lose it [slow]", async (t) => {
   // The publishers are blocked, because the queue is full.
   const world = await open(5, { bytesMax: 1_024 });
   let Connection = Object;

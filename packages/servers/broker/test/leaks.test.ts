@@ -77,7 +77,7 @@ async function visitByMqtt(name, { mqttAddress }, resident) {
   return { leave: () => client.disconnect(), flood: () => resident.publish("amq.topic", `${name}.a`, large) };
 }
 
-test.serial("clients of AMQP 0-9-1, AMQP 1.0 and MQTT leave nothing behind", async (t) => {
+test.serial("clients of AMQP 0-9-1, AMQP 1.0 and MQTT leave nothing behind [slow]", async (t) => {
   await using brokers = await Brokers.start(1, { mqtt: { port: 0 } });
   const [broker] = brokers.nodes;
   await using resident = await Client.connect(broker.address);

@@ -321,7 +321,7 @@ test("a list is sorted by any field, and its pages together are the whole list",
   );
 });
 
-test("a message keeps all its properties, a request gets a bounded number, and a refusal is no success", async (t) => {
+test("a message keeps all its properties, a request gets a bounded number, and a refusal is no success [slow]", async (t) => {
   const { api, node } = await start(t, { bytesMax: 2_000 });
   const texts = [
     "content_type",

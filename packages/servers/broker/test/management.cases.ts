@@ -15,7 +15,7 @@ const exportFile = join(import.meta.dirname, "stored/rabbitmq-4.2.5-definitions.
 const message = { properties: {}, routing_key: "q", payload: "hi", payload_encoding: "string" };
 const publish = "POST exchanges/%2F/amq.default/publish";
 
-test.serial("an export of RabbitMQ is imported, and what is not supported is named", async (t) => {
+test.serial("an export of RabbitMQ is imported, and what is not supported is named [slow]", async (t) => {
   const { api, brokers, warnings } = await startApi(t);
   const { status, json } = await api.call("POST definitions", `\ufeff${await readFile(exportFile, "utf8")}`);
   t.is(status, 200, JSON.stringify(json));
@@ -102,7 +102,7 @@ test.serial("other web sites cannot use the API, and bad input is refused", asyn
 });
 
 test.serial(
-  "each node shows and closes the clients of all nodes, and is ready only with a majority",
+  "each node shows and closes the clients of all nodes, and is ready only with a majority [slow]",
   async (t) => {
     const { api, apis, brokers } = await startApi(t, 3);
     await api.expect(
@@ -187,27 +187,30 @@ test.serial("a rate is the change per second in the last interval", async (t) =>
   t.like(sample(), { publish: 4, publish_details: { rate: 0 } }, "a queue's first sample is no change");
 });
 
-test.serial("the command line imports definitions at the start, and reads users from a file", async (t) => {
-  const directory = temporaryFolder(t);
-  await writeFile(join(directory, "users"), "root:s3cret\n");
-  const child = spawn(process.execPath, [
-    ...["--conditions=@coterie/source", join(import.meta.dirname, "../src/run/main.ts")],
-    ...["--data", join(directory, "data"), "--port", "0", "--management", "0", "--mqtt", "0"],
-    ...["--definitions", exportFile, "--user-file", join(directory, "users")],
-  ]);
-  t.teardown(() => void child.kill("SIGKILL"));
-  const errors = child.stderr.toArray();
-  let url = "";
-  for await (const line of createInterface(child.stdout)) {
-    url = /HTTP API is at (\S+)/.exec(line)?.[1] ?? "";
-    if (url !== "") break;
-  }
-  t.like(await new Api(url, "root:s3cret").get("queues/shop"), [{ name: "jobs" }, { name: "log" }]);
-  await new Api(url, "root:s3cret").expect(t, [200, "GET health/checks/protocol-listener/mqtt"]);
-  child.kill();
-  t.deepEqual(await once(child, "exit"), [0, null]);
-  t.regex((await errors).join(""), /parameter 'move' in vhost 'shop' was skipped/);
-});
+test.serial(
+  "the command line imports definitions at the start, and reads users from a file [slow]",
+  async (t) => {
+    const directory = temporaryFolder(t);
+    await writeFile(join(directory, "users"), "root:s3cret\n");
+    const child = spawn(process.execPath, [
+      ...["--conditions=@coterie/source", join(import.meta.dirname, "../src/run/main.ts")],
+      ...["--data", join(directory, "data"), "--port", "0", "--management", "0", "--mqtt", "0"],
+      ...["--definitions", exportFile, "--user-file", join(directory, "users")],
+    ]);
+    t.teardown(() => void child.kill("SIGKILL"));
+    const errors = child.stderr.toArray();
+    let url = "";
+    for await (const line of createInterface(child.stdout)) {
+      url = /HTTP API is at (\S+)/.exec(line)?.[1] ?? "";
+      if (url !== "") break;
+    }
+    t.like(await new Api(url, "root:s3cret").get("queues/shop"), [{ name: "jobs" }, { name: "log" }]);
+    await new Api(url, "root:s3cret").expect(t, [200, "GET health/checks/protocol-listener/mqtt"]);
+    child.kill();
+    t.deepEqual(await once(child, "exit"), [0, null]);
+    t.regex((await errors).join(""), /parameter 'move' in vhost 'shop' was skipped/);
+  },
+);
 
 test.serial(
   "with tls, the API needs HTTPS and the client's certificate, and tells when its own expires",

@@ -13,7 +13,7 @@ const refused = (brokers, index) =>
 const namesAt = async (api) => (await api.get("nodes")).map(({ name }) => name.slice(7)).join();
 
 test.serial(
-  "a node with an empty folder is not ready until it votes again, and then serves clients",
+  "a node with an empty folder is not ready until it votes again, and then serves clients [slow]",
   async (t) => {
     const { api, brokers } = await startApi(t, 3);
     const isCritical = async () =>
@@ -45,7 +45,7 @@ test.serial(
   },
 );
 
-test("after a recovery from one survivor, the other nodes join with empty folders and vote again", async (t) => {
+test("after a recovery from one survivor, the other nodes join with empty folders and vote again [slow]", async (t) => {
   await using brokers = await Brokers.start(3);
   {
     await using client = await Client.connect(brokers.nodes[0]!.address);
@@ -63,7 +63,7 @@ test("after a recovery from one survivor, the other nodes join with empty folder
   t.is(await client.take("q"), "before");
 });
 
-test.serial("a single node grows to three, keeps its clients, and can then be removed", async (t) => {
+test.serial("a single node grows to three, keeps its clients, and can then be removed [slow]", async (t) => {
   const { api, brokers } = await startApi(t, 1);
   await using client = await Client.connect(brokers.nodes[0]!.address);
   await client.channel.assertQueue("q", { arguments: { "x-queue-type": "quorum" } });
@@ -87,27 +87,30 @@ test.serial("a single node grows to three, keeps its clients, and can then be re
   t.deepEqual([await other.take("q"), await other.take("q")], ["before", "after"]);
 });
 
-test.serial("a removal needs an administrator and a majority, and old options do not undo it", async (t) => {
-  const { api, brokers } = await startApi(t, 3);
-  await api.expect(t, [201, "PUT users/watcher", { password: "secret", tags: "monitoring" }]);
-  await api.as("watcher:secret").expect(t, [401, "DELETE nodes/rabbit@c"]);
-  await brokers.stop(2);
-  await until(
-    async () => (brokers.nodes[1] as Server).leader !== "c" && !(brokers.nodes[1] as Server).isVoting("c"),
-  );
-  await api.expect(t, [400, "DELETE nodes/rabbit@b"], [204, "DELETE nodes/rabbit@c"]);
-  for (const isEmptied of [false, true]) {
-    await brokers.startAgain(2, { isEmptied });
-    await refused(brokers, 2);
+test.serial(
+  "a removal needs an administrator and a majority, and old options do not undo it [slow]",
+  async (t) => {
+    const { api, brokers } = await startApi(t, 3);
+    await api.expect(t, [201, "PUT users/watcher", { password: "secret", tags: "monitoring" }]);
+    await api.as("watcher:secret").expect(t, [401, "DELETE nodes/rabbit@c"]);
     await brokers.stop(2);
-  }
+    await until(
+      async () => (brokers.nodes[1] as Server).leader !== "c" && !(brokers.nodes[1] as Server).isVoting("c"),
+    );
+    await api.expect(t, [400, "DELETE nodes/rabbit@b"], [204, "DELETE nodes/rabbit@c"]);
+    for (const isEmptied of [false, true]) {
+      await brokers.startAgain(2, { isEmptied });
+      await refused(brokers, 2);
+      await brokers.stop(2);
+    }
 
-  await brokers.add("d");
-  await ready(brokers, 3);
-  t.is(await namesAt(api), "a,b,d");
-  await api.expect(t, [204, "DELETE nodes/rabbit@d"], [204, "DELETE nodes/rabbit@b"]);
-  for (const index of [0, 1, 3]) await brokers.stop(index);
-  for (const index of [0, 1, 3]) await brokers.startAgain(index, { isEmptied: index === 1 });
-  for (const index of [1, 3]) await refused(brokers, index);
-  t.deepEqual((brokers.nodes[0] as Server).members, { voters: ["a"], learners: [] });
-});
+    await brokers.add("d");
+    await ready(brokers, 3);
+    t.is(await namesAt(api), "a,b,d");
+    await api.expect(t, [204, "DELETE nodes/rabbit@d"], [204, "DELETE nodes/rabbit@b"]);
+    for (const index of [0, 1, 3]) await brokers.stop(index);
+    for (const index of [0, 1, 3]) await brokers.startAgain(index, { isEmptied: index === 1 });
+    for (const index of [1, 3]) await refused(brokers, index);
+    t.deepEqual((brokers.nodes[0] as Server).members, { voters: ["a"], learners: [] });
+  },
+);

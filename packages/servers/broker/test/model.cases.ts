@@ -1,6 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import { values } from "@coterie/state-machine";
+import { allowMissIfShort, depth } from "@coterie/test-support";
 import test from "ava";
 import { readProperties } from "../src/amqp/properties.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
@@ -203,7 +204,7 @@ test("clients receive exactly what the model promises, also from restored member
   let model = new BrokerModel();
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 25,
+      seeds: depth(25),
       commands: 120,
       idleMsMax: 40_000,
       situations,
@@ -220,7 +221,7 @@ test("clients receive exactly what the model promises, also from restored member
         compareState(machine, model);
         checkState(machine);
       },
-    }),
+    }).catch(allowMissIfShort),
   );
 });
 

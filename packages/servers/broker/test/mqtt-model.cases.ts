@@ -1,6 +1,7 @@
 // Compares the state machine with a model of MQTT 5's sessions, wills and retained messages, at times around each limit.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
+import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { leaseMs } from "../src/core/machine.ts";
@@ -261,9 +262,9 @@ async function check({ origin, steps }) {
 }
 
 test("drawn MQTT clients: sessions, wills, and queued and retained messages last as long as MQTT says", async (t) => {
-  for (let seed = 0; seed < 120; seed++)
+  for (let seed = 0; seed < depth(120); seed++)
     await check(draw(seed)).catch((cause) => {
       throw new Error(`Seed ${seed}: ${cause.message}`, { cause });
     });
-  t.deepEqual(situations.missed, []);
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });

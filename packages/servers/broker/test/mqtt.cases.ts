@@ -56,7 +56,7 @@ test.serial("clients of MQTT and AMQP exchange messages with their properties", 
 });
 
 test.serial(
-  "a session moves to another member, and a message is acknowledged only by a majority",
+  "a session moves to another member, and a message is acknowledged only by a majority [slow]",
   async (t) => {
     await using broker = await start(3);
     const will = { topic: "gone", payload: "first", qos: 1 };

@@ -2,6 +2,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { createRaft } from "@coterie/raft";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { settles, sleep } from "../../../testing/simulation/test/services.ts";
 import { Client, nothingKnown, queue } from "../simulation/client.ts";
@@ -55,7 +56,7 @@ test.serial("a confirmed message arrives, and an acknowledged message never arri
     },
     faults: ["kill", "power", "error", "slow"],
     only: ({ type, text }) => type === "sync" || text.includes("broker/waiting"),
-    trialsMax: 16,
+    trialsMax: depth(16),
     slowMs: 200,
     downMs: 10,
   });

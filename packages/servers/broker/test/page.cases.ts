@@ -23,7 +23,7 @@ async function showQueues(t, broker) {
 }
 
 test.serial(
-  "the page, the JSON and the metrics show the queues, and messages can be moved and purged",
+  "the page, the JSON and the metrics show the queues, and messages can be moved and purged [slow]",
   async (t) => {
     await using brokers = await Brokers.start(1);
     const [broker] = brokers.nodes;
@@ -81,7 +81,7 @@ test.serial("other web sites can neither read messages nor delete them", async (
   t.is(await statusOf("metrics", { "user-agent": "Prometheus/3.0" }), 200);
 });
 
-test.serial("the command line names the invalid option", async (t) => {
+test.serial("the command line names the invalid option [slow]", async (t) => {
   await using brokers = await Brokers.start(1);
   const taken = brokers.nodes[0]!.address.split(":")[1]!;
   const directory = temporaryFolder(t);

@@ -1,6 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { type Random, seededRandom } from "@coterie/host";
 import { type Disk, memoryDisk } from "@coterie/storage";
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import type { Value } from "../src/amqp/table.ts";
 import { type Operation, rulesEntry } from "../src/core/entries.ts";
@@ -166,7 +167,7 @@ async function started(disk: Disk, heard: RecordedOutput): Promise<DiskMachine> 
 test("members that were restored from a snapshot or restarted send clients the same as the others", async (t) => {
   let delivered = 0;
   let streamed = 0;
-  for (let seed = 1; seed <= 5; seed++) {
+  for (let seed = 1; seed <= depth(5); seed++) {
     const random = seededRandom(seed);
     const [first, second, third] = [
       new RecordedProperties(),
@@ -227,5 +228,5 @@ test("members that were restored from a snapshot or restarted send clients the s
     streamed += first.lines.filter((line) => line.includes("x-stream-offset")).length;
     delivered += first.lines.filter((line) => line.includes("basic.deliver")).length;
   }
-  t.true(delivered > 500 && streamed > 100, `${delivered}, ${streamed}`);
+  t.true(isShort || (delivered > 500 && streamed > 100), `${delivered}, ${streamed}`);
 });

@@ -52,7 +52,7 @@ test.serial("a message expires on time even if nothing else happens", async (t) 
   t.like(await arrived, { content: Buffer.from("x") });
 });
 
-test.serial("every node serves every queue, and one may stop without losing messages", async (t) => {
+test.serial("every node serves every queue, and one may stop without losing messages [slow]", async (t) => {
   await using brokers = await Brokers.start(3);
   const [a, b, c] = await Promise.all(brokers.nodes.map(({ address }) => Client.connect(address)));
   await a!.channel.assertQueue("jobs", { arguments: { "x-queue-type": "quorum" } });
@@ -78,7 +78,7 @@ test.serial("every node serves every queue, and one may stop without losing mess
   await Promise.all([a!, b!].map((client) => client[Symbol.asyncDispose]()));
 });
 
-test.serial("the latest rules take effect once every node knows them", async (t) => {
+test.serial("the latest rules take effect once every node knows them [slow]", async (t) => {
   let isUpgraded = false;
   const log: BrokerOptions["log"] = (host, options) => {
     // The version that the first release reports.
@@ -99,7 +99,7 @@ test.serial("the latest rules take effect once every node knows them", async (t)
   t.is(await again.take("q"), "x");
 });
 
-test.serial("publishers are blocked while there is no room, and notified", async (t) => {
+test.serial("publishers are blocked while there is no room, and notified [slow]", async (t) => {
   await using brokers = await Brokers.start(1, { bytesMax: 1_024 });
   await using client = await Client.connect(brokers.nodes[0]!.address);
   await using other = await Client.connect(brokers.nodes[0]!.address);
@@ -143,7 +143,7 @@ test.serial("wrong credentials are rejected, and invalid AMQP closes only its ow
   t.is(await client.take("q"), "still here");
 });
 
-test.serial("connections can be encrypted, and client certificates name the user", async (t) => {
+test.serial("connections can be encrypted, and client certificates name the user [slow]", async (t) => {
   const read = (name: string) => readFileSync(new URL(`certificates/${name}.pem`, import.meta.url));
   const [ca, cert, key] = ["ca", "localhost", "localhost-key"].map(read);
   const users = { ada: "secret" };
@@ -161,7 +161,7 @@ test.serial("connections can be encrypted, and client certificates name the user
 });
 
 test.serial(
-  "a delayed message survives a restart of all nodes, and arrives without further requests",
+  "a delayed message survives a restart of all nodes, and arrives without further requests [slow]",
   async (t) => {
     await using brokers = await Brokers.start(3);
     {

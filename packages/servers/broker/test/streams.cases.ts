@@ -112,7 +112,7 @@ test("a stream keeps x-max-length-bytes, and a slow consumer skips what was remo
   t.deepEqual(client.bodies("s"), ["too long"]);
 });
 
-test("an idle stream removes messages after x-max-age, in steps, and its offsets go on", (t) => {
+test("an idle stream removes messages after x-max-age, in steps, and its offsets go on [slow]", (t) => {
   const client = begin({ "x-max-age": "2s" }, memoryOverflow);
   client.put("s", ...numbers(0, 4 * streamStepMax));
   client.wait(1_000);

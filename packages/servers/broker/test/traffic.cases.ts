@@ -29,7 +29,7 @@ function outcomesOf(heard, channel) {
   return outcomes;
 }
 
-test("messages of any size arrive once and in order, whatever the log does with their entries", async (t) => {
+test("messages of any size arrive once and in order, whatever the log does with their entries [slow]", async (t) => {
   const situations = new Situations(
     "an entry overtakes the one before",
     "an entry is lost",
@@ -143,7 +143,7 @@ async function publishersOf(node) {
 
 const [allPaused, allRead] = ["paused,paused,paused", "read,read,read"];
 
-test("clients of every protocol wait while the log is behind or the queues are full, and go on when neither is so", async (t) => {
+test("clients of every protocol wait while the log is behind or the queues are full, and go on when neither is so [slow]", async (t) => {
   const node = await HeldNode.start({ bytesMax: 1_024 });
   const { publish, states } = await publishersOf(node);
   const other = await node.amqp();
@@ -180,7 +180,7 @@ test("clients of every protocol wait while the log is behind or the queues are f
   t.deepEqual([states(), (await purged) + node.queue().messages], [allRead, 10]);
 });
 
-test("a consumer of any protocol that stops reading gets a bounded amount, and all the rest when it reads again", async (t) => {
+test("a consumer of any protocol that stops reading gets a bounded amount, and all the rest when it reads again [slow]", async (t) => {
   const consumers = {
     async amqp(node) {
       const { socket, heard, send } = await node.amqp();
@@ -439,7 +439,7 @@ test("a move of any number of messages keeps their order, and stops at the limit
   t.is(bodies.map(({ body }) => Buffer.from(body)).join(), range(2_000).join());
 });
 
-test("a full node reads on from consumers of every protocol, and a publisher waits while the log is still behind", async (t) => {
+test("a full node reads on from consumers of every protocol, and a publisher waits while the log is still behind [slow]", async (t) => {
   const node = await HeldNode.start({ bytesMax: 1_024 });
   const [amqp, mqtt, { client, socket }] = [await node.amqp(), await node.mqtt("m"), await node.amqp1(rhea)];
   const request = (size) =>
@@ -468,7 +468,7 @@ test("a full node reads on from consumers of every protocol, and a publisher wai
   t.false(amqp.socket.isPaused());
 });
 
-test("a publisher that sends more than the links can carry is slowed down, and loses nothing", async (t) => {
+test("a publisher that sends more than the links can carry is slowed down, and loses nothing [slow]", async (t) => {
   const world = await startBrokers(3);
   const client = await VirtualClient.open(world);
   await client.send([1, "confirm.select", { noWait: false }]);

@@ -93,7 +93,7 @@ for (const isExact of [true, false])
     t.is(target.backend.shared.importer, undefined);
   });
 
-test("a snapshot restores the keys as of its start, also after failed entries and a crash of the importing member", async (t) => {
+test("a snapshot restores the keys as of its start, also after failed entries and a crash of the importing member [slow]", async (t) => {
   const source = await filled();
   const { api, shared } = source.backend;
   const before = await contentsOf(source);

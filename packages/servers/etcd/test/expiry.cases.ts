@@ -9,7 +9,7 @@ const text = (data: Uint8Array | undefined): string => Buffer.from(data ?? []).t
 const put = (client: Client, key: string, value: string, lease = "0") =>
   client.call("KV/Put", wire.PutRequest, wire.PutResponse, { key: bytes(key), value: bytes(value), lease });
 
-test.serial("keys are deleted when their lease expires", async (t) => {
+test.serial("keys are deleted when their lease expires [slow]", async (t) => {
   await using server = await startServer();
   using client = new Client(server.address);
   const grant = (ID: string, TTL = 60) =>

@@ -62,7 +62,7 @@ for (const [name, start] of Object.entries(servers))
     "etcd",
     name !== "etcd" || hasEtcd,
     test.serial,
-  )(`${name} serves 64-bit numbers, leases and users in JSON`, async (t) => {
+  )(`${name} serves 64-bit numbers, leases and users in JSON [slow]`, async (t) => {
     await using server = await start();
     for (const [path, request, expected] of story) {
       const body = typeof request === "string" ? request : JSON.stringify(request);

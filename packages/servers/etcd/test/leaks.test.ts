@@ -90,7 +90,7 @@ async function visitByJson(name, address, resident) {
   };
 }
 
-test.serial("clients of gRPC and JSON leave nothing behind", async (t) => {
+test.serial("clients of gRPC and JSON leave nothing behind [slow]", async (t) => {
   await using server = await startServer();
   const resident = connect(`http://${server.address}`);
   const ask = async (path, body) =>

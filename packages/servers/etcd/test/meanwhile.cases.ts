@@ -96,7 +96,7 @@ async function stateOf(server) {
   return [kvs, users, [...accounts.roles], alarms];
 }
 
-test("a call of several steps has the effect of one step, whatever another server does between them", async (t) => {
+test("a call of several steps has the effect of one step, whatever another server does between them [slow]", async (t) => {
   const orders = new Set();
   for (const [name, first] of Object.entries(firsts))
     for (const [otherName, second] of Object.entries(seconds)) {

@@ -158,7 +158,7 @@ const requests = {
 const roleOf = ({ voters, learners }) =>
   voters.includes(added) ? "voter" : learners.includes(added) ? "learner" : "gone";
 
-test("a request that arrives at any step of the previous one is carried out too", async (t) => {
+test("a request that arrives at any step of the previous one is carried out too [slow]", async (t) => {
   for (const [before, first, second, role, peerUrl] of [
     [[], "addLearner", "promote", "voter", url],
     [[], "addLearner", "remove", "gone"],

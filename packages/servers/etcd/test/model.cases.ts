@@ -142,7 +142,7 @@ const refusals = [
   ...["has been compacted", "is a future revision"].map((text) => `mvcc: required revision ${text}`),
 ];
 
-test("drawn requests to two servers get what etcd promises", async (t) => {
+test("drawn requests to two servers get what etcd promises [slow]", async (t) => {
   const situations = new Situations(
     ...refusals,
     "a valid token",

@@ -27,7 +27,7 @@ async function addUser(client: Client, name: string, role: string): Promise<void
 }
 
 test.serial(
-  "users are limited to their permissions, and copy transfers keys, leases and users",
+  "users are limited to their permissions, and copy transfers keys, leases and users [slow]",
   async (t) => {
     await using server = await startServer();
     await using other = await startServer();

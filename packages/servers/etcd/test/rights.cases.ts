@@ -381,7 +381,7 @@ async function seen(address: string): Promise<string[]> {
 const titled = (of: (row: Row) => string): string[] =>
   table.map((row) => `${of(row)} ${row.call}${row.about ? `: ${row.about}` : ""}`);
 
-test.serial("each call needs the same permissions as in etcd", async (t) => {
+test.serial("each call needs the same permissions as in etcd [slow]", async (t) => {
   t.deepEqual([...new Set(table.map(({ call }) => call))].sort(), [...codecs.keys()].sort());
   await using server = await startServer({ peerUrls: ["http://127.0.0.1:2380"] });
   t.deepEqual(

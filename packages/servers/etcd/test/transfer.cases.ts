@@ -113,7 +113,7 @@ withEtcd(
   },
 );
 
-test.serial("a full store raises an alarm, and a larger quota moves the state to disk", async (t) => {
+test.serial("a full store raises an alarm, and a larger quota moves the state to disk [slow]", async (t) => {
   const { start } = await servers(t);
   let server = await start("a", "--quota-backend-bytes=10000");
   const hasQuota = (bytes) =>

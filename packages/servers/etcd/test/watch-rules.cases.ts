@@ -297,7 +297,7 @@ async function play(draws) {
   await settle();
 }
 
-test("watches are ordered, unique, complete, atomic and resumable, with compaction and slow clients", async (t) => {
+test("watches are ordered, unique, complete, atomic and resumable, with compaction and slow clients [slow]", async (t) => {
   await forEachSeed(30, play);
   t.deepEqual(situations.missed, []);
 });

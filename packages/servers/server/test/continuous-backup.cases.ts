@@ -7,7 +7,7 @@ import { Command } from "commander";
 import { backupCommands } from "../src/command-line/backups.ts";
 
 test.serial(
-  "list-backup shows the times of a continuous backup, and verify-backup fails for a missing object",
+  "list-backup shows the times of a continuous backup, and verify-backup fails for a missing object [slow]",
   async (t) => {
     const root = mkdtempSync(join(tmpdir(), "backup-"));
     const [url, { log }, lines] = [join(root, "bucket"), console, [] as string[]];

@@ -8,7 +8,7 @@ import test from "ava";
 import { lock } from "../src/commands/lock.ts";
 import { runLocked } from "../src/commands/locked-program.ts";
 
-test.serial("a lock through a gateway belongs to the command, and not to the node", async (t) => {
+test.serial("a lock through a gateway belongs to the command, and not to the node [slow]", async (t) => {
   await using cluster = await openCluster({ id: "a", inMemory: true, log() {} });
   const server = createServer(cluster.handle).on("upgrade", cluster.upgrade);
   t.teardown(() => server.close().closeAllConnections());

@@ -41,7 +41,7 @@ async function start(t) {
   return { cluster, url, ask, file: join(temporaryFolder(t), "file") };
 }
 
-test.serial("one address and one token serve the commands for nodes, keys and locks", async (t) => {
+test.serial("one address and one token serve the commands for nodes, keys and locks [slow]", async (t) => {
   const { cluster, url, ask, file } = await start(t);
   await ask("txn --put a/1=x --put a/2=y --put b=z");
   t.is(await ask("delete a/ --prefix"), "removed 2");
@@ -69,7 +69,7 @@ test.serial("one address and one token serve the commands for nodes, keys and lo
     t.regex(await ask(["backup", file], { COTERIE_URL }), /has a backup of cluster coterie.*store/);
 });
 
-test.serial("failed jobs and runs are retried, deleted and cancelled", async (t) => {
+test.serial("failed jobs and runs are retried, deleted and cancelled [slow]", async (t) => {
   const { cluster, ask } = await start(t);
   const tasks = await cluster.tasks();
   const ids = [];
@@ -120,7 +120,7 @@ test.serial("failed jobs and runs are retried, deleted and cancelled", async (t)
   t.like(JSON.parse(await ask("runs get order 7")), { status: "cancelled" });
 });
 
-test.serial("each route demands its right", async (t) => {
+test.serial("each route demands its right [slow]", async (t) => {
   const { cluster, url, ask, file } = await start(t);
   const tokenFor = async (...scopes) => (await cluster.tokens.create({ scopes })).token;
   const services = ["cluster", "store", "jobs", "locks", "workflows"];
@@ -144,7 +144,7 @@ test.serial("each route demands its right", async (t) => {
   t.regex(await ask(["backup", file], { COTERIE_TOKEN: await tokenFor("cluster:write") }), /^failed.*store/);
 });
 
-test.serial("a server without the operator's routes is asked through its console", async (t) => {
+test.serial("a server without the operator's routes is asked through its console [slow]", async (t) => {
   const { cluster, url, ask } = await start(t);
   const pages = createConsole(cluster, {
     authorize: ({ headers }) => (headers.authorization === `Bearer ${admin}` ? "write" : undefined),
@@ -163,7 +163,7 @@ test.serial("a server without the operator's routes is asked through its console
   t.regex(await ask(`members --url ${url}`, { COTERIE_NODES }), /leader/);
 });
 
-test.serial("recover and adopt take only the folder of a stopped node", async (t) => {
+test.serial("recover and adopt take only the folder of a stopped node [slow]", async (t) => {
   const directory = temporaryFolder(t);
   const ask = (line) => command(line, { COTERIE_DATA: directory });
   for (const name of ["recover", "adopt"]) t.regex(await ask(name), /^failed.*No node has used/);

@@ -155,7 +155,7 @@ test("a server that is opened again on the same host does not repeat the name of
   t.not(second.server.newName(), name);
 });
 
-test("a client that writes more than the links can carry gets slower replies, and keeps its connection", async (t) => {
+test("a client that writes more than the links can carry gets slower replies, and keeps its connection [slow]", async (t) => {
   const world = await open(3);
   const { socket, frames, call } = await connect(world, "n1", { timeoutMs: 6_000 });
   await call(op.create, creating("/a"));

@@ -100,7 +100,7 @@ test.serial(
   },
 );
 
-test("a node with more children than a call has arguments can be imported", async (t) => {
+test("a node with more children than a call has arguments can be imported [slow]", async (t) => {
   const request = async (type, paths) =>
     paths.map((path) => ({
       zxid: 7,

@@ -9,7 +9,7 @@ import { readAll } from "./read-all.ts";
 const secret = "ann:secret";
 
 test.serial(
-  "an import is complete: data, versions, times, ACLs, and the next sequential number",
+  "an import is complete: data, versions, times, ACLs, and the next sequential number [slow]",
   async (t) => {
     await using before = await Ensemble.start(1, { tickMs: 2_000 });
     await using client = await Client.connect(before.addresses[0]!, 40_000);

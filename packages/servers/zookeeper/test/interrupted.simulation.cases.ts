@@ -70,7 +70,7 @@ function left(server) {
 
 const ephemeral = 1;
 
-test("a client leaves nothing behind, whenever it disconnects", async (t) => {
+test("a client leaves nothing behind, whenever it disconnects [slow]", async (t) => {
   const failed = await interruptCall(await open(3), {
     at: "n1",
     call: (server, wait) =>
@@ -92,7 +92,7 @@ test("a client leaves nothing behind, whenever it disconnects", async (t) => {
   t.true(failed > 1);
 });
 
-test("more requests than a server reads ahead are all answered, in order, and each sees the earlier ones", async (t) => {
+test("more requests than a server reads ahead are all answered, in order, and each sees the earlier ones [slow]", async (t) => {
   const world = await open(1);
   const count = 2_500;
   const replies = [];

@@ -7,7 +7,7 @@ import { Ensemble } from "./ensemble.ts";
 
 const ephemeral = 1;
 
-test.serial("clients leave nothing behind", async (t) => {
+test.serial("clients leave nothing behind [slow]", async (t) => {
   await using ensemble = await Ensemble.start(1, { tickMs: 100, connectionsPerAddressMax: 1_000 });
   const [address] = ensemble.addresses;
   await using resident = await Client.connect(address);

@@ -16,7 +16,7 @@ async function start(options = {}) {
 }
 
 for (const [name, log] of Object.entries({ Raft: createRaft, Zab: createZab }))
-  test.serial(`a server with an empty folder gets its vote back, with ${name}`, async (t) => {
+  test.serial(`a server with an empty folder gets its vote back, with ${name} [slow]`, async (t) => {
     const { ensemble, server, isReady, leader, emptied } = await start({ log, epochs: name === "Zab" });
     await using _ = ensemble;
     await ensemble.loseDisk(emptied);
@@ -28,7 +28,7 @@ for (const [name, log] of Object.entries({ Raft: createRaft, Zab: createZab }))
     await t.notThrowsAsync(client.create("/after", ""));
   });
 
-test.serial("a leader and a server with an empty folder are no majority", async (t) => {
+test.serial("a leader and a server with an empty folder are no majority [slow]", async (t) => {
   const { ensemble, server, isReady, leader, emptied, other } = await start();
   await using _ = ensemble;
   await ensemble.loseDisk(emptied);

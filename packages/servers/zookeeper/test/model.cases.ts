@@ -1,6 +1,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import { values } from "@coterie/state-machine";
+import { allowMissIfShort, depth } from "@coterie/test-support";
 import test from "ava";
 import { superUser } from "../src/core/acl.ts";
 import { code, op } from "../src/core/codes.ts";
@@ -210,7 +211,7 @@ test("drawn requests get what ZooKeeper promises, also from restored servers", a
   let model = new ZooKeeperModel();
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 20,
+      seeds: depth(20),
       commands: 100,
       settings: (random) => ({
         hasTtls: random.float() < 0.8,
@@ -270,7 +271,7 @@ test("drawn requests get what ZooKeeper promises, also from restored servers", a
         );
         checkState(machine.state, model);
       },
-    }),
+    }).catch(allowMissIfShort),
   );
 });
 

@@ -96,7 +96,7 @@ test.serial(
 );
 
 test.serial(
-  "the admin server and the port for Prometheus report the state under ZooKeeper's names",
+  "the admin server and the port for Prometheus report the state under ZooKeeper's names [slow]",
   async (t) => {
     await using ensemble = await Ensemble.start(2, { admin: { port: 0 }, prometheus: { port: 0 } });
     const { adminAddress, prometheusAddress } = ensemble.server(0);

@@ -5,7 +5,7 @@ import { Client, reading } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
 
 test.serial(
-  "a session can move to another server with its ephemeral nodes, and the old connection can no longer write",
+  "a session can move to another server with its ephemeral nodes, and the old connection can no longer write [slow]",
   async (t) => {
     await using ensemble = await Ensemble.start(3);
     await using first = await Client.connect(ensemble.addresses[0]!);

@@ -1,4 +1,5 @@
 import { simulate } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/zookeeper.suite.ts";
 
@@ -7,7 +8,7 @@ import { suite } from "../simulation/zookeeper.suite.ts";
 test.serial(
   "sessions that move between servers never go back, and watches fire first, in 2 worlds",
   async (t) => {
-    for (let seed = 1; seed <= 2; seed++) {
+    for (let seed = 1; seed <= depth(2); seed++) {
       const report = await simulate({ ...suite, seed });
       t.true(report.ok, report.story);
     }

@@ -12,7 +12,7 @@ import { contents, machine } from "./machines.ts";
 
 const range = (count) => Array.from({ length: count }, (_, i) => i);
 
-test("requests of any size and number are answered in order, however slow the log and the clients are", async (t) => {
+test("requests of any size and number are answered in order, however slow the log and the clients are [slow]", async (t) => {
   const situations = new Situations(
     "a write is larger than an entry should be",
     "a client has more writes than fit into an entry",
@@ -148,7 +148,7 @@ test("a client that leaves at any point is forgotten with all kinds of watches, 
   }
 });
 
-test("a snapshot of several records has every node as of its start, in whatever pieces it arrives", async (t) => {
+test("a snapshot of several records has every node as of its start, in whatever pieces it arrives [slow]", async (t) => {
   const held = await HeldServer.start();
   const client = held.client();
   for (const count of [999, 1_000, 1_001, 2_001]) {

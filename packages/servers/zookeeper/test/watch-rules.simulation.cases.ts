@@ -267,7 +267,7 @@ async function play({ seed, pick, isLikely, between, oneOf }) {
   deepEqual(world.failures, []);
 }
 
-test("watches are ordered, unique and complete, also if clients reconnect and servers fall behind", async (t) => {
+test("watches are ordered, unique and complete, also if clients reconnect and servers fall behind [slow]", async (t) => {
   await forEachSeed(10, play);
   t.deepEqual(situations.missed, []);
 });

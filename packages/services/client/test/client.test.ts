@@ -39,7 +39,7 @@ test("connect never starts a node, and says what is missing", async (t) => {
   await refused({ inMemory: true }, /cannot run a node/);
 });
 
-test("the built package uses every service, and its script ends by itself", async (t) => {
+test("the built package uses every service, and its script ends by itself [slow]", async (t) => {
   await using node = await openCluster({ inMemory: true, log: () => {} });
   await using server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -77,7 +77,7 @@ async function running(settings = (_site) => ({})) {
   return { site, first: await site.write("a", "first") };
 }
 
-test("copies of a quiet cluster change only their own branches, and do not become the default", async (t) => {
+test("copies of a quiet cluster change only their own branches, and do not become the default [slow]", async (t) => {
   const { site } = await running();
   const own = Object.assign(site.bucket.view(), { changes: [] });
   await site.restore("b", {}, backupTo(own, { retentionMs: 1 }));
@@ -111,7 +111,7 @@ test("copies of a quiet cluster change only their own branches, and do not becom
   await t.throwsAsync(site.read({ branch: 5 }), { message: /no branch 5.* one of 1, 2, 3, 4/ });
 });
 
-test("a copy with another name or key does not replace a cluster that is down", async (t) => {
+test("a copy with another name or key does not replace a cluster that is down [slow]", async (t) => {
   const { site } = await running();
   site.world.crash("a");
   await site.restore("b", {}, backupTo(site.bucket, { key: "another key" }));
@@ -123,7 +123,7 @@ test("a copy with another name or key does not replace a cluster that is down", 
 });
 
 for (const shards of [undefined, 2])
-  test(`a restore of a restore is protected before any new full copy${shards ? ", with shards" : ""}`, async (t) => {
+  test(`a restore of a restore is protected before any new full copy${shards ? ", with shards" : ""} [slow]`, async (t) => {
     const { site, first } = await running(() => ({ store: { shards } }));
     const mistake = await site.write("a", "mistake");
     site.world.crash("a");
@@ -144,7 +144,7 @@ for (const shards of [undefined, 2])
     t.deepEqual(await problemsOf(site.bucket), []);
   });
 
-test("a parent keeps what a branch without a full copy needs", async (t) => {
+test("a parent keeps what a branch without a full copy needs [slow]", async (t) => {
   const { site } = await running(({ bucket }) => backupTo(bucket, { retentionMs: 4_000 }));
   const [base] = site.bucket.names("bases/");
   site.holdCopies();
@@ -156,7 +156,7 @@ test("a parent keeps what a branch without a full copy needs", async (t) => {
   t.false(site.bucket.objects.has(base));
 });
 
-test("a replaced cluster that returns for a moment does not stay the default, but one that stays does", async (t) => {
+test("a replaced cluster that returns for a moment does not stay the default, but one that stays does [slow]", async (t) => {
   const { site } = await running();
   site.world.crash("a");
   await site.restore("b");
@@ -178,7 +178,7 @@ test("a replaced cluster that returns for a moment does not stay the default, bu
   t.regex(problemOf(site.nodes, "b"), /a restore takes branch 1/);
 });
 
-test("a moved or recovered folder continues the backup, and names the branch that has expired", async (t) => {
+test("a moved or recovered folder continues the backup, and names the branch that has expired [slow]", async (t) => {
   const { site, first } = await running();
   await site.start("a", { mark: "moved" });
   await site.write("a", "second");
@@ -249,7 +249,7 @@ for (const [what, errors, restarts] of [
   ["ahead in one process", [2, 0, 0], true],
   ["behind in one process", [-2, 0, 0], true],
 ])
-  test(`a restore finds its moment although the clock was ${what}`, async (t) => {
+  test(`a restore finds its moment although the clock was ${what} [slow]`, async (t) => {
     const { site, first } = await running();
     const times = new Map([["first", first]]);
     for (const [i, hours] of errors.entries()) {
@@ -277,7 +277,7 @@ test("revisions do not repeat although the clock was ahead at the previous resto
   t.true((await put(site.nodes, "new", "c")) > lost);
 });
 
-test("an uploader that has caught up from a snapshot gets the missing entries from another node", async (t) => {
+test("an uploader that has caught up from a snapshot gets the missing entries from another node [slow]", async (t) => {
   const bucket = new TestBucket();
   const snapshots = { snapshotEntries: 5, trailingEntries: 0 };
   const settings = { ...backupTo(bucket), snapshots, steadyMs: 0, seeds: [addressOf("a")] };

@@ -86,7 +86,7 @@ test("a copy of a node's folder begins a branch, and the node keeps its own", as
   ]);
 });
 
-test("a node reports a folder that cannot be written, and catches up when it can", async (t) => {
+test("a node reports a folder that cannot be written, and catches up when it can [slow]", async (t) => {
   const { backup, open } = setUp(t);
   writeFileSync(backup.url, "a file");
   const lines: string[] = [];

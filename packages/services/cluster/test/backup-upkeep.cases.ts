@@ -23,7 +23,7 @@ async function demandAll(t, kept) {
   t.deepEqual(await Array.fromAsync(kept.open().numbers(2)), numbersOf(kept));
 }
 
-test("a restore reaches each point within a merged object", async (t) => {
+test("a restore reaches each point within a merged object [slow]", async (t) => {
   const bucket = new TestBucket();
   const nodes = await single("merged", backupTo(bucket, { retentionMs: 480_000, intervalMs: 100 }));
   const times: number[] = [];
@@ -90,7 +90,7 @@ test("recent segments keep their names, and a late write to a freed name changes
   t.is(await kept.open().lastNumber(), 39, "no merged number is used again");
 });
 
-test("merging downloads only few of the large segments", async (t) => {
+test("merging downloads only few of the large segments [slow]", async (t) => {
   const kept = await write(100, await write(40, undefined, Buffer.alloc(2 ** 18)));
   let large = 0;
   kept.bucket.before = (step) =>

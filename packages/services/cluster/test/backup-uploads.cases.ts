@@ -5,7 +5,7 @@ import { backupTo, problemOf, put, restored, single, TestBucket } from "./backup
 import { began, founders, greeting, sleep, together } from "./nodes.ts";
 import "./long-restore.cases.ts";
 
-test("each kind of data is uploaded again after a failure, without a further change or base", async (t) => {
+test("each kind of data is uploaded again after a failure, without a further change or base [slow]", async (t) => {
   const bucket = new TestBucket();
   const nodes = await single("each kind", backupTo(bucket));
   await put(nodes, "first");

@@ -16,7 +16,7 @@ async function restored(bytes, ids = ["a"]) {
   return nodes;
 }
 
-test("a backup has all services, and a new cluster grows from it", async (t) => {
+test("a backup has all services, and a new cluster grows from it [slow]", async (t) => {
   const old = await began("all services");
   await old.ask("a", async (cluster) => {
     await (await cluster.tasks()).add("mail", "to ada");
@@ -54,7 +54,7 @@ test("a backup has all services, and a new cluster grows from it", async (t) => 
   t.is(later.value, "kept", "a second start does not restore again");
 });
 
-test("under load, a backup has the store and the queues at one moment", async (t) => {
+test("under load, a backup has the store and the queues at one moment [slow]", async (t) => {
   const old = await began("one moment", [...founders, "d"]);
   await old.start("d", { founders: [], seeds: [addressOf("a")] });
   await old.up("d");

@@ -17,7 +17,7 @@ test.serial("a client that closes first sends the writes that wait for its conne
   await t.notThrowsAsync(Promise.all([...writes, client.close()]));
 });
 
-test.serial("a client's turn ends while a test runner has replaced setImmediate", async (t) => {
+test.serial("a client's turn ends while a test runner has replaced setImmediate [slow]", async (t) => {
   const { clock } = (await connected(t)).client.host;
   // The node in this process needs its timers, so the fakes are removed without having run.
   mock.timers.enable({ apis: ["setImmediate"] });

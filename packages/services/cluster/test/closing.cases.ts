@@ -48,7 +48,7 @@ test("without a majority, open services are still returned, ready fails, and clo
   t.deepEqual(nodes.world.failures, []);
 });
 
-test("a node with many changed documents closes within its limit, and keeps them all", async (t) => {
+test("a node with many changed documents closes within its limit, and keeps them all [slow]", async (t) => {
   const nodes = new Nodes("many documents", ["a"]);
   await nodes.start("a", { founders: ["a"] });
   await nodes.up("a");

@@ -1,18 +1,12 @@
 import test from "ava";
 import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
-import "./backup.cases.ts";
-import "./backup-uploads.cases.ts";
 import "./closing.cases.ts";
 import "./described-service.cases.ts";
 import "./shutdown-order.cases.ts";
 import "./cluster-node.cases.ts";
 import "./costs.cases.ts";
 import "./write-order.cases.ts";
-import "./backup-upkeep.cases.ts";
-import "./backup-room.cases.ts";
-import "./backup-branches.cases.ts";
-import "./continuous-backup.cases.ts";
 import "./damage.cases.ts";
 import "./damaged-logs.cases.ts";
 import "./deployed.cases.ts";
@@ -32,9 +26,6 @@ import "./quota.cases.ts";
 import "./readiness.cases.ts";
 import "./readiness-rules.cases.ts";
 import "./record.cases.ts";
-import "./restore-everywhere.cases.ts";
-import "./shard-backups.cases.ts";
-import "./shards.cases.ts";
 import "./stuck-node.cases.ts";
 import "./token-renewal.cases.ts";
 import "./token-scopes.cases.ts";
@@ -82,7 +73,7 @@ test("a node that comes back with an empty disk gets its data and its vote back"
   t.is(await nodes.ask("a", greeting), "hello");
 });
 
-test("a spare gets the vote of a node that stays away, so that one more may fail", async (t) => {
+test("a spare gets the vote of a node that stays away, so that one more may fail [slow]", async (t) => {
   const nodes = await began("replaced", [...founders, "d"]);
   await nodes.start("d", { founders: [], seeds: [addressOf("a")] });
   t.true(await nodes.up("d"));
@@ -96,7 +87,7 @@ test("a spare gets the vote of a node that stays away, so that one more may fail
   t.is(await nodes.ask("d", greeting), "hello");
 });
 
-test("a node that leaves passes on its vote first", async (t) => {
+test("a node that leaves passes on its vote first [slow]", async (t) => {
   const nodes = await began("leaving", [...founders, "d"]);
   await nodes.start("d", { founders: [], seeds: [addressOf("a")] });
   t.true(await nodes.up("d"));

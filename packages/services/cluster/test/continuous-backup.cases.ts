@@ -34,7 +34,7 @@ async function backedUp(seed, more = {}, settings = {}) {
   return { bucket, nodes, lines };
 }
 
-test("a continuous backup restores any time, with services that were opened after its base", async (t) => {
+test("a continuous backup restores any time, with services that were opened after its base [slow]", async (t) => {
   const { bucket, nodes } = await backedUp("any time");
   const early = wallOf(nodes);
   const { token } = await nodes.ask("a", async (cluster) => {
@@ -76,7 +76,7 @@ test("a continuous backup restores any time, with services that were opened afte
   });
 });
 
-test("every point has the store and the queues at one moment, while leaders move and the uploader fails", async (t) => {
+test("every point has the store and the queues at one moment, while leaders move and the uploader fails [slow]", async (t) => {
   const bucket = new TestBucket();
   const nodes = await began("points", founders, backupTo(bucket));
   await nodes.ask("a", (cluster) => cluster.queues());
@@ -125,7 +125,7 @@ test("every point has the store and the queues at one moment, while leaders move
   t.deepEqual(await problemsOf(bucket), []);
 });
 
-test("a node that was cut off does not take over from a leader whose uploads work", async (t) => {
+test("a node that was cut off does not take over from a leader whose uploads work [slow]", async (t) => {
   const nodes = await began("returns", founders, backupTo(new TestBucket()));
   const { world } = nodes;
   const recordOn = (id) => world.node(id).status().groups.cluster;
@@ -180,7 +180,7 @@ test("an idle cluster uploads nothing, and its renewals rarely", async (t) => {
   t.true(nodes.world.node("a").metrics().backup_age_seconds <= 1);
 });
 
-test("writes that would outgrow the backlog within an interval are uploaded early", async (t) => {
+test("writes that would outgrow the backlog within an interval are uploaded early [slow]", async (t) => {
   const store = { snapshotEntries: 5, trailingEntries: 0 };
   const { bucket, nodes } = await backedUp("early", { intervalMs: 5_000 }, { store });
   await nodes.world.runFor(10_000);
@@ -194,7 +194,7 @@ test("writes that would outgrow the backlog within an interval are uploaded earl
 });
 
 for (const [what, fault] of Object.entries({ fails: fail, hangs: hang }))
-  test(`while the bucket ${what}, a node is ready, keeps its log up to a bound, and then reports a gap`, async (t) => {
+  test(`while the bucket ${what}, a node is ready, keeps its log up to a bound, and then reports a gap [slow]`, async (t) => {
     const store = { snapshotEntries: 5, trailingEntries: 0 };
     const { bucket, nodes, lines } = await backedUp(what, { backlogBytesMax: 50_000 }, { store });
     const outage = async (count) => {
@@ -260,7 +260,7 @@ test("changes are uploaded while a base hangs", async (t) => {
   t.is(await greetingIn(bucket), "third");
 });
 
-test("a crash after any request leaves every point within the retention restorable", async (t) => {
+test("a crash after any request leaves every point within the retention restorable [slow]", async (t) => {
   const retentionMs = 1_600;
   const run = async (hook?: "before" | "after", crashAt = -1) => {
     const bucket = new TestBucket();
@@ -326,7 +326,7 @@ test("a request that has succeeded without an answer leaves no gap", async (t) =
   t.is(await greetingIn(bucket), "third");
 });
 
-test("a swapped, truncated, missing or changed object is noticed, and so is a wrong key", async (t) => {
+test("a swapped, truncated, missing or changed object is noticed, and so is a wrong key [slow]", async (t) => {
   const [{ bucket, nodes }, other] = [await backedUp("damage"), await backedUp("another")];
   for (const value of ["second", "third"])
     for (const one of [nodes, other.nodes]) {
@@ -406,7 +406,7 @@ test("of two copies of a whole machine, the one that is behind the backup stops 
   t.is(await greetingIn(original.bucket), "third");
 });
 
-test("a point that fills several segments counts only once all are stored", async (t) => {
+test("a point that fills several segments counts only once all are stored [slow]", async (t) => {
   const { bucket, nodes } = await backedUp("large point", { backlogBytesMax: 2 ** 26 });
   bucket.before = fail;
   await nodes.ask("a", async (cluster) =>
@@ -433,7 +433,7 @@ test("a bucket that overwrites objects is refused", async (t) => {
   t.regex(problemOf(nodes), /ignores If-None-Match/);
 });
 
-test("a restore that crashes at any write is completed by the next start", async (t) => {
+test("a restore that crashes at any write is completed by the next start [slow]", async (t) => {
   const { bucket, nodes } = await backedUp("interrupted");
   await nodes.ask("a", async (cluster) => (await (await cluster.queues()).open("orders")).put(1));
   await put(nodes, "second");

@@ -21,7 +21,7 @@ const lineOf = (label: string, cells: readonly string[]): string =>
 const cellsOf = (cost: Cost): string[] =>
   columns.map((name) => cost[name].toFixed(name === "log bytes" ? 0 : 2));
 
-test("costs: each operation takes the log entries, syncs, reads, client calls and log bytes of the table", async (t) => {
+test("costs: each operation takes the log entries, syncs, reads, client calls and log bytes of the table [slow]", async (t) => {
   const lines = readFileSync(file, "utf8").split("\n");
   const differences: string[] = [];
   let table = lineOf(labelOf("operation", "setup", "callers"), columns);

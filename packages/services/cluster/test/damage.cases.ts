@@ -72,7 +72,7 @@ test("the only node repairs its damaged journal and snapshot while it runs", asy
   t.is(await nodes.ask("a", greeting), "hello");
 });
 
-test("a node that starts with a damaged journal fetches a good copy, and gets its vote back", async (t) => {
+test("a node that starts with a damaged journal fetches a good copy, and gets its vote back [slow]", async (t) => {
   const nodes = await began("journal at the start");
   await flipJournal(nodes, "a");
   await restart(nodes, "a");
@@ -114,7 +114,7 @@ test("a damaged node keeps its files and names them while the others are no majo
   t.is(await nodes.ask("a", greeting), "only on a and b");
 });
 
-test("a crash at any moment of a repair loses nothing", async (t) => {
+test("a crash at any moment of a repair loses nothing [slow]", async (t) => {
   const random = seededRandom("crashes");
   const nodes = await began("crash in a repair");
   const reached = new Set<string>();
@@ -187,7 +187,7 @@ const removeFiles = (nodes: Nodes, id: string, folder: string) =>
     await disk.syncFolder(folder);
   });
 
-test("a node that has its snapshots but no journal elects no leader that lacks a write", async (t) => {
+test("a node that has its snapshots but no journal elects no leader that lacks a write [slow]", async (t) => {
   const nodes = await began("journal folder");
   await withSnapshot(nodes, "b", "store");
   nodes.world.crash("c");

@@ -5,7 +5,7 @@ import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../src/index.ts";
 
-test("the only node refuses a journal that went back, names the file, and changes nothing", async (t) => {
+test("the only node refuses a journal that went back, names the file, and changes nothing [slow]", async (t) => {
   const options = { directory: temporaryFolder(t), log: () => {} };
   const name = "raft-groups/journal/0000000000000000.journal";
   const path = join(options.directory, name);
@@ -26,7 +26,7 @@ test("the only node refuses a journal that went back, names the file, and change
   t.is((await (await cluster.store()).get("order"))?.value, "paid");
 });
 
-test("a node whose whole disk went back by several starts catches up without an operator", async (t) => {
+test("a node whose whole disk went back by several starts catches up without an operator [slow]", async (t) => {
   const root = temporaryFolder(t);
   const lines: string[] = [];
   const log = (line: string) => lines.push(line);
@@ -56,7 +56,7 @@ test("a node whose whole disk went back by several starts catches up without an 
   t.is(second.host.restoredAt, second.host.epoch);
 });
 
-test("the only node does not take a folder that has vanished for a new one", async (t) => {
+test("the only node does not take a folder that has vanished for a new one [slow]", async (t) => {
   const options = { directory: temporaryFolder(t), log: () => {} };
   {
     await using cluster = await openCluster(options);
@@ -73,7 +73,7 @@ test("the only node does not take a folder that has vanished for a new one", asy
   await t.throwsAsync(openCluster(options), { code: "JOURNAL_CORRUPT", message: /raft-groups.journal/ });
 });
 
-test("a node repairs its journal, its store and its documents from another node, which it can then replace", async (t) => {
+test("a node repairs its journal, its store and its documents from another node, which it can then replace [slow]", async (t) => {
   t.timeout(240_000);
   const [root, lines] = [temporaryFolder(t), [] as string[]];
   const at = (id: string) => ({

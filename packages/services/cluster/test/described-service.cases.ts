@@ -62,7 +62,7 @@ async function clientOf({ host: { clock, random }, gateway }) {
   return new ClusterClient(clientHost(link), link, {}, view, undefined, [...serviceList.values()]);
 }
 
-test("a described service serves nodes and clients, has metrics, drains, and survives a restart", async (t) => {
+test("a described service serves nodes and clients, has metrics, drains, and survives a restart [slow]", async (t) => {
   const nodes = await began("described", [...founders, "d"], { serviceList });
   await nodes.ask("a", async (node) => {
     await using client = await clientOf(node);

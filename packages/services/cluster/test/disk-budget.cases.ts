@@ -160,7 +160,7 @@ async function sharded(seed, room) {
   return { nodes, lines, store: await nodes.ask("a", (cluster) => cluster.store()) };
 }
 
-test("budget: nine shards take nearly the whole quota, warn first, and have room after a delete", async (t) => {
+test("budget: nine shards take nearly the whole quota, warn first, and have room after a delete [slow]", async (t) => {
   const { nodes, lines, store } = await sharded("uneven", 32 * MiB);
   let count = 0;
   const put = () => nodes.ask("a", () => codeOf(store.put(`key/${count++}`, "x".repeat(20 * KiB))));

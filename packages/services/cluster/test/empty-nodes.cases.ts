@@ -32,7 +32,7 @@ for (const [what, settings] of [
   ["without founders", {}],
   ["that are still founders", { founders }],
 ])
-  test(`emptied nodes ${what} join a recovered node, although they meet each other first`, async (t) => {
+  test(`emptied nodes ${what} join a recovered node, although they meet each other first [slow]`, async (t) => {
     const start = await starter(t);
     const folder = temporaryFolder(t);
     const directory = join(folder, "a");

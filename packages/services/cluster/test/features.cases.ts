@@ -36,7 +36,7 @@ test.serial("a feature covers exactly what the first gateways did not accept", a
   );
 });
 
-test.serial("a node refuses a later client's fields by name, at any depth", async (t) => {
+test.serial("a node refuses a later client's fields by name, at any depth [slow]", async (t) => {
   const { client, link } = await connected(t);
   const queue = await (await client.queues()).open("mail");
   const later = 1;
@@ -61,7 +61,7 @@ test.serial("a node refuses a later client's fields by name, at any depth", asyn
   t.is((await queue.counts()).ready, 0);
 });
 
-test.serial("a service reports an option that its node lacks, and goes on", async (t) => {
+test.serial("a service reports an option that its node lacks, and goes on [slow]", async (t) => {
   features.later = ["queues.propose/command/*/priority", "objects.send/message/method=later"];
   t.teardown(() => delete features.later);
   const { client, node } = await connected(t);

@@ -40,7 +40,7 @@ async function fill(add) {
   throw new Error("Nothing was refused.");
 }
 
-test("full: a pipeline that grows beyond the reserve drains, while a producer keeps pushing", async (t) => {
+test("full: a pipeline that grows beyond the reserve drains, while a producer keeps pushing [slow]", async (t) => {
   const { nodes, ask } = await small("pipeline");
   let [mails, peak] = [0, 0];
   const orders = await ask(async ({ node, tasks, queues }) => {
@@ -60,7 +60,7 @@ test("full: a pipeline that grows beyond the reserve drains, while a producer ke
   t.true(peak < 3 * MiB);
 });
 
-test("full: handlers write after a restart, although the limits are far below the data", async (t) => {
+test("full: handlers write after a restart, although the limits are far below the data [slow]", async (t) => {
   const { nodes, ask, restart } = await small("fallen");
   await ask(async ({ tasks, store, queues }) => {
     await Promise.all([setLimit(store, 4 * MiB), queues.setLimit(4 * MiB)]);
@@ -116,7 +116,7 @@ test("full: failed jobs leave room for other names, and each advice works", asyn
 });
 
 for (const shards of [1, 2])
-  test(`full: the oldest finished runs of ${shards} shards give way, except one that a caller awaits`, async (t) => {
+  test(`full: the oldest finished runs of ${shards} shards give way, except one that a caller awaits [slow]`, async (t) => {
     const { nodes, ask } = await small("finished", shards);
     await ask(async ({ node, store }) => {
       const report = defineWorkflow({
@@ -148,7 +148,7 @@ for (const shards of [1, 2])
     t.is(nodes.warnings.filter((line) => line.includes("oldest finished runs")).length, 1);
   });
 
-test("full: runs that together outgrow the reserve end after a restart, with their tasks and children", async (t) => {
+test("full: runs that together outgrow the reserve end after a restart, with their tasks and children [slow]", async (t) => {
   const { ask, restart } = await small("runs");
   const child = defineWorkflow({ run: (run) => run.step("count", () => 1) });
   const order = defineWorkflow({

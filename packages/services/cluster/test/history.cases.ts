@@ -23,7 +23,7 @@ async function folders(t: ExecutionContext) {
   return { at, start, idAfterStart };
 }
 
-test("the history id survives a restart, and changes with each restore of a backup or a copied folder", async (t) => {
+test("the history id survives a restart, and changes with each restore of a backup or a copied folder [slow]", async (t) => {
   const { at, start, idAfterStart } = await folders(t);
   const cluster = await start("first");
   const ids = [await idOf(cluster)];
@@ -42,7 +42,7 @@ test("the history id survives a restart, and changes with each restore of a back
   t.is(await idAfterStart("copy 2"), ids[4]!);
 });
 
-test("a node that joins has the same history id, until it is recovered as the only survivor", async (t) => {
+test("a node that joins has the same history id, until it is recovered as the only survivor [slow]", async (t) => {
   const { at, start, idAfterStart } = await folders(t);
   const first = await start("a");
   const id = await idOf(first);

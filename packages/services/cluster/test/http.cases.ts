@@ -88,7 +88,7 @@ test("HTTP: a job can replace another, and go first within its key", async (t) =
   t.deepEqual(inputs, [3, 2]);
 });
 
-test("HTTP: a job is added once, and keeps its output, its error or its cancellation", async (t) => {
+test("HTTP: a job is added once, and keeps its output, its error or its cancellation [slow]", async (t) => {
   const { cluster, ask } = await start(t);
   const tasks = await cluster.tasks();
   await tasks.configure("a/b", { attemptsMax: 1, deadLetters: null });
@@ -248,7 +248,7 @@ test("HTTP: each route demands its scope, and a revocation ends a request that w
   }
 });
 
-test("HTTP: a workflow starts without a worker, gets an event, and keeps its result", async (t) => {
+test("HTTP: a workflow starts without a worker, gets an event, and keeps its result [slow]", async (t) => {
   const { cluster, ask } = await start(t);
   t.is((await ask("GET /workflows/order/a%2F1")).status, 404);
   t.like(await ask("POST /workflows/order/a%2F1", { price: 2 }), { status: 201, value: { isNew: true } });
@@ -346,7 +346,7 @@ test("HTTP: the description has exactly the routes", async (t) => {
   t.deepEqual(linesOf(paths).sort(), linesOf((await cluster.gateway.http()).routesFor(localAccess)).sort());
 });
 
-test("a client on a WebSocket gets the first token, and a revocation stops a client", async (t) => {
+test("a client on a WebSocket gets the first token, and a revocation stops a client [slow]", async (t) => {
   const { url, cluster } = await start(t, {});
   await using anonymous = await openCluster({ url });
   const { token } = await anonymous.tokens.create({ name: "admin", scopes: ["all"] });
@@ -379,7 +379,7 @@ test("HTTP: after a lost connection, a client passes a job on again, but not the
   t.like(await ask("PUT /kv/a", "1"), { status: 503, value: { error: { mayHaveHappened: true } } });
 });
 
-test("HTTP: input arrives exactly, or is refused", async (t) => {
+test("HTTP: input arrives exactly, or is refused [slow]", async (t) => {
   const { ask } = await start(t);
   const latin1 = { "content-type": "application/json; charset=ISO-8859-1" };
   const nested = (depth) => "[".repeat(depth) + "]".repeat(depth);

@@ -4,7 +4,7 @@ import { testCluster } from "../src/testing/index.ts";
 
 const start = () => testCluster({ now: Date.UTC(2030, 0, 1, 0, 30), onWarning() {} });
 
-test("two clusters that do the same at the same time have different idempotency keys", async (t) => {
+test("two clusters that do the same at the same time have different idempotency keys [slow]", async (t) => {
   const keys: string[] = [];
   const note = ({ idempotencyKey }): void => void keys.push(idempotencyKey);
   for (let i = 0; i < 2; i++) {

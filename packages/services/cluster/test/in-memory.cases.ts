@@ -16,7 +16,7 @@ async function inTurn(seed: string, settings: Record<string, object>): Promise<N
   return nodes;
 }
 
-test("scripts without a disk get no vote next to a server, which cannot leave its data to them", async (t) => {
+test("scripts without a disk get no vote next to a server, which cannot leave its data to them [slow]", async (t) => {
   const nodes = await inTurn("scripts", { a: { founders: ["a"], steadyMs: 0 }, b: script, c: script });
   t.like(nodes.world.node("a")!.status().groups["store"], { voters: ["a"], learners: ["b", "c"] });
   await nodes.ask("b", (cluster: Cluster) => cluster.ready());
@@ -44,12 +44,12 @@ test("a first node without a disk passes its vote to a node with a disk", async 
   t.is(await nodes.ask("b", greeting), "hello");
 });
 
-test("nodes vote as usual if none of them has a disk", async (t) => {
+test("nodes vote as usual if none of them has a disk [slow]", async (t) => {
   const nodes = await inTurn("no disks", { a: { ...script, founders: ["a"] }, b: script, c: script });
   t.deepEqual(nodes.votersOf("a", "store"), founders);
 });
 
-test("a process without a disk replaces neither a failed voter nor one that leaves", async (t) => {
+test("a process without a disk replaces neither a failed voter nor one that leaves [slow]", async (t) => {
   const nodes = await began("replacement", [...founders, "d"], { replaceAfterMs: 1_000, steadyMs: 0 });
   await nodes.start("d", script);
   await nodes.up("d");

@@ -25,7 +25,7 @@ const onMails = (nodes, id, act) =>
     await sleep(cluster, 200);
   });
 
-test("job metrics: every node measures all attempts, and a restarted node does not count them again", async (t) => {
+test("job metrics: every node measures all attempts, and a restarted node does not count them again [slow]", async (t) => {
   const nodes = await began("job metrics");
   await onMails(nodes, "a", async (mails, pause) => {
     await mails.put("delayed", { delayMs: 30_000 });
@@ -88,7 +88,7 @@ test("job metrics: every node measures all attempts, and a restarted node does n
   );
 });
 
-test("job metrics: a lost worker is a problem until it returns, and a token sees only its own queues", async (t) => {
+test("job metrics: a lost worker is a problem until it returns, and a token sees only its own queues [slow]", async (t) => {
   const nodes = await began("lost worker");
   const namesIn = ({ problems = [] }) => problems.map(({ kind, name }) => `${kind} ${name}`);
   await onMails(nodes, "b", (mails) => mails.put("lost").then(() => mails.get()));
@@ -114,7 +114,7 @@ test("job metrics: a lost worker is a problem until it returns, and a token sees
   for (const id of founders) t.deepEqual(namesIn(nodes.world.node(id).status()), []);
 });
 
-test("job metrics: names are escaped and bounded, and a removed queue frees its name", async (t) => {
+test("job metrics: names are escaped and bounded, and a removed queue frees its name [slow]", async (t) => {
   const nodes = new Nodes("names", ["a"]);
   await nodes.start("a", { founders: ["a"] });
   await nodes.up("a");
@@ -142,7 +142,7 @@ test("job metrics: names are escaped and bounded, and a removed queue frees its 
   t.is(backlogs().length, queueNamesMax + 1);
 });
 
-test("job metrics: a write that times out counts as slow, and time without a majority is not seen", async (t) => {
+test("job metrics: a write that times out counts as slow, and time without a majority is not seen [slow]", async (t) => {
   const nodes = await began("slow writes");
   const slow = () => {
     const series = seriesOf(nodes, "a");

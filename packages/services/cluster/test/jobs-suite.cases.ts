@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { simulate } from "@coterie/simulation";
+import { isShort } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/jobs.suite.ts";
 import { planted } from "../simulation/planted.ts";
@@ -43,9 +44,9 @@ test("jobs and workflows keep their rules in worlds that reach every rare situat
     const report = await simulate({ ...suite, seed });
     t.true(report.ok, report.story);
     for (const situation of report.faults.keys()) missing.delete(situation);
-    if (missing.size === 0 || !report.ok) break;
+    if (missing.size === 0 || !report.ok || isShort) break;
   }
-  t.deepEqual([...missing], []);
+  if (!isShort) t.deepEqual([...missing], []);
 });
 
 test("the text that each planted bug of the suite jobs replaces occurs once", (t) => {

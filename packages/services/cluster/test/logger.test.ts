@@ -30,37 +30,40 @@ function capture() {
 const fail = () => Promise.reject(new Error("no such customer"));
 
 for (const thread of [false, true])
-  test.serial(`pino gets each message once, with its level and fields; thread: ${thread}`, async (t) => {
-    const directory = temporaryFolder(t);
-    const { entries, logger, find } = capture();
-    const lines = [];
-    const log = (...args) => lines.push(args);
-    const misspelt = { [`sedes${thread}`]: [] };
-    const cluster = await openCluster({ id: "a", directory, thread, logger, log, ...misspelt });
-    const sender = thread ? { client: cluster.host.id } : { node: "a" };
-    t.like(await find(/new data folder/), { level: "info", node: "a" });
-    t.like(await find(/has no option "sedes/), { level: "warn", warning: "CoterieOptionWarning" });
+  test.serial(
+    `pino gets each message once, with its level and fields; thread: ${thread} [slow]`,
+    async (t) => {
+      const directory = temporaryFolder(t);
+      const { entries, logger, find } = capture();
+      const lines = [];
+      const log = (...args) => lines.push(args);
+      const misspelt = { [`sedes${thread}`]: [] };
+      const cluster = await openCluster({ id: "a", directory, thread, logger, log, ...misspelt });
+      const sender = thread ? { client: cluster.host.id } : { node: "a" };
+      t.like(await find(/new data folder/), { level: "info", node: "a" });
+      t.like(await find(/has no option "sedes/), { level: "warn", warning: "CoterieOptionWarning" });
 
-    const tasks = await cluster.tasks();
-    const worker = await tasks.work("mail", fail);
-    const id = await tasks.add("mail", {}, { attemptsMax: 1 });
-    t.like(await find(/failed permanently/), { level: "warn", node: "a", queue: "mail", id });
-    const objects = await cluster.objects({ order: defineWorkflow({ run: fail }) });
-    await objects.get("order", "7").start();
-    t.like(await find(/Run "7"/), { level: "warn", ...sender, objectType: "order", id: "7" });
-    await worker.close();
-    cluster.host.fail(Object.assign(new Error("the disk is gone"), { code: "EIO" }));
-    t.like(await find(/the disk is gone/), { level: "error", ...sender, code: "EIO" });
-    await cluster.close({ timeoutMs: 500 });
+      const tasks = await cluster.tasks();
+      const worker = await tasks.work("mail", fail);
+      const id = await tasks.add("mail", {}, { attemptsMax: 1 });
+      t.like(await find(/failed permanently/), { level: "warn", node: "a", queue: "mail", id });
+      const objects = await cluster.objects({ order: defineWorkflow({ run: fail }) });
+      await objects.get("order", "7").start();
+      t.like(await find(/Run "7"/), { level: "warn", ...sender, objectType: "order", id: "7" });
+      await worker.close();
+      cluster.host.fail(Object.assign(new Error("the disk is gone"), { code: "EIO" }));
+      t.like(await find(/the disk is gone/), { level: "error", ...sender, code: "EIO" });
+      await cluster.close({ timeoutMs: 500 });
 
-    t.is(new Set(entries.map(({ msg }) => msg)).size, entries.length);
-    t.deepEqual(lines[0], [entries.find(({ level }) => level === "info").msg]);
-    t.deepEqual(printed, []);
-    await (await openCluster({ inMemory: true, log() {}, [`later${thread}`]: 1 })).close();
-    t.regex(printed.join(), /has no option "later/, "a closed logger gets no warnings");
-  });
+      t.is(new Set(entries.map(({ msg }) => msg)).size, entries.length);
+      t.deepEqual(lines[0], [entries.find(({ level }) => level === "info").msg]);
+      t.deepEqual(printed, []);
+      await (await openCluster({ inMemory: true, log() {}, [`later${thread}`]: 1 })).close();
+      t.regex(printed.join(), /has no option "later/, "a closed logger gets no warnings");
+    },
+  );
 
-test.serial("a refused peer is a warning, and does not reach standard error", async (t) => {
+test.serial("a refused peer is a warning, and does not reach standard error [slow]", async (t) => {
   const { logger, find } = capture();
   await using first = await openCluster({ id: "a", inMemory: true, logger });
   await using other = await openCluster({ id: "b", inMemory: true, logger: capture().logger });

@@ -9,7 +9,7 @@ async function turnsWithin(limit, call) {
   return hasTurned;
 }
 
-test.serial("on a single node, loops of reads and a backup let the event loop turn", async (t) => {
+test.serial("on a single node, loops of reads and a backup let the event loop turn [slow]", async (t) => {
   await using cluster = await openCluster({ inMemory: true });
   const { store, tasks } = await cluster.services(["store", "tasks"]);
   await tasks.addAll(Array.from({ length: 1_000 }, (_, input) => ({ name: "mail", input })));
@@ -23,7 +23,7 @@ test.serial("on a single node, loops of reads and a backup let the event loop tu
   await chunks.return();
 });
 
-test.serial("a read that waits for its turn fails when the node closes", async (t) => {
+test.serial("a read that waits for its turn fails when the node closes [slow]", async (t) => {
   const cluster = await openCluster({ inMemory: true, log: () => {} });
   const store = await cluster.store();
   // A single node answers without I/O, so the event loop only turns while a read waits for that.

@@ -73,7 +73,7 @@ const contentOf = (nodes) =>
     (await cluster.tokens.list()).length,
   ]);
 
-test("a restore downloads each object once, many at a time, and outlasts five minutes of errors", async (t) => {
+test("a restore downloads each object once, many at a time, and outlasts five minutes of errors [slow]", async (t) => {
   let [running, most, since] = [0, 0, undefined];
   const { nodes, lines, reads, end } = await restoring(t, async (step, clock) => {
     if (step.endsWith("/030")) since ??= clock.now();
@@ -90,7 +90,7 @@ test("a restore downloads each object once, many at a time, and outlasts five mi
 });
 
 for (const [where, settings] of Object.entries({ "in memory": {}, "on disk": { stateFolder: "state" } }))
-  test(`a restore of states ${where} keeps its work across a crash, and writes no entries to the logs`, async (t) => {
+  test(`a restore of states ${where} keeps its work across a crash, and writes no entries to the logs [slow]`, async (t) => {
     let hangs = true;
     const { nodes, reads, start, end } = await restoring(
       t,

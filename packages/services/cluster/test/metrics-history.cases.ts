@@ -141,7 +141,7 @@ test("history: the largest table fits into its file, and a clock that is set bac
 
 // Serial, because a closing node waits only briefly for its history, and other tests would keep the event loop busy.
 test.serial(
-  "history: clients read it, their jobs count, and a damaged file does not stop the node",
+  "history: clients read it, their jobs count, and a damaged file does not stop the node [slow]",
   async (t) => {
     const directory = temporaryFolder(t);
     const completed = async (handle, period) =>

@@ -44,7 +44,7 @@ test("the metrics reference has the types and descriptions that Prometheus gets"
     );
 });
 
-test("the metrics reference lists exactly the metrics of a node with all services", async (t) => {
+test("the metrics reference lists exactly the metrics of a node with all services [slow]", async (t) => {
   const directory = temporaryFolder(t);
   const backup = { url: join(directory, "backup"), key: "k".repeat(32) };
   await using cluster = await openCluster({ id: "a", directory, backup });

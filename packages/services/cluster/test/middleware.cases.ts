@@ -41,67 +41,70 @@ const roles = {
 };
 
 for (const [role, start] of Object.entries(roles))
-  test.serial(`on ${role}, middleware runs once around each handler, and around nothing else`, async (t) => {
-    const expected = [
-      "alarm room ",
-      "background room ",
-      "job mail acme",
-      "job refused acme",
-      "job-failure refused acme",
-      "lead boss ",
-      "message news acme",
-      "method room acme",
-      "run-failure order acme",
-      "step order acme",
-      "step order acme",
-    ];
-    const [context, calls, contexts, all] = [new AsyncLocalStorage(), [], [], Promise.withResolvers()];
-    const note = () => void (contexts.push(context.getStore()) === expected.length && all.resolve());
-    const middleware = ({ kind, name, input = "" }, next) => {
-      calls.push(`${kind} ${name} ${input}`);
-      return context.run(calls.at(-1), next);
-    };
-    const fail = () => {
-      note();
-      throw new Error("Refused");
-    };
-    const cluster = await start(t, { middleware: [middleware] });
-    const { tasks, queues, coordination } = await cluster.services(["tasks", "queues", "coordination"]);
-    const enter = (object) => {
-      note();
-      object.setAlarm({ afterMs: 0 });
-      object.background(note);
-    };
-    const room = defineObject({ initial: 0, methods: { enter }, onAlarm: note });
-    const order = defineWorkflow({
-      async run(run, input) {
-        await run.task("mail", input);
-        try {
-          await run.step("charge", fail, { retries: 0 });
-        } finally {
-          await run.step("undo", note, { cleanup: true });
-        }
-      },
-      onFailure: note,
-    });
-    const objects = await cluster.objects({ room, order });
-    await connectTasks(objects, tasks);
-    await tasks.work("mail", note);
-    await tasks.configure("refused", { attemptsMax: 1 });
-    await tasks.work("refused", fail, { onFailure: note, onError() {} });
-    await tasks.add("refused", "acme");
-    const news = await queues.open("news");
-    news.notify(note);
-    await news.put("acme");
-    await coordination.lead("boss", note);
-    await coordination.withLock("lock", () => {});
-    await objects.get("room", "a").enter("acme");
-    await objects.get("order", "a").start("acme");
-    await cluster.advance?.(5_000);
-    await all.promise;
-    t.deepEqual(calls.sort(), expected);
-    t.deepEqual(contexts.sort(), expected);
-  });
+  test.serial(
+    `on ${role}, middleware runs once around each handler, and around nothing else [slow]`,
+    async (t) => {
+      const expected = [
+        "alarm room ",
+        "background room ",
+        "job mail acme",
+        "job refused acme",
+        "job-failure refused acme",
+        "lead boss ",
+        "message news acme",
+        "method room acme",
+        "run-failure order acme",
+        "step order acme",
+        "step order acme",
+      ];
+      const [context, calls, contexts, all] = [new AsyncLocalStorage(), [], [], Promise.withResolvers()];
+      const note = () => void (contexts.push(context.getStore()) === expected.length && all.resolve());
+      const middleware = ({ kind, name, input = "" }, next) => {
+        calls.push(`${kind} ${name} ${input}`);
+        return context.run(calls.at(-1), next);
+      };
+      const fail = () => {
+        note();
+        throw new Error("Refused");
+      };
+      const cluster = await start(t, { middleware: [middleware] });
+      const { tasks, queues, coordination } = await cluster.services(["tasks", "queues", "coordination"]);
+      const enter = (object) => {
+        note();
+        object.setAlarm({ afterMs: 0 });
+        object.background(note);
+      };
+      const room = defineObject({ initial: 0, methods: { enter }, onAlarm: note });
+      const order = defineWorkflow({
+        async run(run, input) {
+          await run.task("mail", input);
+          try {
+            await run.step("charge", fail, { retries: 0 });
+          } finally {
+            await run.step("undo", note, { cleanup: true });
+          }
+        },
+        onFailure: note,
+      });
+      const objects = await cluster.objects({ room, order });
+      await connectTasks(objects, tasks);
+      await tasks.work("mail", note);
+      await tasks.configure("refused", { attemptsMax: 1 });
+      await tasks.work("refused", fail, { onFailure: note, onError() {} });
+      await tasks.add("refused", "acme");
+      const news = await queues.open("news");
+      news.notify(note);
+      await news.put("acme");
+      await coordination.lead("boss", note);
+      await coordination.withLock("lock", () => {});
+      await objects.get("room", "a").enter("acme");
+      await objects.get("order", "a").start("acme");
+      await cluster.advance?.(5_000);
+      await all.promise;
+      t.deepEqual(calls.sort(), expected);
+      t.deepEqual(contexts.sort(), expected);
+    },
+  );
 
 /** Runs one job with a single attempt. */
 async function jobWith(t, middleware, handler = () => "done") {
@@ -166,7 +169,7 @@ test.serial(
   },
 );
 
-test.serial("middleware runs around a job in a thread", async (t) => {
+test.serial("middleware runs around a job in a thread [slow]", async (t) => {
   const seen = [];
   const cluster = await open(t, {
     inMemory: true,
@@ -178,7 +181,7 @@ test.serial("middleware runs around a job in a thread", async (t) => {
   t.deepEqual(seen, [undefined, output]);
 });
 
-test.serial("after a reload, only the new middleware runs, and not for replayed steps", async (t) => {
+test.serial("after a reload, only the new middleware runs, and not for replayed steps [slow]", async (t) => {
   const [directory, seen, waits] = [temporaryFolder(t), [], Promise.withResolvers()];
   let replays = 0;
   const load = async (edition) => {
@@ -209,52 +212,55 @@ test.serial("middleware must be a list of functions", async (t) => {
       await t.throwsAsync(start({ middleware }), { name: "OptionError", message: /list of functions/ });
 });
 
-test.serial("neither reloading nor the test kit overwrites a method of a handle or a service", async (t) => {
-  /** Finds the instance behind a decorator: the receiver of its class's methods. */
-  const [live, spied] = [new Set(), []];
-  const use = async (cluster) => {
-    const { tasks, queues, store, coordination } = await cluster.services([
-      "tasks",
-      "queues",
-      "store",
-      "coordination",
-    ]);
-    const queue = await queues.open("news");
-    await Promise.all([
-      tasks.add("job", 1),
-      queue.put(1),
-      store.put("a", "1"),
-      coordination.withLock("a", () => {}),
-    ]);
-    return Object.entries({
-      store: cluster,
-      add: tasks,
-      open: queues,
-      put: queue,
-      withLock: coordination,
-    }).concat([["put", store]]);
-  };
-  for (const [name, service] of await use(await open(t, { inMemory: true }))) {
-    let owner = service;
-    while (!Object.hasOwn(owner, name)) owner = Object.getPrototypeOf(owner);
-    const method = owner[name];
-    spied.push(name);
-    owner[name] = function (...args) {
-      live.add(this);
-      return method.apply(this, args);
+test.serial(
+  "neither reloading nor the test kit overwrites a method of a handle or a service [slow]",
+  async (t) => {
+    /** Finds the instance behind a decorator: the receiver of its class's methods. */
+    const [live, spied] = [new Set(), []];
+    const use = async (cluster) => {
+      const { tasks, queues, store, coordination } = await cluster.services([
+        "tasks",
+        "queues",
+        "store",
+        "coordination",
+      ]);
+      const queue = await queues.open("news");
+      await Promise.all([
+        tasks.add("job", 1),
+        queue.put(1),
+        store.put("a", "1"),
+        coordination.withLock("a", () => {}),
+      ]);
+      return Object.entries({
+        store: cluster,
+        add: tasks,
+        open: queues,
+        put: queue,
+        withLock: coordination,
+      }).concat([["put", store]]);
     };
-    t.teardown(() => Object.assign(owner, { [name]: method }));
-  }
-  await use(await open(t, { directory: temporaryFolder(t) }));
-  await use(await kept(t, testCluster()));
-  await simulateCluster((simulation) => simulation.start(use), { nodes: 1, runs: 0 });
-  t.true(live.size >= 3 * spied.length);
-  for (const service of live)
-    t.deepEqual(
-      Reflect.ownKeys(service).filter((name) => name in Object.getPrototypeOf(service)),
-      [],
-    );
-});
+    for (const [name, service] of await use(await open(t, { inMemory: true }))) {
+      let owner = service;
+      while (!Object.hasOwn(owner, name)) owner = Object.getPrototypeOf(owner);
+      const method = owner[name];
+      spied.push(name);
+      owner[name] = function (...args) {
+        live.add(this);
+        return method.apply(this, args);
+      };
+      t.teardown(() => Object.assign(owner, { [name]: method }));
+    }
+    await use(await open(t, { directory: temporaryFolder(t) }));
+    await use(await kept(t, testCluster()));
+    await simulateCluster((simulation) => simulation.start(use), { nodes: 1, runs: 0 });
+    t.true(live.size >= 3 * spied.length);
+    for (const service of live)
+      t.deepEqual(
+        Reflect.ownKeys(service).filter((name) => name in Object.getPrototypeOf(service)),
+        [],
+      );
+  },
+);
 
 test.serial("middleware runs around the onChange of documents", async (t) => {
   const [context, seen] = [new AsyncLocalStorage(), Promise.withResolvers()];

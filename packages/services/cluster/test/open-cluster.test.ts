@@ -24,7 +24,7 @@ import "./upgrade-offers.cases.ts";
 
 const counter = { initial: 0, methods: { add: (object) => ++object.state } };
 
-test("without settings it is one process, whose data and id survive a restart", async (t) => {
+test("without settings it is one process, whose data and id survive a restart [slow]", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   {
     await using cluster = await openCluster({ id: "first", directory });
@@ -51,7 +51,7 @@ test("without settings it is one process, whose data and id survive a restart", 
   t.is((await (await (await cluster.queues()).open("mails")).get()).body, "x");
 });
 
-test("nodes with the same secret find each other and form one cluster, others are not admitted", async (t) => {
+test("nodes with the same secret find each other and form one cluster, others are not admitted [slow]", async (t) => {
   const secret = "correct horse battery staple";
   const options = { inMemory: true, secret, listen: "tcp://127.0.0.1:*", log: () => {} };
   await using first = await openCluster({ ...options, id: "a" });
@@ -80,7 +80,7 @@ test("nodes with the same secret find each other and form one cluster, others ar
   );
 });
 
-test("a node that finds another node at a peer's address logs that address", async (t) => {
+test("a node that finds another node at a peer's address logs that address [slow]", async (t) => {
   const { promise: logged, resolve: log } = Promise.withResolvers();
   await using first = await openCluster({ id: "a", inMemory: true, log });
   await using second = await openCluster({ id: "b", inMemory: true, log: () => {} });
@@ -138,7 +138,7 @@ test("containers are configured by environment variables", (t) => {
     t.throws(() => settingsOf({}, wrong), { code: "CLUSTER_OPTION" });
 });
 
-test("a backup in a file begins a new cluster, also with the store on disk", async (t) => {
+test("a backup in a file begins a new cluster, also with the store on disk [slow]", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "cluster-"));
   const at = (name) => ({
     directory: join(folder, name),
@@ -160,7 +160,7 @@ test("a backup in a file begins a new cluster, also with the store on disk", asy
   t.is((await (await cluster.store()).get("greeting")).value, "hello");
 });
 
-test("a node whose voters are lost for good goes on alone after a recovery", async (t) => {
+test("a node whose voters are lost for good goes on alone after a recovery [slow]", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   await t.throwsAsync(recoverCluster({ directory }), { code: "CLUSTER_OPTION" });
   {
@@ -182,7 +182,7 @@ test("a node whose voters are lost for good goes on alone after a recovery", asy
   t.is((await (await cluster.store()).get("greeting")).value, "hello");
 });
 
-test("two clusters that find each other keep their data, and report the refusal", async (t) => {
+test("two clusters that find each other keep their data, and report the refusal [slow]", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   await (await openCluster({ id: "b", directory })).close();
   await using first = await openCluster({ id: "a", inMemory: true, log: () => {} });

@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { createMembership } from "@coterie/gossip";
 import { claim } from "@coterie/host/clusters";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { startCluster } from "../src/index.ts";
 import { recoverOn } from "../src/node/recovery.ts";
@@ -126,8 +127,9 @@ const sampled = (pattern, faults, trialsMax = 100) =>
     ? { faults: ["kill", "power", "blackout", "error", "slow", "twice"] }
     : { faults, trialsMax, only: ({ text }) => pattern.test(text) };
 
-test.serial("a backup has everything that was acknowledged before it", async (t) => {
+test.serial("a backup has everything that was acknowledged before it [slow]", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     async prepare() {
       const scene = await running();
       await scene.ask("a", (cluster) => cluster.transferLeadership({ to: "a" }));
@@ -150,13 +152,14 @@ test.serial("a backup has everything that was acknowledged before it", async (t)
 });
 
 test.serial(
-  "a restore serves all of the backup or nothing, and is not needed again once it has succeeded",
+  "a restore serves all of the backup or nothing, and is not needed again once it has succeeded [slow]",
   async (t) => {
     const old = machines(["a"], { a: { founders: ["a"] } });
     const numbers = await old.ask("a", (cluster) => add(cluster, "old"));
     const bytes = await old.ask("a", (cluster) => buffer(cluster.backup()));
     let refused = 0;
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       prepare: async () => ({ ...machines(["a"], { a: restoring(bytes) }), at: "a" }),
       call: ({ opening }) => opening,
       atOnce(_, { settings }, trial) {
@@ -183,8 +186,9 @@ test.serial(
   },
 );
 
-test.serial("founders begin one cluster, whose first write survives the loss of a node", async (t) => {
+test.serial("founders begin one cluster, whose first write survives the loss of a node [slow]", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     prepare: async () => ({
       ...machines(founders, { a: together, b: together, c: together }),
       at: "a",
@@ -213,8 +217,9 @@ for (const [at, how] of [
   ["a", "leaves"],
   ["d", "is removed"],
 ])
-  test.serial(`once a node ${how}, it can be switched off, and one more may fail`, async (t) => {
+  test.serial(`once a node ${how}, it can be switched off, and one more may fail [slow]`, async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       async prepare() {
         const scene = await running("d");
         await scene.ask("a", (cluster) => cluster.transferLeadership({ to: "a" }));
@@ -252,8 +257,9 @@ const mishaps = {
 };
 
 for (const [what, happen] of Object.entries(mishaps))
-  test.serial(`once a node with ${what} is ready, the next node may be lost`, async (t) => {
+  test.serial(`once a node with ${what} is ready, the next node may be lost [slow]`, async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       async prepare() {
         const scene = await running();
         const { world } = scene;
@@ -286,7 +292,7 @@ for (const [what, happen] of Object.entries(mishaps))
   });
 
 test.serial(
-  "a recovery makes the survivor the only voter of all services, or keeps it from starting",
+  "a recovery makes the survivor the only voter of all services, or keeps it from starting [slow]",
   async (t) => {
     const old = await running();
     const numbers = await old.ask("c", (cluster) => add(cluster, "new"));
@@ -299,6 +305,7 @@ test.serial(
     };
     let refused = 0;
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       prepare: async () => ({ ...copyOf(old.world, "c", undefined), at: "c" }),
       call: ({ host }) => recoverOn(host.disk, "c", true),
       atOnce(_, { settings }, trial) {
@@ -348,9 +355,9 @@ test.serial(
       },
       faults: [],
       only: ({ node, type }) => node === at && type === "sync",
-      trialsMax: 2,
+      trialsMax: depth(2),
     });
-    t.true(counts.unknown > 1);
+    t.true(isShort || counts.unknown > 1);
   },
 );
 
@@ -359,6 +366,7 @@ for (const damaged of ["host/identity", "host/identity.mirror"])
     `a copied folder stays known as one, and repeats no epoch, even without ${damaged}`,
     async (t) => {
       const counts = await faultAtEveryStep({
+        trialsMax: allTrials,
         async prepare() {
           const { world } = machines(["a"], {});
           await world.call("a", ({ host }) => claimOn(host));

@@ -3,7 +3,7 @@ import { addressOf, began, codeOf, founders, greeting, Nodes, sleep } from "./no
 
 const joining = { founders: [], seeds: founders.map(addressOf) };
 
-test("a node with an empty disk is ready only once the next node may be stopped", async (t) => {
+test("a node with an empty disk is ready only once the next node may be stopped [slow]", async (t) => {
   const nodes = await began("rolling");
   for (const id of founders) {
     nodes.world.crash(id);
@@ -15,7 +15,7 @@ test("a node with an empty disk is ready only once the next node may be stopped"
   t.is(await nodes.ask("a", greeting), "hello");
 });
 
-test("a failed voter is replaced although all other nodes have restarted since, and the wait for a spare is reported", async (t) => {
+test("a failed voter is replaced although all other nodes have restarted since, and the wait for a spare is reported [slow]", async (t) => {
   const nodes = await began("unknown", [...founders, "d"], { replaceAfterMs: 5_000, steadyMs: 0 });
   for (const id of founders) nodes.world.crash(id);
   for (const id of ["b", "c"]) await nodes.start(id);
@@ -34,7 +34,7 @@ test("a failed voter is replaced although all other nodes have restarted since, 
   t.deepEqual(nodes.votersOf("b", "store"), ["b", "c", "d"]);
 });
 
-test("any node removes another one, which is told, and joins again with an empty disk", async (t) => {
+test("any node removes another one, which is told, and joins again with an empty disk [slow]", async (t) => {
   const nodes = await began("remove", [...founders, "d"]);
   await nodes.start("d", joining);
   await nodes.up("d");

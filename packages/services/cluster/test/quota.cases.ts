@@ -61,7 +61,7 @@ async function clusterWith(seed, disks, more = {}) {
   return { nodes, lines, machine, limits };
 }
 
-test("quota: the limits follow the majority's disks, also while a node is down", async (t) => {
+test("quota: the limits follow the majority's disks, also while a node is down [slow]", async (t) => {
   const disks = { a: 30.5 * GiB, b: 9.5 * GiB, c: GiB };
   const { nodes, limits } = await clusterWith("smallest", disks);
   for (const id of founders) t.deepEqual(limits(id), [3_072, 3_072]);

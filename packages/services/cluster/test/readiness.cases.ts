@@ -6,7 +6,7 @@ const joining = { founders: [], seeds: [...founders, "d", "e"].map(addressOf) };
 const ready = (nodes: Nodes, id: string, options: ReadyOptions = { timeoutMs: 1_000 }): Promise<void> =>
   nodes.ask(id, (cluster: Cluster) => cluster.ready(options));
 
-test("containers with new names replace all nodes, if each is ready before the next node stops", async (t) => {
+test("containers with new names replace all nodes, if each is ready before the next node stops [slow]", async (t) => {
   const nodes = await began("new names", [...founders, "d", "e"], { replaceAfterMs: 20_000 });
   for (const [old, fresh] of [
     ["a", "d"],

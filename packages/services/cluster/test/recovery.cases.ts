@@ -36,7 +36,7 @@ async function stopped(t: ExecutionContext) {
   return { directoryOf, start, refusalOf };
 }
 
-test("after an interrupted recovery is repeated, the node refuses old nodes and other survivors, and admits empty ones", async (t) => {
+test("after an interrupted recovery is repeated, the node refuses old nodes and other survivors, and admits empty ones [slow]", async (t) => {
   const { directoryOf, start, refusalOf } = await stopped(t);
   const files = fileDisk(directoryOf("a"));
   const failing = new Proxy(files, {

@@ -79,7 +79,7 @@ test("a node restores later if its seeds list only nodes that are down", async (
 const auto = (bucket) => ({ ...backupTo(bucket), autoRestore: { settings: () => ({ bucket, key }) } });
 const refuse = () => Promise.reject(new Error("no route"));
 
-test("the same settings serve a first start, one lost disk and the loss of all disks", async (t) => {
+test("the same settings serve a first start, one lost disk and the loss of all disks [slow]", async (t) => {
   const [nodes, bucket] = [new Nodes("auto", founders), new TestBucket()];
   const startEmpty = async (...ids: string[]) => {
     for (const id of ids) nodes.world.crash(id);

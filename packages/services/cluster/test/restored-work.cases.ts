@@ -36,7 +36,7 @@ function expectGrowth(t: ExecutionContext, all: number[][]): void {
     );
 }
 
-test("numbers are not used again, in services that the backup lacks, after a second restore, or with shards", async (t) => {
+test("numbers are not used again, in services that the backup lacks, after a second restore, or with shards [slow]", async (t) => {
   const { start, backUp } = await folders(t);
   const all: number[][] = [];
   const use = async (cluster) => {
@@ -57,7 +57,7 @@ test("numbers are not used again, in services that the backup lacks, after a sec
   expectGrowth(t, all);
 });
 
-test("a survivor does not use the numbers that it has missed", async (t) => {
+test("a survivor does not use the numbers that it has missed [slow]", async (t) => {
   const { at, start } = await folders(t);
   const first = await start("a");
   const second = await start("b", { id: "b", seeds: [first.host.transport.address] });
@@ -71,7 +71,7 @@ test("a survivor does not use the numbers that it has missed", async (t) => {
   expectGrowth(t, [lost, await numbersOf(survivor)]);
 });
 
-test("work in a backup keeps its keys, new work gets others, and readers learn that their positions are void", async (t) => {
+test("work in a backup keeps its keys, new work gets others, and readers learn that their positions are void [slow]", async (t) => {
   const { start, backUp } = await folders(t);
   const keyOf = async ({ idempotencyKey, write }) => {
     await write("chunk");
@@ -130,7 +130,7 @@ test("work in a backup keeps its keys, new work gets others, and readers learn t
   t.regex(warnings.join(), /from before a restore/);
 });
 
-test("everything that a client waits for ends when it reaches the restored cluster", async (t) => {
+test("everything that a client waits for ends when it reaches the restored cluster [slow]", async (t) => {
   const { start, backUp } = await folders(t);
   let node = await start("first");
   const server = createServer().on("upgrade", (...args) => node.upgrade(...args));

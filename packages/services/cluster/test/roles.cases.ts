@@ -66,7 +66,7 @@ const { "a node": openNode, ...others } = roles;
 let known: ReturnType<typeof behaviorOf> | undefined;
 const ofNode = (t) => (known ??= openNode(t).then(behaviorOf));
 
-test.serial("each failure has its class on a node", async (t) => {
+test.serial("each failure has its class on a node [slow]", async (t) => {
   const { errors } = await ofNode(t);
   const wrong = [...failures, ...failuresAfterClose].filter(
     ([title, wanted]) => !errors[title].is.some((name) => wanted.test(name)),
@@ -79,7 +79,7 @@ test.serial("each failure has its class on a node", async (t) => {
 });
 
 for (const [role, open] of Object.entries(others))
-  test.serial(`${role} has the errors and the methods of a node`, async (t) => {
+  test.serial(`${role} has the errors and the methods of a node [slow]`, async (t) => {
     const [node, own] = [await ofNode(t), await behaviorOf(await open(t))];
     t.deepEqual(own.errors, node.errors);
     t.deepEqual(

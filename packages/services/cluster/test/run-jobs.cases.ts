@@ -88,7 +88,7 @@ async function retryInAllWays(t, shop) {
   return id;
 }
 
-test("run's jobs: every retry continues one job and its run, with the narrowest token", (t) =>
+test("run's jobs: every retry continues one job and its run, with the narrowest token [slow]", (t) =>
   withClients(async ({ node, client, warnings }) => {
     const cluster = await client("workflows:write:order", "jobs:write:charge");
     const shop = await shopOf(cluster, (ms) => sleep(node, ms), warnings, { order: pay });
@@ -97,7 +97,7 @@ test("run's jobs: every retry continues one job and its run, with the narrowest 
     t.deepEqual((await shop.order.inspect()).steps.at(-1).job, { name: "charge", id });
   }));
 
-test("run's jobs: every retry of a child's job continues the parent", async (t) => {
+test("run's jobs: every retry of a child's job continues the parent [slow]", async (t) => {
   await retryInAllWays(t, await openShop(t, { order: (run) => run.child("pay", "pay"), pay }));
 });
 
@@ -202,7 +202,7 @@ const stops = {
   },
 };
 for (const [name, flows] of Object.entries(stops))
-  test(`run's jobs: after ${name}, cleanup waits for the handler`, async (t) => {
+  test(`run's jobs: after ${name}, cleanup waits for the handler [slow]`, async (t) => {
     const shop = await openShop(t, flows, name === "holdMsMax" ? { holdMsMax: 500 } : {});
     await shop.start();
     if (name.includes("cancellation")) await shop.order.cancel();

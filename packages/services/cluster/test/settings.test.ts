@@ -86,7 +86,7 @@ test.serial("variables that have no effect are named", (t) => {
 });
 
 test.serial(
-  "a first start logs the full path of its data folder, and later starts say nothing",
+  "a first start logs the full path of its data folder, and later starts say nothing [slow]",
   async (t) => {
     const folder = enter("plain");
     for (let i = 0; i < 2; i++)
@@ -168,7 +168,7 @@ test.serial("a new node ignores the line break after its secret, also when it st
 });
 
 test.serial(
-  "upgraded and new nodes keep the quotes of a secret that their cluster uses with them",
+  "upgraded and new nodes keep the quotes of a secret that their cluster uses with them [slow]",
   async (t) => {
     enter("literal");
     const secret = `"${trimmed}"`;
@@ -184,7 +184,7 @@ test.serial(
   },
 );
 
-test.serial("a rotation accepts both secrets in each form, and ends without the quotes", async (t) => {
+test.serial("a rotation accepts both secrets in each form, and ends without the quotes [slow]", async (t) => {
   enter("rotation");
   const [previousSecret, next] = [`"${trimmed}"`, "0684d2b5e7c1a9f3"];
   await leaveData("data/coterie", previousSecret);
@@ -216,7 +216,7 @@ test.serial(
 );
 
 test.serial(
-  "a secret file gives the same keys as before, with a warning if its other copies may differ",
+  "a secret file gives the same keys as before, with a warning if its other copies may differ [slow]",
   async (t) => {
     enter("files");
     for (const [content, warning] of [

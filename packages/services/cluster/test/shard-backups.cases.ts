@@ -63,7 +63,7 @@ async function roundsIn(t, nodes) {
 const shardsIn = (nodes) =>
   Object.keys(nodes.world.node("a").status().groups).filter((name) => name.startsWith("store"));
 
-test("shards: a backup has all shards and the queues at one moment, and may be restored into more shards", async (t) => {
+test("shards: a backup has all shards and the queues at one moment, and may be restored into more shards [slow]", async (t) => {
   const { nodes, done, leaders } = await counting("backup");
   t.true(leaders > 1);
   for (const [store, shards] of [
@@ -83,7 +83,7 @@ test("shards: a backup has all shards and the queues at one moment, and may be r
   t.deepEqual(nodes.warnings, []);
 });
 
-test("shards: every point of a continuous backup is of one moment, also after a leader has failed", async (t) => {
+test("shards: every point of a continuous backup is of one moment, also after a leader has failed [slow]", async (t) => {
   const bucket = new TestBucket();
   const { nodes, done, leaders } = await counting(
     "continuous",
@@ -124,7 +124,7 @@ test("shards: a store without shards is divided by a restore", async (t) => {
   t.true(held[0] + held[1] === 40 && Math.min(...held) > 5, `${held}`);
 });
 
-test("a node that has left reports no problem of the backup", async (t) => {
+test("a node that has left reports no problem of the backup [slow]", async (t) => {
   const nodes = await began("left", founders, backupTo(new TestBucket()));
   await nodes.ask("a", (cluster) => cluster.leave());
   await nodes.world.runFor(30_000);
@@ -136,7 +136,7 @@ test("a node that has left reports no problem of the backup", async (t) => {
   t.is(nodes.world.node("b").status().backup.problem, undefined);
 });
 
-test("shards: a late duplicate of its first request does not end a backup", async (t) => {
+test("shards: a late duplicate of its first request does not end a backup [slow]", async (t) => {
   let duplicates = 0;
   const prepare = ({ transport, clock }) => {
     const open = transport.open.bind(transport);

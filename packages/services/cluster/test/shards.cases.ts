@@ -80,7 +80,7 @@ async function sharded(seed, more, options = {}) {
   return { nodes, ids, places, count, join };
 }
 
-test("shards: each of six nodes holds a part of the store, and every node serves all keys", async (t) => {
+test("shards: each of six nodes holds a part of the store, and every node serves all keys [slow]", async (t) => {
   const disk = { kind: "disk", bytes: 6.5 * 2 ** 30 };
   const measure = async () => ({ store: disk, queues: disk });
   const { nodes, ids, places, count } = await sharded("spread", ["d", "e", "f"], { measure });
@@ -112,7 +112,7 @@ test("shards: each of six nodes holds a part of the store, and every node serves
   t.deepEqual(nodes.warnings, []);
 });
 
-test("shards: a restart moves nothing, and the shards of a lost node get new replicas", async (t) => {
+test("shards: a restart moves nothing, and the shards of a lost node get new replicas [slow]", async (t) => {
   const { nodes, places, count } = await sharded("lost", ["d", "e"]);
   const before = places("b");
   nodes.world.crash("a");
@@ -152,7 +152,7 @@ test("shards: a restart moves nothing, and the shards of a lost node get new rep
   );
 });
 
-test("shards: one of three nodes is recovered with all keys, even those whose migration it has missed", async (t) => {
+test("shards: one of three nodes is recovered with all keys, even those whose migration it has missed [slow]", async (t) => {
   const { nodes, places, count, join } = await sharded("survivor", []);
   await nodes.ask("a", async (cluster) => {
     const [source, target] = shardsOf(await cluster.store());
@@ -185,7 +185,7 @@ test("shards: one of three nodes is recovered with all keys, even those whose mi
   t.deepEqual([await count("b"), nodes.world.failures], [keys.length + 1, []]);
 });
 
-test("shards: a node with an empty disk is ready only once it has its replicas again", async (t) => {
+test("shards: a node with an empty disk is ready only once it has its replicas again [slow]", async (t) => {
   const { nodes, ids, count } = await sharded("emptied", ["d"]);
   for (const id of ids) {
     nodes.world.crash(id);
@@ -197,7 +197,7 @@ test("shards: a node with an empty disk is ready only once it has its replicas a
   t.is(await count("a"), keys.length);
 });
 
-test("shards: a node leaves once others have its replicas, but not below three nodes", async (t) => {
+test("shards: a node leaves once others have its replicas, but not below three nodes [slow]", async (t) => {
   const { nodes, places, count, join } = await sharded("leaving", ["d", "e"]);
   await nodes.ask("a", (cluster) => cluster.leave());
   nodes.world.crash("a");

@@ -26,7 +26,7 @@ function folder(t, name = "data") {
 const isNode = (cluster) => cluster.host.id === cluster.status().id;
 
 test.serial(
-  "handles share the node of a folder with a long path, and one takes over with its lock",
+  "handles share the node of a folder with a long path, and one takes over with its lock [slow]",
   async (t) => {
     const open = folder(t, "long".repeat(50));
     const all = await Promise.all([open(), open(), open()]);
@@ -52,7 +52,7 @@ test.serial(
   },
 );
 
-test.serial("an owner serves the others while its own job ends", async (t) => {
+test.serial("an owner serves the others while its own job ends [slow]", async (t) => {
   const open = folder(t);
   const owner = await open();
   const [started, mayEnd] = [Promise.withResolvers(), Promise.withResolvers()];
@@ -168,7 +168,7 @@ test.serial("a client runs tasks without assign, and says how to get what only a
   t.throws(() => other.host.disk, { code: "CLUSTER_OPTION", message: /its own folder \(COTERIE_DATA\)/ });
 });
 
-test.serial("a later handle replaces workers and schedules, until it closes", async (t) => {
+test.serial("a later handle replaces workers and schedules, until it closes [slow]", async (t) => {
   const open = folder(t);
   const load = async (version) => {
     const cluster = await open();

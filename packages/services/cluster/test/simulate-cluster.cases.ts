@@ -9,7 +9,7 @@ const code = "SIMULATION_FAILED";
 
 import "./idempotency-keys.cases.ts";
 
-test("the first seed catches one job that takes no time and is not idempotent", async (t) => {
+test("the first seed catches one job that takes no time and is not idempotent [slow]", async (t) => {
   const { message, seed } = await t.throwsAsync(simulateCluster(chargesOnce(false)), { code });
   t.is(seed, 1);
   t.regex(message, /Job \d+ of "charge" ran on node (.), \1 crashed, and it ran again on node (?!\1)/);
@@ -20,13 +20,13 @@ test("the first seed catches one job that takes no time and is not idempotent", 
   t.true(summary.repeats > 0, JSON.stringify(summary));
 });
 
-test("a simulation catches a step that is not idempotent, and names the calls of fakes", async (t) => {
+test("a simulation catches a step that is not idempotent, and names the calls of fakes [slow]", async (t) => {
   const { message } = await t.throwsAsync(simulateCluster(ordersOnce(false)), { code });
   t.regex(message, /Step "charge" of order "o1" ran on node/);
   t.regex(message, /calls bank\.charge\(/);
 });
 
-test("a simulation crashes a job between two writes to the store", async (t) => {
+test("a simulation crashes a job between two writes to the store [slow]", async (t) => {
   const { message } = await t.throwsAsync(simulateCluster(shipsOnce(false), { runs: 3 }), { code });
   t.regex(
     message,
@@ -40,7 +40,7 @@ test("a job that awaits another job ends after a crash of the only node", async 
   await t.throwsAsync(simulateCluster(awaitsJob, { nodes: 2 as never }), { code: "CLUSTER_OPTION" });
 });
 
-test("a simulation fails if a fault leaves work stuck, and names only that work", async (t) => {
+test("a simulation fails if a fault leaves work stuck, and names only that work [slow]", async (t) => {
   const { message } = await t.throwsAsync(simulateCluster(forgetsWorker, { nodes: 1 }), { code });
   t.regex(message, /Work is stuck, .*\nThe queue mail has no worker.*\n\n/);
 });

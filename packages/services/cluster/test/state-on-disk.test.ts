@@ -31,7 +31,7 @@ async function withCluster(opening, use) {
   return await use(cluster);
 }
 
-test("a store in memory is converted, also after an interrupted attempt, and does not return to memory with old data", async (t) => {
+test("a store in memory is converted, also after an interrupted attempt, and does not return to memory with old data [slow]", async (t) => {
   const directory = temporaryFolder(t);
   await withCluster(open(directory, true), (cluster) => write(cluster, "memory"));
   t.false(existsSync(join(directory, "state")));
@@ -56,7 +56,7 @@ test("a store in memory is converted, also after an interrupted attempt, and doe
   await t.throwsAsync(withCluster(open(directory, false, both), count), { code: "CLUSTER_OPTION" });
 });
 
-test("a backup is restored from memory to disk, and back", async (t) => {
+test("a backup is restored from memory to disk, and back [slow]", async (t) => {
   const folder = temporaryFolder(t);
   let restore: string | undefined;
   for (const [i, inMemory] of [true, false, true].entries()) {
@@ -69,7 +69,7 @@ test("a backup is restored from memory to disk, and back", async (t) => {
   }
 });
 
-test("members in memory and on disk send each other their state, and the last one is recovered", async (t) => {
+test("members in memory and on disk send each other their state, and the last one is recovered [slow]", async (t) => {
   const folder = temporaryFolder(t);
   await using nodes = new AsyncDisposableStack();
   const start = async (id, inMemory, seed) => {

@@ -36,7 +36,7 @@ for (const role of ["node", "client"]) {
     return { tasks, task, errors, [Symbol.asyncDispose]: () => worker.close({ timeoutMs: 0 }) };
   };
 
-  test.serial(`progress, chunks, postponing and errors pass through a thread: ${role}`, async (t) => {
+  test.serial(`progress, chunks, postponing and errors pass through a thread: ${role} [slow]`, async (t) => {
     await using own = await setUp("reports", { attemptsMax: 1 }, { concurrency: 2 });
     const { tasks, task, errors } = own;
     const id = await tasks.add(task, "report");
@@ -79,7 +79,7 @@ for (const role of ["node", "client"]) {
   });
 
   test.serial(
-    `a thread's signal ends its child process at a cancellation and at close: ${role}`,
+    `a thread's signal ends its child process at a cancellation and at close: ${role} [slow]`,
     async (t) => {
       const pids = [];
       {
@@ -115,7 +115,7 @@ for (const role of ["node", "client"]) {
   });
 
   test.serial(
-    `a thread that computes is ended by a cancellation, its time limit and close: ${role}`,
+    `a thread that computes is ended by a cancellation, its time limit and close: ${role} [slow]`,
     async (t) => {
       {
         await using own = await setUp("spins", { attemptsMax: 1 });

@@ -34,7 +34,7 @@ test("a test cluster runs delays and retries at their own times", async (t) => {
   t.is(cluster.now, now + hour + minute);
 });
 
-test("in 30 days of a test cluster, schedules and workflows are punctual, and locks and leases stay", async (t) => {
+test("in 30 days of a test cluster, schedules and workflows are punctual, and locks and leases stay [slow]", async (t) => {
   let stops = 0;
   await using cluster = await testCluster({ now, onTime: () => stops++, onWarning: (text) => t.fail(text) });
   const { tasks, store, coordination } = await cluster.services(["tasks", "store", "coordination"]);
@@ -76,7 +76,7 @@ test("in 30 days of a test cluster, schedules and workflows are punctual, and lo
   t.true(stops < (30 * day) / 20_000, `${stops} stops`);
 });
 
-test("calls of a test cluster end without advance, and advance(0) waits for all due work", async (t) => {
+test("calls of a test cluster end without advance, and advance(0) waits for all due work [slow]", async (t) => {
   await using cluster = await testCluster({ now });
   const tasks = await cluster.tasks();
   let done = 0;
@@ -133,7 +133,7 @@ test("a test cluster refuses bad input", async (t) => {
   await t.throwsAsync((await cluster.store()).lease({ ttlMs: 1 }), { message: /ttlMs/ });
 });
 
-test("a test cluster streams, reports, postpones, limits and forgets tasks by its clock", async (t) => {
+test("a test cluster streams, reports, postpones, limits and forgets tasks by its clock [slow]", async (t) => {
   await using cluster = await testCluster({ now, onWarning });
   const tasks = await cluster.tasks();
   await tasks.configure("talk", { keepMs: day, keyRateMax: 1, keyRateWindowMs: minute });

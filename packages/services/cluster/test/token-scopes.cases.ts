@@ -109,7 +109,7 @@ const reportQueues = async (cluster) =>
   (await (await cluster.queues()).names()).filter((name) => name.includes("workflow-results"));
 
 for (const hasOwnPrefix of [false, true])
-  test(`teams with their own ${hasOwnPrefix ? "prefixes" : "types"} run workflows, and see only their own reports`, (t) =>
+  test(`teams with their own ${hasOwnPrefix ? "prefixes" : "types"} run workflows, and see only their own reports [slow]`, (t) =>
     withClients(async ({ node, client, warnings }) => {
       const teams = [];
       for (const team of ["shop", "bank"]) {

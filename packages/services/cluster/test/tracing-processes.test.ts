@@ -8,7 +8,7 @@ import { openCluster } from "../src/index.ts";
 
 const program = fileURLToPath(new URL("./tracing-program.ts", import.meta.url));
 
-test("one trace spans a request, a job in another process, and a workflow that resumes after kill -9", async (t) => {
+test("one trace spans a request, a job in another process, and a workflow that resumes after kill -9 [slow]", async (t) => {
   // The node has no SDK.
   await using node = await openCluster({ inMemory: true, log: () => {} });
   const server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));

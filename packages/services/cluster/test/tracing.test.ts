@@ -129,7 +129,7 @@ test.beforeEach((t) => {
   if (!t.title.includes("without an SDK")) provider.register();
 });
 
-test.serial("without an SDK, only the header traceparent is stored", async (t) => {
+test.serial("without an SDK, only the header traceparent is stored [slow]", async (t) => {
   t.deepEqual(await bodyOf(await tasks.add("idle", 1)), { input: 1 });
   t.deepEqual(await bodyOf((await tasks.addFlow({ name: "idle", input: 1 })).id), { input: 1 });
   const job = await post("/jobs/idle", { traceparent, tracestate: "a=1" });
@@ -370,7 +370,7 @@ test.serial("an SDK that throws fails no job, step or call, and gives one warnin
   t.is(warnings.filter((text) => /OpenTelemetry SDK has thrown/.test(text)).length, 1);
 });
 
-test.serial("a simulation stores no context, and makes no spans", async (t) => {
+test.serial("a simulation stores no context, and makes no spans [slow]", async (t) => {
   exporter.reset();
   const records = [];
   const scenario = async (simulation) => {

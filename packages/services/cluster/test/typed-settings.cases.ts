@@ -95,7 +95,7 @@ test("a backup's URL that cannot mean a folder is refused", (t) => {
     t.is(backupSettings({ url }, env).bucket.url, "s3://shop");
 });
 
-test.serial("settings that may lose the backup cause a warning", async (t) => {
+test.serial("settings that may lose the backup cause a warning [slow]", async (t) => {
   const [root, before] = [mkdtempSync(join(tmpdir(), "settings-")), process.cwd()];
   t.teardown(() => rmSync(root, { recursive: true }));
   await warns(/local folder .*production/, () => backupWith({ COTERIE_BACKUP_URL: "shop/production" }));

@@ -3,7 +3,7 @@ import { createServer, request } from "node:http";
 import test from "ava";
 import { openCluster } from "../src/index.ts";
 
-test("upgrade works unbound, serves other offers as requests, and leaves the application its own", async (t) => {
+test("upgrade works unbound, serves other offers as requests, and leaves the application its own [slow]", async (t) => {
   const serve = async (cluster) => {
     const server = createServer(
       (asked, response) => cluster.handle(asked, response) || response.writeHead(418).end(),

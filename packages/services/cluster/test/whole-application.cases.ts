@@ -40,7 +40,7 @@ for (const first of ["web half", "worker"]) {
     t.true(again.stopped.aborted);
   });
 
-  test.serial(`a web half and a worker share simulated nodes: the ${first} first`, async (t) => {
+  test.serial(`a web half and a worker share simulated nodes: the ${first} first [slow]`, async (t) => {
     await simulateCluster(
       async ({ start }) => {
         const app = await start(async (cluster) => {
@@ -90,7 +90,7 @@ test.serial("a logger writes every line of a simulation, and hides no I/O of the
 
 for (const caller of ["web half", "console"])
   test.serial(
-    `without a worker of the workflow, the ${caller} cancels all jobs of a run but its cleanup`,
+    `without a worker of the workflow, the ${caller} cancels all jobs of a run but its cleanup [slow]`,
     async (t) => {
       await using cluster = await testCluster({ onWarning() {} });
       const tasks = await cluster.tasks();

@@ -114,7 +114,7 @@ test("work problems: the backlog of many keys is estimated, without their delaye
   t.deepEqual([gauge("ready", "many"), gauge("delayed", "many")], [240, 120]);
 });
 
-test("work problems: delays, pauses, rate limits and a long job are none", async (t) => {
+test("work problems: delays, pauses, rate limits and a long job are none [slow]", async (t) => {
   const { cluster, tasks, add, takes, hangs, expectAfter, warnings, gauge } = await setUp(t);
   const rate = defineTask("rate", { rateMax: 2, rateWindowMs: 12 * minute });
   const keyRate = defineTask("keyRate", { keyRateMax: 2, keyRateWindowMs: 12 * minute });
@@ -148,7 +148,7 @@ test("work problems: expired jobs are listed for an hour, and the list is bounde
   t.like(problems().slice(namesPerKindMax), [{ kind: "no-worker", name: "(other)", count: 3 }]);
 });
 
-test("work problems: a run and a schedule that no process runs", async (t) => {
+test("work problems: a run and a schedule that no process runs [slow]", async (t) => {
   const { cluster, tasks, expectAfter } = await setUp(t);
   const flow = defineWorkflow({ run: async (run) => await run.sleep("nap", minute) });
   const objects = await cluster.objects({ flow });

@@ -87,7 +87,7 @@ test("a handler that exceeds its time limit keeps its shared slot until it is ab
   t.is(started.length, 2);
 });
 
-test("a shared limit holds in each process while nodes crash", async (t) => {
+test("a shared limit holds in each process while nodes crash [slow]", async (t) => {
   const { repeats } = await simulateCluster(
     async ({ start }) => {
       const done = new Set();
@@ -157,7 +157,7 @@ test("onCompleted gets only the attempts that the cluster has counted", async (t
   t.regex(warnings.join(), /onCompleted of a .*The hook is broken/);
 });
 
-test("NonRetryableError fails a job at once, also as a subclass, from another copy, and for a run", async (t) => {
+test("NonRetryableError fails a job at once, also as a subclass, from another copy, and for a run [slow]", async (t) => {
   await using cluster = await testCluster({ now, onWarning: () => {} });
   const tasks = await cluster.tasks();
   const copy = await import(

@@ -63,7 +63,7 @@ const faults = {
 
 for (const [group, open] of Object.entries(services))
   for (const [what, fault] of Object.entries(faults))
-    test(`order: the writes of nodes and clients keep their order if the leader of the ${group} ${what}`, async (t) => {
+    test(`order: the writes of nodes and clients keep their order if the leader of the ${group} ${what} [slow]`, async (t) => {
       const snapshots = what === "crashes" ? undefined : { snapshotEntries: 30, trailingEntries: 1 };
       const start = (host) => (clients.includes(host.id) ? startClient(host) : startNode(host, snapshots));
       using world = new World({ seed: 1, nodes: [...founders, ...clients], start });

@@ -93,7 +93,7 @@ test("zones: the preferred zone comes from the option or the variable, and a wro
   t.throws(() => settingsOf({ preferredZone: "a b" }, {}), refusal);
 });
 
-test("zones: the preferred zone gets a vote and all leaders, except while its links are very slow", async (t) => {
+test("zones: the preferred zone gets a vote and all leaders, except while its links are very slow [slow]", async (t) => {
   const nodes = new Nodes("preferred", [..."abcd"]);
   const { world } = nodes;
   for (const id of "abcd")
@@ -144,7 +144,7 @@ test("zones: a preferred zone without nodes is reported once", async (t) => {
   t.is(decisions.filter(({ text }) => text.includes("No node is in the preferred zone wset")).length, 1);
 });
 
-test("zones: a cluster that began in one zone spreads, survives the loss of that zone, and spreads again", async (t) => {
+test("zones: a cluster that began in one zone spreads, survives the loss of that zone, and spreads again [slow]", async (t) => {
   const zones = { a: "north", b: "north", c: "north", d: "south", e: "south", f: "west" };
   const nodes = new Nodes("zones", Object.keys(zones));
   const { world } = nodes;

@@ -16,7 +16,7 @@ const own: Panel = {
   actions: ["Send", "Void"].map((label) => ({ label, run: async (ids) => `${label} ${ids}.` })),
 };
 
-test("every action needs the right to act, and a form of the console itself", async (t) => {
+test("every action needs the right to act, and a form of the console itself [slow]", async (t) => {
   const { cluster } = await visited(t);
   await Promise.all([cluster.queues(), cluster.store(), cluster.coordination()]);
   let access: Access = "write";
@@ -167,7 +167,7 @@ test("a form arrives whether or not a middleware has parsed it", async (t) => {
   }
 });
 
-test("text of users stays text on every page, in every question and in every result", async (t) => {
+test("text of users stays text on every page, in every question and in every result [slow]", async (t) => {
   const hostile = `'"><script>evil()</script></textarea>`;
   const { cluster } = await visited(t);
   const [queues, tasks] = [await cluster.queues(), await cluster.tasks()];

@@ -23,7 +23,7 @@ async function client(access: Access, mount = "/admin") {
 const errorOf = async (answer: Promise<Response>) =>
   ((await (await answer).json()) as { error: Record<string, unknown> }).error;
 
-test("API: values are bytes, and writes respect their conditions", async (t) => {
+test("API: values are bytes, and writes respect their conditions [slow]", async (t) => {
   const ask = await client("write");
   const body = new Uint8Array([0, 255, 10]);
   const etag = (await ask("PUT", "/kv/v/status", { body })).headers.get("etag")!;
@@ -156,7 +156,7 @@ test("API: a reader changes nothing, and web pages get nothing", async (t) => {
   t.is((await read("GET", "/kv/r")).status, 404);
 });
 
-test("API: a removed node is no longer listed, although it still runs", async (t) => {
+test("API: a removed node is no longer listed, although it still runs [slow]", async (t) => {
   await using first = await openCluster({ id: "a", inMemory: true, log: () => {}, steadyMs: 100 });
   const seeds = [first.status().members[0]!.address];
   await using _second = await openCluster({ id: "b", inMemory: true, log: () => {}, seeds });

@@ -7,7 +7,7 @@ import { fail, visited } from "./clusters.ts";
 import { oddName, prepareHistory } from "./prepared-history.ts";
 import { Visitor } from "./visitor.ts";
 
-test("history: the page says when a job was slow, and which times the node did not see", async (t) => {
+test("history: the page says when a job was slow, and which times the node did not see [slow]", async (t) => {
   const directory = temporaryFolder(t);
   const yesterday = new Date(await prepareHistory(directory)).getUTCDate();
   await using cluster = await openCluster({ id: "a", directory, log: () => {} });

@@ -3,7 +3,7 @@ import test from "ava";
 import fastify from "fastify";
 import { createConsole } from "../src/index.ts";
 
-test("as a plugin of Fastify, it serves pages and the API below its prefix, and leaves other routes alone", async (t) => {
+test("as a plugin of Fastify, it serves pages and the API below its prefix, and leaves other routes alone [slow]", async (t) => {
   await using cluster = await openCluster({ inMemory: true });
   const app = fastify();
   t.teardown(() => app.close());

@@ -21,7 +21,7 @@ async function idsIn(user: Visitor, panel: string, more: Record<string, string> 
   return rows.map((row) => Number(/#(\d+)/.exec(row)![1]));
 }
 
-test("the page of a job shows its stack and attempts, and after a retry its result", async (t) => {
+test("the page of a job shows its stack and attempts, and after a retry its result [slow]", async (t) => {
   const { cluster, user } = await visited(t);
   const tasks = await cluster.tasks();
   await tasks.configure("charge", { attemptsMax: 2, backoffMs: 1 });
@@ -67,7 +67,7 @@ test("a running job shows its progress and its worker, and is cancelled", async 
   await caller;
 });
 
-test("each job of a flow shows the tree of its own flow", async (t) => {
+test("each job of a flow shows the tree of its own flow [slow]", async (t) => {
   const { cluster, user } = await visited(t);
   const tasks = await cluster.tasks();
   await tasks.configure("leaf", { attemptsMax: 1 });
@@ -105,7 +105,7 @@ test("each job of a flow shows the tree of its own flow", async (t) => {
   t.notRegex((await job(user, 157)).text, /Flow/);
 });
 
-test("a search finds each job by its input, error, tag or number, however far back it is", async (t) => {
+test("a search finds each job by its input, error, tag or number, however far back it is [slow]", async (t) => {
   const { cluster, user } = await visited(t);
   await fail(cluster, "mails", [{ to: new Map([["who", ["Zoë Old"]]]), order: 640 }], "Mailbox full");
   const tasks = await cluster.tasks();
@@ -126,7 +126,7 @@ test("a search finds each job by its input, error, tag or number, however far ba
   t.regex((await user.follow("Open job 2")).text, /mails #2 waiting/);
 });
 
-test("all jobs are listed once, queued or ended, and filtered by name, state, tag and time", async (t) => {
+test("all jobs are listed once, queued or ended, and filtered by name, state, tag and time [slow]", async (t) => {
   const { cluster, user } = await visited(t);
   const [queues, tasks] = [await cluster.queues(), await cluster.tasks()];
   await tasks.configure("kept", { attemptsMax: 1 });
@@ -192,7 +192,7 @@ test("the page of a job names its trace, and a plain message has a page too", as
   t.regex((await job(user, 3)).text, /Attempts 0 Input \{ trace/);
 });
 
-test("a console on a client finds, shows and retries a job", async (t) => {
+test("a console on a client finds, shows and retries a job [slow]", async (t) => {
   const { node, connect } = await served(t);
   await fail(node, "mails", ["ann", "bob"]);
   const user = userOf(await connect());

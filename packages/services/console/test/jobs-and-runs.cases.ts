@@ -39,7 +39,7 @@ async function declined(t: ExecutionContext, isCaught: boolean) {
   return { cluster, tasks, user, bank, id };
 }
 
-test("a job and its run link to each other, and have one retry", async (t) => {
+test("a job and its run link to each other, and have one retry [slow]", async (t) => {
   const { cluster, user, bank, id } = await declined(t, false);
   t.is((await user.open()).html.match(/>Retry<\/button>/g)?.length, 1);
   await user.open("Runs", { item: "order/1" });
@@ -59,7 +59,7 @@ test("a failure that the run has handled has no retry", async (t) => {
   t.notRegex(user.html, />Retry</);
 });
 
-test("internal queues are neither listed nor counted, unlike a job with a similar name", async (t) => {
+test("internal queues are neither listed nor counted, unlike a job with a similar name [slow]", async (t) => {
   const { cluster, tasks, user } = await declined(t, false);
   await tasks.work("count.failures", () => {});
   await tasks.add("count.failures", null);

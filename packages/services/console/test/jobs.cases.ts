@@ -45,7 +45,7 @@ test("a job that has moved on since the page was shown is left alone", async (t)
   t.is((await (await cluster.queues()).inspect(1))?.queue, "mails");
 });
 
-test("a form from before a restore does not delete another job with the same number", async (t) => {
+test("a form from before a restore does not delete another job with the same number [slow]", async (t) => {
   const [lost, restored] = [await visited(t), await visited(t)];
   await fail(lost.cluster, "mails", ["lost"]);
   await (await (await lost.user.open("Failed jobs")).press("Delete job 1")).press("Delete");
@@ -56,7 +56,7 @@ test("a form from before a restore does not delete another job with the same num
   t.deepEqual((await (await restored.cluster.queues()).inspect(1))?.body, { input: "new" });
 });
 
-test("pages of jobs continue across queues, the newest first, and a number finds its job", async (t) => {
+test("pages of jobs continue across queues, the newest first, and a number finds its job [slow]", async (t) => {
   const { cluster, user } = await visited(t);
   const queues = await cluster.queues();
   for (const [name, length] of Object.entries({ a: 100, b: 130, c: 5 }))

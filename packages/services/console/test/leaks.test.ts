@@ -7,7 +7,7 @@ import { createConsole } from "../src/index.ts";
 
 const ignore = () => {};
 
-test.serial("browsers and clients of the API leave nothing behind", async (t) => {
+test.serial("browsers and clients of the API leave nothing behind [slow]", async (t) => {
   await using cluster = await openCluster({ inMemory: true, log: ignore });
   const server = createServer(createConsole(cluster, { authorize: () => "write" })).listen(0, "127.0.0.1");
   t.teardown(() => void server.close().closeAllConnections());

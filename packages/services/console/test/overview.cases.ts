@@ -11,7 +11,7 @@ import { reached, served, shop, userOf } from "./workflows.ts";
 const shows = (user: Visitor, text: RegExp): Promise<void> =>
   until(async () => text.test((await user.open()).text));
 
-test("the overview reports a blocked run, which continues with the newest version", async (t) => {
+test("the overview reports a blocked run, which continues with the newest version [slow]", async (t) => {
   const { node, user } = await served(t);
   const run = async (run) => await run.waitForEvent("go");
   const first = await node.objects({ flow: defineWorkflow({ run }) });
@@ -54,7 +54,7 @@ test("the overview reports work that is due without a worker, and an old failure
   );
 });
 
-test("a parked run is resumed, and a parked alarm is reported", async (t) => {
+test("a parked run is resumed, and a parked alarm is reported [slow]", async (t) => {
   const { node, user } = await served(t);
   let hangs = true;
   const flow = defineWorkflow({
@@ -99,7 +99,7 @@ test("all is well only if the runs could be checked", async (t) => {
   t.regex((await user.open()).text, /a has stopped\. The disk is gone\./);
 });
 
-test("the overview reports a node that is outdated, and one that is refused", async (t) => {
+test("the overview reports a node that is outdated, and one that is refused [slow]", async (t) => {
   const { node, user } = await served(t, { version: "2" });
   const seeds = [node.host.transport.address];
   await served(t, { id: "b", version: "1", seeds });
@@ -128,7 +128,7 @@ test("the overview reports damage, and then its repair", async (t) => {
   t.regex((await user.open()).text, /has found damaged data .*A snapshot is damaged\. Check its log/);
 });
 
-test("the overview reports a backup that cannot be written", async (t) => {
+test("the overview reports a backup that cannot be written [slow]", async (t) => {
   const folder = temporaryFolder(t);
   const backup = { url: join(folder, "backup"), intervalMs: 100, key: "k".repeat(32) };
   await using cluster = await openCluster({

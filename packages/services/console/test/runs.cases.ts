@@ -10,7 +10,7 @@ const filter = (values: Record<string, string>) =>
   Object.fromEntries(Object.entries(values).map(([name, value]) => [`filter.${name}`, value]));
 
 for (const side of ["node", "client"] as const)
-  test(`a console on a ${side} shows the failed step of a client's run, and retries it once a worker runs`, async (t) => {
+  test(`a console on a ${side} shows the failed step of a client's run, and retries it once a worker runs [slow]`, async (t) => {
     const { node, connect } = await served(t);
     const user = userOf(side === "node" ? node : await connect());
     const { order, bank, done } = shop();
@@ -68,7 +68,7 @@ test("a retry from an earlier step repeats that step, and looking wakes no run",
   t.is((await user.open(...runPage("order/o1"))).text.match(/completed reserve/g)?.length, 1);
 });
 
-test("a waiting run takes an event or a cancellation, also while no worker runs", async (t) => {
+test("a waiting run takes an event or a cancellation, also while no worker runs [slow]", async (t) => {
   const { node, user } = await served(t);
   const { order } = shop();
   const first = await node.objects({ order });
@@ -95,7 +95,7 @@ test("a waiting run takes an event or a cancellation, also while no worker runs"
   await t.throwsAsync(resultOf(second, "order", "c"), { message: /cancelled in the console/ });
 });
 
-test("runs are listed newest first, filtered, searched, and grouped by their errors", async (t) => {
+test("runs are listed newest first, filtered, searched, and grouped by their errors [slow]", async (t) => {
   const { node, user } = await served(t);
   const { order, bank } = shop();
   const other = defineWorkflow({
@@ -140,7 +140,7 @@ test("runs are listed newest first, filtered, searched, and grouped by their err
   await reached(node, "o2", "completed");
 });
 
-test("among many runs, a search says that it has not seen all, and paging finds each run once", async (t) => {
+test("among many runs, a search says that it has not seen all, and paging finds each run once [slow]", async (t) => {
   const { node, user } = await served(t);
   const { order } = shop();
   const objects = await node.objects({ order });
@@ -198,7 +198,7 @@ test("a parent and its child link to each other, and a long history has pages", 
   t.is((await user.open(...runPage("whole/ghost"))).status, 404);
 });
 
-test("a very large history shows its beginning and its end", async (t) => {
+test("a very large history shows its beginning and its end [slow]", async (t) => {
   const { node, user } = await served(t);
   const large = defineWorkflow({
     async run(run) {
@@ -214,7 +214,7 @@ test("a very large history shows its beginning and its end", async (t) => {
   );
 });
 
-test("objects are listed by type with their state, alarm and items, also with another prefix on another node", async (t) => {
+test("objects are listed by type with their state, alarm and items, also with another prefix on another node [slow]", async (t) => {
   const { node } = await served(t);
   const { node: b } = await served(t, { id: "b", seeds: [node.host.transport.address] });
   const room = defineObject({
@@ -277,7 +277,7 @@ test("internal keys are hidden, and cannot be changed or deleted", async (t) => 
   t.like(await store.get(key), { revision });
 });
 
-test("the clients of all nodes are listed, and a token is revoked without being shown", async (t) => {
+test("the clients of all nodes are listed, and a token is revoked without being shown [slow]", async (t) => {
   const a = await served(t);
   const b = await served(t, { id: "b", seeds: [a.node.host.transport.address] });
   const { token: admin } = await a.node.tokens.create({ name: "admin", scopes: ["all"] });
@@ -380,7 +380,7 @@ test("an action ends with advice if the listed worker does not answer, and a bad
   t.regex((await pressing).text, /No worker of order has answered in time/);
 });
 
-test("runs are found in a store with several shards", async (t) => {
+test("runs are found in a store with several shards [slow]", async (t) => {
   const { node, user } = await served(t, { store: { shards: 2 } });
   await (await node.objects({ order: shop().order })).get("order", "o1").start({ customer: "Ann" });
   await reached(node, "o1", "failed");

@@ -2,7 +2,7 @@ import { TimeoutError } from "@coterie/host";
 import { contract } from "./group.ts";
 
 contract(
-  "a barrier opens when all nodes have reached it, and then all pass, even if some have stopped",
+  "a barrier opens when all nodes have reached it, and then all pass, even if some have stopped [slow]",
   async (t, Group) => {
     const group = await Group.open("barrier");
     const pass = (id: string) => group.start(id, (node) => node.barrier("start", 3).then(() => "passed"));

@@ -123,7 +123,7 @@ test("a lock, a change and the end of a session are pushed to the client that th
   t.is(waiting.settled.name, "LockLostError");
 });
 
-test("a lock survives the loss of each gateway in turn", async (t) => {
+test("a lock survives the loss of each gateway in turn [slow]", async (t) => {
   const group = await Clients.with({ seed: "failover", members: 3, lease: {} });
   const { signal, token } = await hold(group, "n1", "x");
   const link = group.links.get("n1");
@@ -148,7 +148,7 @@ test("a client that loses its token stops its work at once", async (t) => {
   t.is(signal.reason?.name, "AccessDeniedError");
 });
 
-test.serial("a quiet watch is not left behind while the group forgets other changes", async (t) => {
+test.serial("a quiet watch is not left behind while the group forgets other changes [slow]", async (t) => {
   lowerLimits(t, { changesMax: 8 });
   const group = await Clients.with({ seed: "quiet", cutMs: 400 });
   const first = group.start("n1", ({ files }) => files.watch("/quiet")[Symbol.asyncIterator]().next());

@@ -1,4 +1,5 @@
 import { checkStateMachine } from "@coterie/log-engine/testing";
+import { allowMissIfShort, depth } from "@coterie/test-support";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
@@ -111,7 +112,7 @@ test.serial(
     let model = null;
     await t.notThrowsAsync(
       checkStateMachine({
-        seeds: 110,
+        seeds: depth(110),
         commands: 70,
         // Short times, so that commands arrive just before and just when leases and delays end.
         pauseMsMax: 3,
@@ -156,7 +157,7 @@ test.serial(
         isRefused: (result) => "refused" in result,
         inspect: (machine, command, _result, run, { emitted }) =>
           model.compare(machine, command, emitted, run),
-      }),
+      }).catch(allowMissIfShort),
     );
   },
 );

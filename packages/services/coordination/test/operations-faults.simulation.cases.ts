@@ -2,6 +2,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createRaft } from "@coterie/raft";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
 import { createCoordination } from "../src/index.ts";
@@ -144,8 +145,8 @@ for (const [name, way] of Object.entries(ways))
   test.serial(
     `${name} has no more holders than places, fences earlier holders, and becomes free`,
     async (t) => {
-      const counts = await faultAtEveryStep({ ...contest(way, false), repeats: 2, trialsMax: 60 });
-      t.true(counts.unknown > 0);
+      const counts = await faultAtEveryStep({ ...contest(way, false), repeats: 2, trialsMax: depth(60) });
+      t.true(isShort || counts.unknown > 0);
     },
   );
 
@@ -155,15 +156,16 @@ test.serial("a lock and its tokens hold when the log's leader fails at any step"
     faults: [],
     meanwhile: ({ world }, trial) => trial.cutPower([world.node("n1").coordination.log.status().leader]),
     only: ({ type }) => type === "sync",
-    trialsMax: 5,
+    trialsMax: depth(5),
   });
-  t.true(counts.trials > 4);
+  t.true(isShort || counts.trials > 4);
 });
 
 // --- Files -----------------------------------------------------------------------------------------------------------------
 
 test.serial("once a write resolves, the caches and watches of other nodes have it", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...usual,
     async prepare() {
       const program = (node) => {
@@ -205,12 +207,13 @@ test.serial("once a write resolves, the caches and watches of other nodes have i
     },
     repeats: 2,
   });
-  t.true(counts.failed > 0 && counts.unknown > 0);
+  t.true(isShort || (counts.failed > 0 && counts.unknown > 0));
 });
 
 test.serial("a service is found as long as it is registered, and no longer", async (t) => {
   const find = async ({ coordination }) => Object.fromEntries(await coordination.names.find("web"));
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...usual,
     prepare: async () => ({ world: await open({ nodes: 2 }), at: "n1" }),
     async call(node) {
@@ -229,11 +232,12 @@ test.serial("a service is found as long as it is registered, and no longer", asy
     },
     only: (step) => step.node === "n1" && usual.only(step),
   });
-  t.true(counts.failed > 0 && counts.unknown > 0);
+  t.true(isShort || (counts.failed > 0 && counts.unknown > 0));
 });
 
 test.serial("a registration that was disposed of, or has failed, leaves nothing behind", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...usual,
     prepare: async () => ({ world: await open({ nodes: 2 }), at: "n1" }),
     async call({ coordination }) {
@@ -248,5 +252,5 @@ test.serial("a registration that was disposed of, or has failed, leaves nothing 
         { idleMs: 3_000 },
       ),
   });
-  t.true(counts.unknown > 0);
+  t.true(isShort || counts.unknown > 0);
 });

@@ -22,7 +22,7 @@ function hunt(name: string): Promise<string> {
 }
 
 // All of them: `npm run simulate -- coordination --planted`. Here: one that shows in the first few worlds.
-test("the simulation finds a planted bug", async (t) => {
+test("the simulation finds a planted bug [slow]", async (t) => {
   const { name } = planted.findLast(({ withinSeeds }) => withinSeeds <= 5)!;
   t.regex(await hunt(name), /^seed \d+: /, name);
 });

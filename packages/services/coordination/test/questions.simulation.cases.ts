@@ -48,7 +48,7 @@ contract("a lock is not used if its lease was over before it arrived", async (t,
   t.false(late[0]!.isLost);
 });
 
-test("disks that take seconds for a write end no session", async (t) => {
+test("disks that take seconds for a write end no session [slow]", async (t) => {
   const group = await Group.open("slow disks");
   await group.ask("n1", (node) => node.files.write("/up", "", { ephemeral: true }));
   const expired: string[] = [];

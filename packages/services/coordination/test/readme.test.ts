@@ -5,7 +5,7 @@ import { join } from "node:path";
 import test from "ava";
 import { freeAddresses } from "./ports.ts";
 
-test("the job of the README is done by one of three processes, and by another after a crash", async (t) => {
+test("the job of the README is done by one of three processes, and by another after a crash [slow]", async (t) => {
   const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");
   let job = /^```ts test=.*\n([\s\S]*?)^```$/m.exec(readme)![1]!;
   t.true(job.split("\n").filter((line) => line !== "").length <= 12);

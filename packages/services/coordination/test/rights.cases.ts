@@ -28,7 +28,7 @@ async function ended(child: ChildProcess): Promise<never> {
   throw new Error("The child ended before it was ready.");
 }
 
-test("clients with keys: one may read, one may do nothing, and one requests the whole state", async (t) => {
+test("clients with keys: one may read, one may do nothing, and one requests the whole state [slow]", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "coterie-rights-"));
   const ids = ["a", "reader", "stranger", "copier"];
   const keys = Object.fromEntries(ids.map((id) => [id, generateKeys()]));

@@ -21,7 +21,7 @@ async function ask(child: ChildProcess, order: string): Promise<Record<string, u
 
 // Windows cannot suspend a process.
 test.skipIf(process.platform === "win32")(
-  "when a holder is suspended, another process gets the lock, and the first one cannot write",
+  "when a holder is suspended, another process gets the lock, and the first one cannot write [slow]",
   async (t) => {
     const directory = await mkdtemp(join(tmpdir(), "coterie-coordination-"));
     const addresses = await freeAddresses(3);

@@ -78,7 +78,7 @@ class Scene {
 
 const forged = Buffer.from("forged");
 
-test("an unchanged ledger has no findings, whether it is running or not", async (t) => {
+test("an unchanged ledger has no findings, whether it is running or not [slow]", async (t) => {
   const scene = await Scene.make(t);
   t.deepEqual(await auditLedger(scene.folder, { receipts: scene.receipts }), { size: 700, findings: [] });
   await using ledger = await scene.open();
@@ -97,7 +97,7 @@ test("an unchanged ledger has no findings, whether it is running or not", async 
   );
 });
 
-test("there are no findings while a ledger grows and publishes continuously", async (t) => {
+test("there are no findings while a ledger grows and publishes continuously [slow]", async (t) => {
   const scene = await Scene.make(t);
   await using ledger = await openIn(scene.folder, 0);
   let audits = 0;
@@ -267,7 +267,7 @@ test("a shared ledger's folder has no journal and passes an audit", async (t) =>
   t.deepEqual(await auditLedger(folder, { log: verifierOf(key) }), { size: 1, findings: [] });
 });
 
-test("the command reports findings, verifies receipts, and exits with 1 on findings and errors", async (t) => {
+test("the command reports findings, verifies receipts, and exits with 1 on findings and errors [slow]", async (t) => {
   const scene = await Scene.make(t);
   const [receipt, entry] = [join(scene.folder, "receipt"), join(scene.folder, "entry")];
   await writeFile(receipt, scene.receipts[0]!);

@@ -1,4 +1,5 @@
 import { World } from "@coterie/simulation";
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { suite as alone } from "../simulation/ledger-alone.suite.ts";
 import { readSigner } from "../src/core/keys.ts";
@@ -82,7 +83,7 @@ class CrashTest {
 
 test("after any crash, all confirmed entries exist and all signed checkpoints are valid", async (t) => {
   let receipts = 0;
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= depth(4); seed++) {
     const crashTest = new CrashTest(seed);
     const { world } = crashTest;
     for (let crashes = 0; crashes < 6; crashes++) {
@@ -93,12 +94,12 @@ test("after any crash, all confirmed entries exist and all signed checkpoints ar
     await crashTest.check();
     receipts += crashTest.receipts.length;
   }
-  t.true(receipts > 20, `${receipts} receipts`);
+  t.true(isShort || receipts > 20, `${receipts} receipts`);
 });
 
 test("without syncs, a crash removes only unpublished entries, and none that were signed", async (t) => {
   let [lost, receipts] = [0, 0];
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= depth(4); seed++) {
     const crashTest = new CrashTest(seed, false);
     const { world, confirmed } = crashTest;
     for (let crashes = 0; crashes < 6; crashes++) {
@@ -115,7 +116,7 @@ test("without syncs, a crash removes only unpublished entries, and none that wer
     await crashTest.check();
     receipts += crashTest.receipts.length;
   }
-  t.true(lost > 0 && receipts > 20, `${lost} entries lost, ${receipts} receipts`);
+  t.true(isShort || (lost > 0 && receipts > 20), `${lost} entries lost, ${receipts} receipts`);
 });
 
 test("on a full disk appends are rejected, and they succeed again once there is space", async (t) => {

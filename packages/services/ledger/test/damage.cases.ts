@@ -50,7 +50,7 @@ async function auditor(t, files) {
 
 const flipped = (bytes, at) => Buffer.from(bytes).fill(bytes[at] ^ 1, at, at + 1);
 
-test("each public file is missing, changed, shorter or longer: an audit says so, and the ledger gives no wrong answer", async (t) => {
+test("each public file is missing, changed, shorter or longer: an audit says so, and the ledger gives no wrong answer [slow]", async (t) => {
   const { files } = await history;
   const audit = await auditor(t, files);
   t.deepEqual(await audit([]), []);

@@ -192,7 +192,7 @@ test("after a failed write at any step, a ledger stops once, ends its followers,
   }
 });
 
-test("a start that fails at any step loses no entry, and a change of the key can be finished or given up", async (t) => {
+test("a start that fails at any step loses no entry, and a change of the key can be finished or given up [slow]", async (t) => {
   const next = { signer: readSigner(createKey(name)), previous: [readVerifier(log)] };
   const { ledger, disk: first } = await open(undefined, { witnesses: [signing] });
   await ledger.receipt(await ledger.append("published"));

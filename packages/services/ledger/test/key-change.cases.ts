@@ -33,7 +33,7 @@ async function sceneFor(t: ExecutionContext) {
   return { folder, old, next, add, file };
 }
 
-test("a ledger continues with a new key, and old receipts stay valid with the old key", async (t) => {
+test("a ledger continues with a new key, and old receipts stay valid with the old key [slow]", async (t) => {
   const { folder, old, next, add, file } = await sceneFor(t);
   const first = await add("a", { key: old });
   const second = await add("b", { key: next, previousKeys: [verifierOf(old)] });
@@ -59,7 +59,7 @@ test("an unannounced key is rejected, and the old key still opens the folder", a
   t.is(verifyReceipt(await add("b", { key: old }), "b", { log: verifierOf(old) }).index, 1);
 });
 
-test("a new key does not sign a damaged folder", async (t) => {
+test("a new key does not sign a damaged folder [slow]", async (t) => {
   const { folder, old, next, add, file } = await sceneFor(t);
   await add("a", { key: old });
   const checkpoint = await readFile(file("checkpoint"), "utf8");
@@ -86,7 +86,7 @@ test("a folder without a list of keys changes its key if the caller names the ol
   t.is(verifyReceipt(receipt, "b", { log: verifierOf(next) }).index, 1);
 });
 
-test("either key opens a folder after a crash in the middle of a change", async (t) => {
+test("either key opens a folder after a crash in the middle of a change [slow]", async (t) => {
   for (const which of ["old", "next"] as const) {
     const scene = await sceneFor(t);
     const { folder, old, next, add, file } = scene;
@@ -99,7 +99,7 @@ test("either key opens a folder after a crash in the middle of a change", async 
   }
 });
 
-test("readers and witnesses follow while both keys sign", async (t) => {
+test("readers and witnesses follow while both keys sign [slow]", async (t) => {
   const { folder, old, next, add, file } = await sceneFor(t);
   const key = createKey("witness.example", "cosignature");
   const witnessed = async (entry: string, known: string[], options: Partial<LedgerOptions>) => {
@@ -117,7 +117,7 @@ test("readers and witnesses follow while both keys sign", async (t) => {
   await t.notThrowsAsync(witnessed("d", [next, old], { key: next }));
 });
 
-test("a member of a shared ledger changes its key", async (t) => {
+test("a member of a shared ledger changes its key [slow]", async (t) => {
   const { folder: directory, old, next } = await sceneFor(t);
   const add = async (key: string, previousKeys: string[]) => {
     await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });

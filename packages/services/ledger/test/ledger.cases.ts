@@ -19,7 +19,7 @@ const entryOf = (i: number): string => `entry ${i}`;
 const entriesOf = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, i) => entryOf(from + i));
 
-test("entries and root hashes are the same after every restart", async (t) => {
+test("entries and root hashes are the same after every restart [slow]", async (t) => {
   const folder = temporaryFolder(t);
   const tree = new MerkleTree();
   const receipts: string[] = [];
@@ -131,7 +131,7 @@ test("invalid input is rejected without side effects", async (t) => {
   t.is(ledger.size, 2);
 });
 
-test("personal data can be erased, and all proofs remain valid", async (t) => {
+test("personal data can be erased, and all proofs remain valid [slow]", async (t) => {
   const folder = temporaryFolder(t);
   let ledger = await createLedger(folder, { name });
   const who = await ledger.personal.add({ email: "ann@example.com" });
@@ -160,7 +160,7 @@ test("personal data can be erased, and all proofs remain valid", async (t) => {
       t.false((await readFile(join(file.parentPath, file.name))).includes("ann@example"), file.name);
 });
 
-test("changed personal data are reported and not returned", async (t) => {
+test("changed personal data are reported and not returned [slow]", async (t) => {
   const folder = temporaryFolder(t);
   await using ledger = await createLedger(folder, { name });
   const hash = await ledger.personal.add("ann");

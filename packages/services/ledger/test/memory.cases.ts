@@ -1,5 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { readSigner } from "../src/core/keys.ts";
 import { createKey, MerkleTree, verifierOf, verifyConsistency, verifyReceipt } from "../src/index.ts";
@@ -59,7 +60,7 @@ async function filesIn(disk, folder) {
 }
 
 test("after any calls and restarts, a ledger has the same entries, roots and proofs as a tree in memory", async (t) => {
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= depth(2); seed++) {
     const random = seededRandom(seed);
     const disk = memoryDisk();
     let [clock, ledger] = [new TestClock(), undefined];
@@ -153,7 +154,7 @@ test("more bytes than pendingBytesMax are rejected, and leave room for later ent
   t.is(await ledger.appendAll([entry, entry, entry]), 40);
 });
 
-test("a ledger with more than 65,536 entries continues after a restart", async (t) => {
+test("a ledger with more than 65,536 entries continues after a restart [slow]", async (t) => {
   const [disk, about] = [memoryDisk(), { segmentBytes: 2 ** 23 }];
   {
     await using ledger = await open(disk, new TestClock(), about);

@@ -34,7 +34,7 @@ test("30. consistency proofs between any two sizes are valid, and only for the r
   t.pass();
 });
 
-test("inclusion proofs are valid for every entry in trees of many sizes, and only at its own index", (t) => {
+test("inclusion proofs are valid for every entry in trees of many sizes, and only at its own index [slow]", (t) => {
   const tree = treeOf(600);
   for (const size of [1, 2, 3, 7, 8, 255, 256, 257, 511, 512, 513, 600]) {
     const root = tree.root(size);

@@ -39,7 +39,7 @@ async function* split(random, bytes) {
   }
 }
 
-test("members have the same entries, whenever they restart or receive a snapshot", async (t) => {
+test("members have the same entries, whenever they restart or receive a snapshot [slow]", async (t) => {
   const situations = new Situations(
     "commands are applied again after a restart",
     "unpublished entries are lost in a restart",

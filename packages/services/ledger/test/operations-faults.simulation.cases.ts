@@ -1,6 +1,7 @@
 // Whole operations, repeated with a fault at each write.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { allTrials, depth } from "@coterie/test-support";
 import test from "ava";
 import { sleep, started } from "../../../testing/simulation/test/services.ts";
 import { readSigner } from "../src/core/keys.ts";
@@ -79,7 +80,7 @@ for (const sync of [true, false])
               equal(Buffer.compare(await ledger.rootOf(checkpoint.size), checkpoint.root), 0);
             }
           }),
-        trialsMax: 25,
+        trialsMax: depth(25),
       });
       t.true(counts.failed > 0 && counts.unknown > 0);
     },
@@ -99,6 +100,7 @@ test.serial("personal data is durable once it is added, and is in no file once i
     t.true((await first.call("n1", ({ ledger }) => ledger.personal.read(other))) !== undefined);
   const disk = first.backUp("n1");
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...usual,
     async prepare() {
       const world = await open(true);

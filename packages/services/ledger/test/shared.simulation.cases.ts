@@ -52,7 +52,7 @@ const logs: Readonly<Record<string, OpenLedgerLog>> = {
 };
 
 for (const [name, log] of Object.entries(logs))
-  test(`on ${name}, members that crash and restart have the same ledger and issue valid receipts`, async (t) => {
+  test(`on ${name}, members that crash and restart have the same ledger and issue valid receipts [slow]`, async (t) => {
     const start = (host: Host): Promise<Ledger> =>
       createSharedLedger(host, { log, voters: ids, key: keys.get(host.id)!, publishMs: 20 });
     // The signatures of BFT take most of the time.

@@ -31,7 +31,7 @@ const witnessIn = (folder: string, key: string): Promise<Witness> =>
 const ledgerIn = (folder: string, ...witnesses: AskWitness[]): Promise<Ledger> =>
   createLedger(folder, { name, key, witnesses, witnessMs: 240_000 });
 
-test("a receipt waits for the witnesses, also over HTTP and after restarts", async (t) => {
+test("a receipt waits for the witnesses, also over HTTP and after restarts [slow]", async (t) => {
   const folder = temporaryFolder(t);
   const secret = createKey("witness.example", "cosignature");
   for (const index of [0, 1, 2]) {
@@ -56,7 +56,7 @@ test("a receipt waits for the witnesses, also over HTTP and after restarts", asy
   }
 });
 
-test("31. a witness detects a ledger that continues from an old copy, which then stops signing", async (t) => {
+test("31. a witness detects a ledger that continues from an old copy, which then stops signing [slow]", async (t) => {
   const folder = temporaryFolder(t);
   const [now, old] = [join(folder, "ledger"), join(folder, "old")];
   await using witness = await witnessIn(join(folder, "witness"), createKey("witness.example", "cosignature"));

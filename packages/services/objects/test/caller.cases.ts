@@ -318,7 +318,7 @@ test("caller: the calls of a method have the same ids when it runs again, and no
   t.deepEqual(idsOf(...outers[3]), idsOf("box/a", { session: "t", number: 9, id: "one" }));
 });
 
-test("caller: a node limits the size of the arguments of its waiting calls", async (t) => {
+test("caller: a node limits the size of the arguments of its waiting calls [slow]", async (t) => {
   const { caller, sent, clock } = scene({ queueMax: 99, callsMax: 99 });
   const [large, errors] = ["x".repeat(4_000_000), []];
   const call = (argument) =>

@@ -65,7 +65,7 @@ const box = defineObject({
 const keysOf = async ({ store, prefix }: Awaited<ReturnType<typeof testObjects>>) =>
   (await store.range({ prefix })).entries.filter(({ key }) => /data\/|due\//.test(key));
 
-test.serial("calls run one at a time, share commits, and survive a restart", async (t) => {
+test.serial("calls run one at a time, share commits, and survive a restart [slow]", async (t) => {
   await using objects = await testObjects({ box });
   const counts = await Promise.all(Array.from({ length: 50 }, () => objects.get("box", "a").add()));
   t.deepEqual(
@@ -136,7 +136,7 @@ test.serial("pages contain stored items and the items of the call", async (t) =>
   await t.throwsAsync(a.page({ limit: 1_001 }), { code: "OBJECTS_OPTION" });
 });
 
-test.serial("a deleted object leaves nothing in the store after an hour", async (t) => {
+test.serial("a deleted object leaves nothing in the store after an hour [slow]", async (t) => {
   await using objects = await testObjects({ box });
   const a = objects.get("box", "a");
   for (let i = 0; i < 11; i++) await a.fill();
@@ -150,24 +150,27 @@ test.serial("a deleted object leaves nothing in the store after an hour", async 
   t.is(await a.add(), 1);
 });
 
-test.serial("a repeated id returns the first result, or an error once only the id is known", async (t) => {
-  await using objects = await testObjects({ box }, { idsKept: 2 });
-  const add = (id: string, ageMs?: number) => objects.call("box", "a", "add", [], { id, ageMs });
-  const tooOld = { code: "OBJECTS_OUTCOME_UNKNOWN", message: /id of this call is too old/ };
-  t.deepEqual(await Promise.all([add("x"), add("x"), add("y")]), [1, 1, 2]);
-  await objects.restart();
-  t.deepEqual([await add("x"), await add("z"), await add("y"), await add("new", 10)], [1, 3, 2, 4]);
-  await t.throwsAsync(add("x"), tooOld);
-  // The object keeps 400 blocks, and each has the ids of three calls.
-  await Promise.all(Array.from({ length: 1_000 }, (_, i) => add(`first ${i}`)));
-  await objects.restart();
-  for (const id of ["x", "first 0", "first 997"]) await t.throwsAsync(add(id), tooOld);
-  await Promise.all(Array.from({ length: 1_000 }, (_, i) => add(`second ${i}`)));
-  t.is((await keysOf(objects as never)).length, 1 + 2 + 400);
-  await t.throwsAsync(add("x", 10), tooOld);
-  await objects.advance(60_000);
-  t.is(await add("later", 10), 2_005);
-});
+test.serial(
+  "a repeated id returns the first result, or an error once only the id is known [slow]",
+  async (t) => {
+    await using objects = await testObjects({ box }, { idsKept: 2 });
+    const add = (id: string, ageMs?: number) => objects.call("box", "a", "add", [], { id, ageMs });
+    const tooOld = { code: "OBJECTS_OUTCOME_UNKNOWN", message: /id of this call is too old/ };
+    t.deepEqual(await Promise.all([add("x"), add("x"), add("y")]), [1, 1, 2]);
+    await objects.restart();
+    t.deepEqual([await add("x"), await add("z"), await add("y"), await add("new", 10)], [1, 3, 2, 4]);
+    await t.throwsAsync(add("x"), tooOld);
+    // The object keeps 400 blocks, and each has the ids of three calls.
+    await Promise.all(Array.from({ length: 1_000 }, (_, i) => add(`first ${i}`)));
+    await objects.restart();
+    for (const id of ["x", "first 0", "first 997"]) await t.throwsAsync(add(id), tooOld);
+    await Promise.all(Array.from({ length: 1_000 }, (_, i) => add(`second ${i}`)));
+    t.is((await keysOf(objects as never)).length, 1 + 2 + 400);
+    await t.throwsAsync(add("x", 10), tooOld);
+    await objects.advance(60_000);
+    t.is(await add("later", 10), 2_005);
+  },
+);
 
 test.serial("advance runs each alarm at its own time, and background work may call its object", async (t) => {
   await using objects = await testObjects({ box }, { now: 0 });
@@ -181,7 +184,7 @@ test.serial("advance runs each alarm at its own time, and background work may ca
   t.like(await a.read(), { rang: [500, 1_500, 2_500], alarm: null });
 });
 
-test.serial("a subscription resumes without gaps, or reports that broadcasts are lost", async (t) => {
+test.serial("a subscription resumes without gaps, or reports that broadcasts are lost [slow]", async (t) => {
   await using objects = await testObjects({ box }, { broadcastsKept: 600 });
   const a = objects.get("box", "a");
   await a.say(1);

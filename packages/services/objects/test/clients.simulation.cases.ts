@@ -13,7 +13,7 @@ const calls = { runs: false };
 const order = (version = 1) =>
   defineWorkflow({ version, run: async (run, input) => [version, input, await run.waitForEvent("paid")] });
 
-test("clients: runs start, get events and are cancelled while no worker is up, and take the worker's version", async (t) => {
+test("clients: runs start, get events and are cancelled while no worker is up, and take the worker's version [slow]", async (t) => {
   const { ask, open, call, world, warnings } = await withClients({ web: "n2", worker: "n1" });
   await open("web", { order: order(), box }, calls);
   await ask("n1", async (_, place) => {
@@ -42,7 +42,7 @@ test("clients: runs start, get events and are cancelled while no worker is up, a
   t.is(world.node("web").objects.metrics().objects_nodes, 1, "the killed worker is still listed");
 });
 
-test("clients: one that only calls is not listed, writes nothing, and falls silent", async (t) => {
+test("clients: one that only calls is not listed, writes nothing, and falls silent [slow]", async (t) => {
   const { open, call, world, revision, steer } = await withClients({ web: "n2", worker: "n1" });
   const before = revision();
   await open("web", { box }, calls);
@@ -60,7 +60,7 @@ test("clients: one that only calls is not listed, writes nothing, and falls sile
   t.is(await call("web", "box", "a", "add"), 1);
 });
 
-test("clients: a running step survives the loss of its gateway, and calls follow the worker", async (t) => {
+test("clients: a running step survives the loss of its gateway, and calls follow the worker [slow]", async (t) => {
   const { open, call, ask, world, steer } = await withClients({ web: "n3", worker: "n2" });
   const attempts = [];
   const work = ({ objects, signal }) => attempts.push(signal) && sleep(objects.host, 20_000);
@@ -76,7 +76,7 @@ test("clients: a running step survives the loss of its gateway, and calls follow
   t.deepEqual([attempts.map(({ aborted }) => aborted), world.node("worker").link.node], [[false], "n1"]);
 });
 
-test("clients: nodes and workers share the objects, unless a node cannot reach clients", async (t) => {
+test("clients: nodes and workers share the objects, unless a node cannot reach clients [slow]", async (t) => {
   for (const [plain, wanted] of [
     [[], ["n2", "worker"]],
     [["n2"], ["n2"]],
@@ -91,7 +91,7 @@ test("clients: nodes and workers share the objects, unless a node cannot reach c
   }
 });
 
-test("clients: a busy object does not refuse the new call of a client that knows only an old revision", async (t) => {
+test("clients: a busy object does not refuse the new call of a client that knows only an old revision [slow]", async (t) => {
   const { open, call, ask } = await withClients({ web: "n1" });
   await open("n1", { box });
   await open("web", { box }, calls);
@@ -128,7 +128,7 @@ test("clients: the scope objects is enough for its types, and allows nothing els
     );
 });
 
-test("clients: limits, retries, searches and streams need only the scope of their type", async (t) => {
+test("clients: limits, retries, searches and streams need only the scope of their type [slow]", async (t) => {
   const scopes = { worker: { chat: "write" }, web: { chat: "write" }, reader: { chat: "read" } };
   const { open, call, ask, world } = await withClients({ worker: "n1", web: "n2", reader: "n2" }, { scopes });
   const talk = ({ write, attempt }) =>
@@ -209,7 +209,7 @@ test("clients: the gateway checks scopes and sessions itself, and a caller hears
   t.is(result, "true");
 });
 
-test("clients: no message and no stored record stops a node", async (t) => {
+test("clients: no message and no stored record stops a node [slow]", async (t) => {
   const { open, ask, call, world } = await withClients({ odd: "n2" });
   await open("n1", { box });
   await open("odd", { box }, calls);

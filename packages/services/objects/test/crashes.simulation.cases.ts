@@ -36,7 +36,7 @@ async function cluster({ nodes = 3, runners = ["n1", "n2", "n3"] } = {}) {
 }
 
 test.serial(
-  "the objects of a process that has crashed move within a second, whether it led or not",
+  "the objects of a process that has crashed move within a second, whether it led or not [slow]",
   async (t) => {
     for (const [victim, caller] of [
       ["n1", "n2"],
@@ -53,7 +53,7 @@ test.serial(
   },
 );
 
-test.serial("a live node objects to false hints, and keeps its objects and their work", async (t) => {
+test.serial("a live node objects to false hints, and keeps its objects and their work [slow]", async (t) => {
   const { world, call, nameOn, aborted } = await cluster();
   const name = await nameOn("n3");
   await call("n1", name, "work");
@@ -78,7 +78,7 @@ test.serial("a node of an earlier release, which cannot object, keeps its entry"
   t.is((await world.call("n1", ({ store }) => store.get("$objects/nodes/n3"))).value, value);
 });
 
-test.serial("a call that crashes its process is given up after three nodes", async (t) => {
+test.serial("a call that crashes its process is given up after three nodes [slow]", async (t) => {
   const runners = ["n4", "n5", "n6", "n7", "n8"];
   const { world, call } = await cluster({ nodes: 8, runners });
   await t.throwsAsync(call("n1", "poison", "crash"), { name: "OutcomeUnknownError" });

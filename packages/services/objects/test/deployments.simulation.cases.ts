@@ -215,7 +215,7 @@ test("deployments: parent and child may be defined on different nodes, and a typ
   t.true(metric("alarms_stranded") > 0);
 });
 
-test("deployments: a child whose node is down is started and cancelled later, and does not keep its parent from moving", async (t) => {
+test("deployments: a child whose node is down is started and cancelled later, and does not keep its parent from moving [slow]", async (t) => {
   const log: string[] = [];
   const { world, call, close, open, metric } = await cluster(
     (host) => {

@@ -74,7 +74,7 @@ test("endings: a deleted object leaves the store, and its sequence numbers are n
 });
 
 test.serial(
-  "endings: a node removes the records that earlier releases have kept for deleted objects",
+  "endings: a node removes the records that earlier releases have kept for deleted objects [slow]",
   async (t) => {
     await using objects = await onNode({ room, flow: defineWorkflow({ run: async () => {} }) });
     const { store, prefix } = objects;
@@ -233,7 +233,7 @@ test("endings: a cleanup step waits for earlier steps, and a function that throw
   t.deepEqual([await status(), log], ["failed", ["hotel", "release", "refund"]]);
 });
 
-test("endings: a wait that has lost a race can be cancelled, and then takes no event and no place", async (t) => {
+test("endings: a wait that has lost a race can be cancelled, and then takes no event and no place [slow]", async (t) => {
   const { objects, flow, result } = await started(t, async (run) => {
     const seen: unknown[] = [];
     while (seen.length < 503) {

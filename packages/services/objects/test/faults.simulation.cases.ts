@@ -84,7 +84,7 @@ async function cluster({ seed = 1, versionOf = () => 1, options = {}, network = 
   return { world, runs, gate, complete, begin, end, send, call, owner, other, third };
 }
 
-test.serial("a node that is cut off returns no stale read, and its write has no effect", async (t) => {
+test.serial("a node that is cut off returns no stale read, and its write has no effect [slow]", async (t) => {
   const { world, call, send, end, owner, other, third } = await cluster();
   await call(owner, "a", "add");
   const heal = world.partition([owner], [other, third]);
@@ -99,7 +99,7 @@ test.serial("a node that is cut off returns no stale read, and its write has no 
   t.deepEqual(await call(third, "a", "read"), [4, 4, 4]);
 });
 
-test.serial("the late write of a frozen node does not apply a call twice", async (t) => {
+test.serial("the late write of a frozen node does not apply a call twice [slow]", async (t) => {
   const { world, call, send, end, runs, owner, other } = await cluster();
   const slow = send(other, "a", "slowly", 100);
   await world.runFor(50);
@@ -132,29 +132,32 @@ test.serial("an error reaches another node, and its call changes nothing", async
   t.deepEqual(await call(other, "a", "read"), [0, 0, 0]);
 });
 
-test.serial("an alarm survives its node, a stop of all nodes, and a handler that throws", async (t) => {
-  const { world, call, complete, gate, runs, owner, other, third } = await cluster();
-  await call(other, "a", "ringIn", 1_000);
-  world.crash(owner);
-  await world.until(() => runs.length > 0, 10_000);
-  t.deepEqual(await call(other, "a", "read"), [1, 1, 1]);
-  await call(other, "a", "ringIn", 1_000);
-  for (const id of [other, third]) world.crash(id);
-  await world.runFor(60_000);
-  gate.isOpen = false;
-  for (const id of world.ids) world.start(id);
-  await complete();
-  await world.runFor(8_000);
-  t.true(runs.length >= 3 && runs.length <= 7, `${runs.length} runs`);
-  t.deepEqual(await call(other, "a", "read"), [1, 1, 1]);
-  gate.isOpen = true;
-  await world.runFor(20_000);
-  t.deepEqual(await call(other, "a", "read"), [2, 2, 2]);
-});
+test.serial(
+  "an alarm survives its node, a stop of all nodes, and a handler that throws [slow]",
+  async (t) => {
+    const { world, call, complete, gate, runs, owner, other, third } = await cluster();
+    await call(other, "a", "ringIn", 1_000);
+    world.crash(owner);
+    await world.until(() => runs.length > 0, 10_000);
+    t.deepEqual(await call(other, "a", "read"), [1, 1, 1]);
+    await call(other, "a", "ringIn", 1_000);
+    for (const id of [other, third]) world.crash(id);
+    await world.runFor(60_000);
+    gate.isOpen = false;
+    for (const id of world.ids) world.start(id);
+    await complete();
+    await world.runFor(8_000);
+    t.true(runs.length >= 3 && runs.length <= 7, `${runs.length} runs`);
+    t.deepEqual(await call(other, "a", "read"), [1, 1, 1]);
+    gate.isOpen = true;
+    await world.runFor(20_000);
+    t.deepEqual(await call(other, "a", "read"), [2, 2, 2]);
+  },
+);
 
 for (const groups of [1, 3])
   test.serial(
-    `calls and broadcasts go on while nodes leave and restart and messages are lost, with ${groups} groups`,
+    `calls and broadcasts go on while nodes leave and restart and messages are lost, with ${groups} groups [slow]`,
     async (t) => {
       const network = { loss: 0.02, duplicate: 0.05, reorder: 0.05 };
       const { world, call, begin, end, complete, runs } = await cluster({ network, groups });
@@ -210,7 +213,7 @@ test.serial("a flood from several nodes fills only the queue of its object", asy
   t.is((await call(other, "a", "read"))[0], 8 - rejected.length);
 });
 
-test.serial("in a rolling upgrade, old code never sees or overwrites newer state", async (t) => {
+test.serial("in a rolling upgrade, old code never sees or overwrites newer state [slow]", async (t) => {
   const upgraded = new Set();
   const { world, call, complete, runs } = await cluster({
     versionOf: (id) => (upgraded.has(id) ? 2 : 1),

@@ -19,7 +19,7 @@ async function started(t: ExecutionContext, options = {}) {
 }
 const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
-test("a page calls only listed methods, with valid arguments, and sees no internal error", async (t) => {
+test("a page calls only listed methods, with valid arguments, and sees no internal error [slow]", async (t) => {
   const { objects } = await started(t);
   const errors: unknown[] = [];
   const { url } = await served(t, objects, { onError: (error) => errors.push(error) });
@@ -133,7 +133,7 @@ test("the same call number in another session is another call", async (t) => {
   t.deepEqual(results, [1, 2, 1]);
 });
 
-test("a page that loads during writes gets exactly the later broadcasts, and loads again after a gap", async (t) => {
+test("a page that loads during writes gets exactly the later broadcasts, and loads again after a gap [slow]", async (t) => {
   const { objects, counter } = await started(t);
   const server = await served(t, objects);
   const events: unknown[] = [];
@@ -245,7 +245,7 @@ test("the gateway rejects other origins and malformed messages, and keeps its li
   t.is(await (await rawPage(t, small.url)).closed, 1013);
 });
 
-test("a page that does not read fills only its own outbox, and catches up later", async (t) => {
+test("a page that does not read fills only its own outbox, and catches up later [slow]", async (t) => {
   const { objects, counter } = await started(t);
   const { url, gateway, sockets } = await served(t, objects, { outboxBytesMax: 20_000 });
   const slow = await rawPage(t, url);
@@ -296,7 +296,7 @@ test("a page's calls keep their order when one of them is retried, and continue 
   await timedOut;
 });
 
-test.serial("the pause between attempts to connect stops growing at three seconds", async (t) => {
+test.serial("the pause between attempts to connect stops growing at three seconds [slow]", async (t) => {
   const server = await served(t, (await started(t)).objects);
   server.cut(true);
   const real = globalThis.setTimeout;

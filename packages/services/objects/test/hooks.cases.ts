@@ -119,7 +119,7 @@ test("hooks in one commit see each other, and a late onConnect does nothing", as
   t.deepEqual([await log(), results.at(-1), await keys("")], ["in ada,out ada", null, 0]);
 });
 
-test("the nodes end the connections of a gateway that has died, and of one that has closed", async (t) => {
+test("the nodes end the connections of a gateway that has died, and of one that has closed [slow]", async (t) => {
   const { room, serve, open, log, keys, leases } = await started(t);
   const [dying, closing] = [await serve({ presenceTtlMs: 4_000 }), await serve({ presenceTtlMs: 60_000 })];
   const crowd = Array.from({ length: 105 }, () => open(dying.url, ""));
@@ -153,7 +153,7 @@ test("a gateway that loses its lease lets its clients connect again", async (t) 
   t.notDeepEqual(Object.keys((await room.read()).open), [before]);
 });
 
-test("an onDisconnect that throws runs three times, and is reported", async (t) => {
+test("an onDisconnect that throws runs three times, and is reported [slow]", async (t) => {
   const { serve, open, log, keys, errors } = await started(t, (hook) => {
     if (hook === "out") throw new Error("broken");
   });
@@ -164,7 +164,7 @@ test("an onDisconnect that throws runs three times, and is reported", async (t) 
   t.deepEqual([await log(), errors], ["in ada", ["broken", "broken", "broken"]]);
 });
 
-test("a broadcast reaches only its audience, also after a reconnect", async (t) => {
+test("a broadcast reaches only its audience, also after a reconnect [slow]", async (t) => {
   const { objects, room, serve, open } = await started(t);
   const { url, cut, state } = await serve();
   const pages = ["ada", "bob:staff", "eve:staff", ""].map((token) => open(url, token));
@@ -204,7 +204,7 @@ test("a broadcast reaches only its audience, also after a reconnect", async (t) 
     });
 });
 
-test("broadcasts for other clients cause no gap after a reconnect", async (t) => {
+test("broadcasts for other clients cause no gap after a reconnect [slow]", async (t) => {
   const { room, serve, open } = await started(t, undefined, { broadcastsKept: 10 });
   const { url, cut } = await serve();
   const ada = open(url, "ada");

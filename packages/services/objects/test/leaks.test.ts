@@ -10,7 +10,7 @@ import { definitions } from "./support/gateway.ts";
 
 const ignore = () => {};
 
-test.serial("pages leave nothing behind", async (t) => {
+test.serial("pages leave nothing behind [slow]", async (t) => {
   await using objects = await testObjects(definitions, { broadcastsKept: 2 });
   const authorize = ({ token }) =>
     token === "" ? undefined : { rights: "write", user: token, expiresInMs: 600_000 };

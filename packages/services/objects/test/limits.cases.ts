@@ -123,7 +123,7 @@ test("limits: repeated and late messages neither take nor free a second slot", a
   t.deepEqual([began, seen.most, await keys("limits/")], [["a1", "b1", "c1"], 1, []]);
 });
 
-test("limits: a step that ignores its cancellation does not keep the slot from a cleanup child", async (t) => {
+test("limits: a step that ignores its cancellation does not keep the slot from a cleanup child [slow]", async (t) => {
   const { objects, began, queue } = await limited(
     t,
     { concurrencyMax: 1, recoveryMs: 600_000 },
@@ -155,7 +155,7 @@ test("limits: the slot of a run that has vanished is found", async (t) => {
   t.deepEqual(began, ["a1", "b1"]);
 });
 
-test("limits: a run that waits for a child, an event or a sleep holds no slot", async (t) => {
+test("limits: a run that waits for a child, an event or a sleep holds no slot [slow]", async (t) => {
   const { objects, began, seen, open } = await limited(t, { concurrencyMax: 1 }, async (run, work, depth) => {
     await run.step("before", work);
     if (depth > 0) await Promise.all([1, 2].map(() => run.child("child", "flow", depth - 1, { key: "k" })));

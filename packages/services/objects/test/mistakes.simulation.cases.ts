@@ -6,7 +6,7 @@ import { cluster, sleep } from "./support/world.ts";
 
 const names = Array.from({ length: 10 }, (_, i) => `${i}`);
 
-test("mistakes: a step that ends its process parks its own run, and not the runs beside it", async (t) => {
+test("mistakes: a step that ends its process parks its own run, and not the runs beside it [slow]", async (t) => {
   let [crashes, isMended] = [0, false];
   const nodes = await cluster(
     (host) => {

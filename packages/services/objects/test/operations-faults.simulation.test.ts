@@ -4,6 +4,7 @@ import { createQueues } from "@coterie/queue";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { createStore } from "@coterie/store";
 import { createTasks } from "@coterie/tasks";
+import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
 import { createObjects } from "../src/index.ts";
@@ -162,6 +163,7 @@ test.serial(
   "a call with an id commits its state, items, broadcasts, alarm and inner call once",
   async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       ...usual,
       async prepare() {
         const scene = await openBoxes();
@@ -183,7 +185,7 @@ test.serial(
       faults: [...usual.faults, "twice"],
       repeats: 1,
     });
-    t.true(counts.trials > 20);
+    t.true(isShort || counts.trials > 20);
   },
 );
 
@@ -192,6 +194,7 @@ test.serial(
   async (t) => {
     const methods = ["add", "add", "words", "fail", "slowly", "words", "add"];
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       ...usual,
       async prepare() {
         const scene = await openBoxes();
@@ -218,12 +221,13 @@ test.serial(
       },
       repeats: 3,
     });
-    t.true(counts.unknown > 0);
+    t.true(isShort || counts.unknown > 0);
   },
 );
 
 test.serial("a deleted object leaves the store, and its name uses no sequence number again", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...usual,
     async prepare() {
       const scene = await openBoxes();
@@ -251,7 +255,7 @@ test.serial("a deleted object leaves the store, and its name uses no sequence nu
     only: isWrite,
     repeats: 1,
   });
-  t.true(counts.trials > 10);
+  t.true(isShort || counts.trials > 10);
 });
 
 // --- Workflows -------------------------------------------------------------------------------------------------------------
@@ -340,9 +344,9 @@ test.serial(
       faults: [...usual.faults, "twice"],
       only: isWrite,
       repeats: 2,
-      trialsMax: 50,
+      trialsMax: depth(50),
     });
-    t.true(counts.trials > 20);
+    t.true(isShort || counts.trials > 20);
   },
 );
 
@@ -395,9 +399,9 @@ test.serial("a cancelled run stops its child, and undoes its step after the step
     },
     only: isWrite,
     repeats: 2,
-    trialsMax: 40,
+    trialsMax: depth(40),
   });
-  t.true(counts.trials > 20);
+  t.true(isShort || counts.trials > 20);
 });
 
 /** With `hasWorker`, n3 works on the tasks of the runs. */
@@ -417,6 +421,7 @@ async function openAlbums(hasWorker) {
 
 test.serial("a run adds its task once, and gets the task's output", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...usual,
     prepare: () => openAlbums(true),
     async call({ objects }) {
@@ -430,7 +435,7 @@ test.serial("a run adds its task once, and gets the task's output", async (t) =>
     only: (step) => step.node !== "n3" && isWrite(step),
     repeats: 1,
   });
-  t.true(counts.trials > 20);
+  t.true(isShort || counts.trials > 20);
 });
 
 test.serial("a cancelled run leaves no task in the queue", async (t) => {
@@ -449,7 +454,7 @@ test.serial("a cancelled run leaves no task in the queue", async (t) => {
     },
     only: isWrite,
     repeats: 1,
-    trialsMax: 21,
+    trialsMax: depth(21),
   });
-  t.true(counts.trials > 20);
+  t.true(isShort || counts.trials > 20);
 });

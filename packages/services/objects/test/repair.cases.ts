@@ -45,7 +45,7 @@ async function started(t: ExecutionContext, runs, input?) {
   return { objects, flow, inspect, result: () => resultOf(objects, "flow", "1") };
 }
 
-test("retry: the failed step runs again with its key, and the steps before it do not", async (t) => {
+test("retry: the failed step runs again with its key, and the steps before it do not [slow]", async (t) => {
   const { broken, log, step, keysOf } = bench("b");
   const { objects, flow, inspect, result } = await started(t, {
     flow: async (run) => [await step(run, "a"), await step(run, "b"), await run.waitForEvent("go")],

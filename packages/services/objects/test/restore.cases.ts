@@ -22,7 +22,7 @@ function listeners(events: string[]) {
   };
 }
 
-test("after a restore, each open object gets one gap and loads again, however many broadcasts it has", async (t) => {
+test("after a restore, each open object gets one gap and loads again, however many broadcasts it has [slow]", async (t) => {
   const before = { fewer: 2, same: 2, more: 2, none: 2, silent: 0 };
   const after = { fewer: 1, same: 2, more: 3, none: 0, silent: 0 };
   const [lost, restored] = [await started(t, before), await started(t, after)];
@@ -52,7 +52,7 @@ test("after a restore, each open object gets one gap and loads again, however ma
   }
 });
 
-test("a call that is pending during a restore runs once in the restored object, after the load", async (t) => {
+test("a call that is pending during a restore runs once in the restored object, after the load [slow]", async (t) => {
   const [lost, restored] = [await started(t), await started(t, { a: 5 })];
   const events: string[] = [];
   const page = client(t, [lost.url, restored.url]).open("counter", "a", {

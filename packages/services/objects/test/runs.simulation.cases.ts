@@ -529,7 +529,7 @@ test("runs: reports of tasks are never given up, and a task waits while its node
     t.deepEqual([await result(), log], [7, [...Array(4).fill(1e6), ...Array(4).fill("closed")]]);
   }));
 
-test("runs: the limiter grants many slots although its reads together outlast a method's time limit", (t) =>
+test("runs: the limiter grants many slots although its reads together outlast a method's time limit [slow]", (t) =>
   onObjects(
     () => ({
       flow: defineWorkflow({

@@ -5,7 +5,7 @@ import { defineWorkflow } from "../src/workflows/index.ts";
 import { onObjects, onStore, upTo } from "./support/store.ts";
 import { crashNextToOthers } from "./support/suspects.ts";
 
-test.serial("suspects: a job that crashes its process parks no step or alarm", async (t) => {
+test.serial("suspects: a job that crashes its process parks no step or alarm [slow]", async (t) => {
   const { crashes, ...rest } = await crashNextToOthers({ guilty: "job", afterMs: 2_000 });
   t.deepEqual(rest, { unfinished: 0, parked: 1 });
   t.true(crashes >= 7);

@@ -73,7 +73,7 @@ async function started(t: ExecutionContext, work: () => unknown) {
   return { objects, tasks, seen };
 }
 
-test("jobs, workflows and objects return the same values unchanged, also those of another realm", async (t) => {
+test("jobs, workflows and objects return the same values unchanged, also those of another realm [slow]", async (t) => {
   const pairs = storable.flatMap((source) =>
     [here, runInNewContext].map((make) => [make(source), here(source)]),
   );
@@ -177,7 +177,7 @@ test("the stored text of each kind of value stays readable", (t) => {
   t.throws(() => decode('~{"~RegExp":"a"}'), { code: "OBJECTS_VALUE", message: /Update/ });
 });
 
-test("bytes take a third more room, and an array with too many values is refused", (t) => {
+test("bytes take a third more room, and an array with too many values is refused [slow]", (t) => {
   const bytes = Uint8Array.from({ length: 90_000 }, (_, at) => at);
   t.true(Buffer.from(bytes).equals(decode(encode(bytes, "It", 120_100)) as Uint8Array));
   t.throws(() => encode(new Array(4_194_304).fill(0).fill(1n, 0, 1), "It"), { code: "OBJECTS_LIMIT" });

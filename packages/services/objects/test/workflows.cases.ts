@@ -299,7 +299,7 @@ test("workflows: old runs end with their version, and new runs take the newest",
   t.deepEqual([await resultOf(objects, "flow", "1"), await resultOf(objects, "flow", "2")], ["one", "two"]);
 });
 
-test("workflows: a long history replays, and inspect pages through it", async (t) => {
+test("workflows: a long history replays, and inspect pages through it [slow]", async (t) => {
   const { objects, flow, result } = await started(t, async (run: Run) => {
     let length = 0;
     // Together, the results are larger than the state of an object may be.

@@ -95,7 +95,7 @@ test("workflows: a run continues without a call after the whole cluster was down
   t.deepEqual(log, ["a", "b", "b", "c"]);
 });
 
-test("workflows: a task is done once although the waiting node crashes; failures and cancellations arrive", async (t) => {
+test("workflows: a task is done once although the waiting node crashes; failures and cancellations arrive [slow]", async (t) => {
   const done = [];
   let owner = "";
   const { world, ask, start } = await cluster(
@@ -133,7 +133,7 @@ test("workflows: a task is done once although the waiting node crashes; failures
   t.deepEqual(done, ["broken", "cat"]);
 });
 
-test("workflows: during a rolling upgrade, old runs end with the old code, and new runs take the new code", async (t) => {
+test("workflows: during a rolling upgrade, old runs end with the old code, and new runs take the new code [slow]", async (t) => {
   const upgraded = new Set();
   const version = (name) => async (run) => {
     await run.step(name, () => {});

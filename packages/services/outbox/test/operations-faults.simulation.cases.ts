@@ -2,6 +2,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { createQueues } from "@coterie/queue";
+import { allTrials, isShort } from "@coterie/test-support";
 import test from "ava";
 import { faultAtEveryStep, outsideStep, World } from "../../../testing/simulation/src/index.ts";
 import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
@@ -105,6 +106,7 @@ const isStep = ({ text }) => !/barrier|upgrade/.test(text);
 
 test.serial("a relay delivers each row once, in the order of its key, also if it commits late", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...usual,
     prepare: () => prepare(1),
     meanwhile: ({ world }) =>
@@ -115,11 +117,11 @@ test.serial("a relay delivers each row once, in the order of its key, also if it
     only: isStep,
     repeats: 1,
   });
-  t.true(counts.unknown > 0);
+  t.true(isShort || counts.unknown > 0);
 });
 
 test.serial(
-  "a second relay takes over the rows of one that is held back, without duplicates or disorder",
+  "a second relay takes over the rows of one that is held back, without duplicates or disorder [slow]",
   async (t) => {
     const counts = await faultAtEveryStep({
       ...usual,

@@ -86,7 +86,7 @@ onPostgres(
 );
 
 onPostgres(
-  "PostgreSQL: a server that crashes between the put and the delete causes no duplicate",
+  "PostgreSQL: a server that crashes between the put and the delete causes no duplicate [slow]",
   async (t) => {
     const { relay, write, arrived, errors } = await begin(t, database);
     await write([1]);

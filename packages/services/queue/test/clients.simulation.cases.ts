@@ -42,7 +42,7 @@ async function open(seed, { gateways = 1, scopes = "all", guard } = {}) {
 
 const denied = "COTERIE_ACCESS_DENIED";
 
-test("a running job, a waiting consumer and puts on their way survive the loss of the gateway, and nothing happens twice", async (t) => {
+test("a running job, a waiting consumer and puts on their way survive the loss of the gateway, and nothing happens twice [slow]", async (t) => {
   const { world, ask, start } = await open("failover", { gateways: 3 });
   const [begun, numbers] = [[], []];
   const running = await ask("a", async (queues) => {

@@ -1,7 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { seededRandom } from "@coterie/host";
-import { temporaryFolder } from "@coterie/test-support";
+import { depth, isShort, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { customIdOf, placeOf } from "../src/core/message.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
@@ -205,10 +205,11 @@ test.serial(
   async (t) => {
     const folder = temporaryFolder(t);
     const reached = new Set();
-    for (let seed = 0; seed < 15; seed++)
+    for (let seed = 0; seed < depth(15); seed++)
       await play(seed, join(folder, `${seed}.sqlite`), reached).catch((cause) => {
         throw new Error(`seed ${seed}: ${cause.message}`, { cause });
       });
+    if (isShort) return t.true(reached.size > 0);
     t.deepEqual([...reached].sort(), [
       "a dead letter is superseded",
       "a held message is cancelled",

@@ -9,7 +9,7 @@ import { Scene } from "./scene.ts";
 const ids = ["a", "b", "語".repeat(255)];
 const lives = (machine) => ids.map((customId) => machine.query({ type: "life-of-id", queue: "q", customId }));
 
-test("the ids of puts survive snapshots and restarts, and leave nothing behind", async (t) => {
+test("the ids of puts survive snapshots and restarts, and leave nothing behind [slow]", async (t) => {
   const random = seededRandom(1);
   const path = join(temporaryFolder(t), "ids.sqlite");
   const scene = new Scene({ attemptsMax: 1 });

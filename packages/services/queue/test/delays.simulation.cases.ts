@@ -46,7 +46,7 @@ test("delays count through a time in which all nodes were down, even if one stay
   t.is(got.later, 100);
 });
 
-test("delays count through a time without a majority, and no step of a wall clock shortens them", async (t) => {
+test("delays count through a time without a majority, and no step of a wall clock shortens them [slow]", async (t) => {
   const { world, got, put } = await began();
   put("n1", "x", { delayMs: 95_000 });
   await world.run(7_000);
@@ -58,7 +58,7 @@ test("delays count through a time without a majority, and no step of a wall cloc
   t.true(got.x >= 100 && got.x <= 101, `${got.x}`);
 });
 
-test("one entry makes any number of delays count through downtime, and shortens no delay that begins after it", async (t) => {
+test("one entry makes any number of delays count through downtime, and shortens no delay that begins after it [slow]", async (t) => {
   const { world, got, put } = await began({ n1: 5, n2: 5, n3: 5 });
   const week = { delayMs: 7 * 86_400_000 };
   put("n2", "early", { delayMs: 105_000 });

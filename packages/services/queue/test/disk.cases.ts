@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { createHost, seededRandom } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
-import { temporaryFolder } from "@coterie/test-support";
+import { depth, isShort, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { byText } from "../src/core/collections.ts";
 import { limits } from "../src/core/limits.ts";
@@ -54,20 +54,23 @@ test.serial(
   async (t) => {
     const usual = { ...limits };
     t.teardown(() => Object.assign(limits, usual));
-    const counts = await checkDisk(temporaryFolder(t), 20);
-    t.true(Object.values(counts).every((count) => count > 0));
+    const counts = await checkDisk(temporaryFolder(t), depth(20));
+    t.true(isShort || Object.values(counts).every((count) => count > 0));
   },
 );
 
-test.serial("drawn commands: members also agree on batches, owners, replacements and pools", async (t) => {
-  const folder = temporaryFolder(t);
-  const counts = { requests: 0, lostCommands: 0, restores: 0, copies: 0, pauses: 0 };
-  for (let seed = 4; seed < 8; seed++) {
-    const random = seededRandom(seed);
-    await play(join(folder, `${seed}.sqlite`), await drawJobSteps(random, counts), random, false, counts);
-  }
-  t.true(counts.requests > 0 && counts.lostCommands > 0);
-});
+test.serial(
+  "drawn commands: members also agree on batches, owners, replacements and pools [slow]",
+  async (t) => {
+    const folder = temporaryFolder(t);
+    const counts = { requests: 0, lostCommands: 0, restores: 0, copies: 0, pauses: 0 };
+    for (let seed = 4; seed < 8; seed++) {
+      const random = seededRandom(seed);
+      await play(join(folder, `${seed}.sqlite`), await drawJobSteps(random, counts), random, false, counts);
+    }
+    t.true(counts.requests > 0 && counts.lostCommands > 0);
+  },
+);
 
 test("keys on disk sort like numbers and texts in memory", (t) => {
   const numbers = [-Infinity, -1e300, -2, -0.5, 0, 1e-9, 1, 1.5, 256, 2 ** 53, Infinity];
@@ -83,7 +86,7 @@ test("keys on disk sort like numbers and texts in memory", (t) => {
   );
 });
 
-test("a snapshot shows the moment of its call, while the file changes and is replaced", async (t) => {
+test("a snapshot shows the moment of its call, while the file changes and is replaced [slow]", async (t) => {
   const scene = await diskScene(t);
   for (let i = 0; i < 2_000; i++) scene.put(`${i}`, { id: `${i}` });
   await scene.machine.store(new Map());
@@ -222,7 +225,7 @@ async function fill(queues, from, to) {
 const bodiesIn = async (queues) => (await queues.existing("q").peek(1_000)).map(({ body }) => body);
 const bodiesUpTo = (count) => Array.from({ length: count }, (_, i) => `body ${i}`);
 
-test("a member moves its snapshot and log into the file, and keeps its messages and ids", async (t) => {
+test("a member moves its snapshot and log into the file, and keeps its messages and ids [slow]", async (t) => {
   const { start, stop } = await members(t, ["a"]);
   await fill(await start("a", false), 0, 30);
   await stop("a");
@@ -231,7 +234,7 @@ test("a member moves its snapshot and log into the file, and keeps its messages 
   t.deepEqual(await bodiesIn(await start("a", true)), bodiesUpTo(60));
 });
 
-test("members in memory and on disk form a group, which repairs a damaged file", async (t) => {
+test("members in memory and on disk form a group, which repairs a damaged file [slow]", async (t) => {
   const { start, stop, fileOf } = await members(t, ["a", "b", "c"]);
   const a = await start("a", true);
   const b = await start("b", false);

@@ -36,7 +36,7 @@ async function start(version = 6) {
 
 const leaf = { queue: "q", body: 1 };
 
-test("the ids of ended flows are kept for rememberMs, and then discarded without further puts", async (t) => {
+test("the ids of ended flows are kept for rememberMs, and then discarded without further puts [slow]", async (t) => {
   const { world, ask, size } = await start();
   await ask(async (queues) =>
     (await queues.open("q", { rememberMs: 8_000 })).notify(() => {}, { concurrency: 500 }),

@@ -1,6 +1,7 @@
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import { OptionError } from "@coterie/host";
 import { encodePooled } from "@coterie/state-machine";
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { Machine } from "../src/core/machine.ts";
@@ -140,9 +141,9 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });
     for (const message of machine.state.delivered) causeOf(message.error);
   };
-  await fc.assert(fc.asyncProperty(requests, send), { numRuns: 2_000, endOnFailure: true });
+  await fc.assert(fc.asyncProperty(requests, send), { numRuns: depth(2_000), endOnFailure: true });
   t.deepEqual([...accepted].sort(), types.toSorted());
-  t.true(refused > 200 && machine.state.turn > 10, `${refused} ${machine.state.turn}`);
+  t.true(isShort || (refused > 200 && machine.state.turn > 10), `${refused} ${machine.state.turn}`);
   const copy = new Machine();
   await copy.restore(ReadableStream.from(machine.snapshot()));
   t.is(copy.digest(), machine.digest());

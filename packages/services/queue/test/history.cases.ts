@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { seededRandom } from "@coterie/host";
-import { temporaryFolder } from "@coterie/test-support";
+import { depth, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { historyLimits } from "../src/core/history/life.ts";
 import { Machine } from "../src/core/machine.ts";
@@ -41,7 +41,7 @@ async function drawRun(seed, seen) {
 test.serial("drawn commands: the history shows what has happened, and leaves nothing behind", async (t) => {
   lowerLimits(t);
   const seen = new Set();
-  for (let seed = 0; seed < Number(process.env.SEEDS ?? 30); seed++)
+  for (let seed = 0; seed < Number(process.env.SEEDS ?? depth(30)); seed++)
     await t.notThrowsAsync(drawRun(seed, seen), `seed ${seed}`);
   t.deepEqual([...seen].sort(), ["dropped chunks", "many attempts", "no room", "retry"]);
 });
@@ -52,7 +52,7 @@ test.serial(
     lowerLimits(t);
     const folder = temporaryFolder(t);
     const counts = { lostCommands: 0, restores: 0, copies: 0, pauses: 0 };
-    for (let seed = 0; seed < 3; seed++) {
+    for (let seed = 0; seed < depth(3); seed++) {
       const { steps } = await drawRun(seed, new Set());
       // The member's record of its position has one byte.
       await play(join(folder, `${seed}.sqlite`), steps.slice(0, 255), seededRandom(seed), false, counts);
@@ -69,7 +69,7 @@ function endSome(scene, count, options = {}) {
   return values;
 }
 
-test.serial("a full history refuses no put, and drops its oldest messages in bounded steps", (t) => {
+test.serial("a full history refuses no put, and drops its oldest messages in bounded steps [slow]", (t) => {
   const scene = new Scene({ bytesMax: 1e9 });
   const { state } = scene.machine;
   const { blobs } = state.history.archive;

@@ -103,7 +103,7 @@ const others = {
   find: ({ queues }, wait) => queues.find(1, wait),
   names: ({ queues }, wait) => queues.names(wait),
 };
-test("other interrupted calls leave nothing behind", async (t) => {
+test("other interrupted calls leave nothing behind [slow]", async (t) => {
   const world = await open("others");
   for (const [i, [name, check]] of Object.entries(others).entries()) {
     const settled = { at: "n1", settleMs: 300, interruptions: [i % 2 ? "abort" : "timeout"] };

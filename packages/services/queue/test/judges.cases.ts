@@ -120,7 +120,7 @@ function underKills(scene, prefetch) {
   return { suspectsMax, share: queue.totals.acknowledged / (60 * 20 * prefetch) };
 }
 
-test("suspects do not pile up if workers are killed at random, and cost little throughput", (t) => {
+test("suspects do not pile up if workers are killed at random, and cost little throughput [slow]", (t) => {
   t.true(underKills(new Scene(), 10).suspectsMax > 30, "they do before the upgrade");
   for (const prefetch of [10, 20]) {
     const { suspectsMax, share } = underKills(upgraded({ bytesMax: 1e9 }), prefetch);

@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { isSameFlow } from "../src/core/shapes.ts";
@@ -18,7 +19,7 @@ test.serial(
   "drawn commands: messages are delivered once at a time, in order, and none is lost",
   async (t) => {
     restoreLimits(t);
-    await t.notThrowsAsync(checkModel({ seeds: 100, situations }));
+    await t.notThrowsAsync(checkModel({ seeds: depth(100), situations }));
   },
 );
 

@@ -1,6 +1,7 @@
 // Whole operations, repeated with a fault at each of their steps.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep } from "@coterie/simulation";
+import { allTrials, isShort } from "@coterie/test-support";
 import test from "ava";
 import { settles, sleep } from "../../../testing/simulation/test/services.ts";
 import { open } from "./outside.ts";
@@ -20,6 +21,7 @@ testOnNodes.serial(
     };
     const bodies = ["a", "b", "c"];
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       ...usual,
       async prepare() {
         const world = await open(clusters);
@@ -49,7 +51,7 @@ testOnNodes.serial(
       },
       repeats: 1,
     });
-    t.true(counts.failed > 0 && counts.unknown > 0);
+    t.true(isShort || (counts.failed > 0 && counts.unknown > 0));
   },
 );
 
@@ -57,6 +59,7 @@ test.serial(
   "workers handle the messages of a key in order, retry them, and keep a dead letter",
   async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       ...usual,
       async prepare() {
         const [handled, overlaps] = [[], []];
@@ -111,7 +114,7 @@ test.serial(
       },
       repeats: 2,
     });
-    t.true(counts.failed > 0 && counts.unknown > 0);
+    t.true(isShort || (counts.failed > 0 && counts.unknown > 0));
   },
 );
 
@@ -119,6 +122,7 @@ test.serial(
   "a message leaves its queue only by an acknowledgement, and never returns after one",
   async (t) => {
     const counts = await faultAtEveryStep({
+      trialsMax: allTrials,
       ...usual,
       async prepare() {
         const world = await open({ n1: {}, n2: {} });
@@ -145,6 +149,6 @@ test.serial(
         }),
       repeats: 2,
     });
-    t.true(counts.failed > 0 && counts.unknown > 0);
+    t.true(isShort || (counts.failed > 0 && counts.unknown > 0));
   },
 );

@@ -133,7 +133,7 @@ test("a put into a full queue fails at once after the queues were closed", async
   await t.throwsAsync(puts.put("after"), { message: "closed" });
 });
 
-test("a burst of puts waits for its turn, in order, and the default timeout does not end while puts succeed", async (t) => {
+test("a burst of puts waits for its turn, in order, and the default timeout does not end while puts succeed [slow]", async (t) => {
   const puts = new Puts();
   puts.scene.open("q", { bytesMax: 1e9 });
   const held = [];

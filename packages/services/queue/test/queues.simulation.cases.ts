@@ -242,7 +242,7 @@ test("a caller that was suspended does not get a message that others have proces
   t.like(waiting.settled, { body: "y", attempt: 1 });
 });
 
-test("a node that was cut off does not start prefetched messages that others have got", async (t) => {
+test("a node that was cut off does not start prefetched messages that others have got [slow]", async (t) => {
   const group = await Group.open(t, "cut off");
   const begun: string[] = [];
   const work = (id: NodeId, takesMs: number) => (node: Queues) =>

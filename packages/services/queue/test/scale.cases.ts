@@ -79,7 +79,7 @@ test("a list with a key that few messages lack takes several short queries", asy
   t.deepEqual(await bodies({ key: "k", state: "ready" }), [0]);
 });
 
-test("one command deletes a limited number of expired messages, and the next ones deliver what is behind them", (t) => {
+test("one command deletes a limited number of expired messages, and the next ones deliver what is behind them [slow]", (t) => {
   const scene = new Scene({ bytesMax: 1e9 });
   scene.do({ type: "upgrade", version: 5 });
   const session = scene.session("x");

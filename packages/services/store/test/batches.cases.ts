@@ -13,7 +13,7 @@ const names = Array.from({ length: 40 }, (_, i) => `key/${100 + i}`);
 const value = "x".repeat(100_000);
 
 for (const where of ["in memory", "on disk"])
-  test(`a client gets large pages and revisions of a store ${where} whole, although its connection is cut`, async (t) => {
+  test(`a client gets large pages and revisions of a store ${where} whole, although its connection is cut [slow]`, async (t) => {
     const folder = await folderFor(t);
     await using host = await createHost({
       id: "a",

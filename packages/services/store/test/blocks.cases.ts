@@ -67,7 +67,7 @@ function drawCommand(random, { revision, compacted }) {
   return change(...Array.from({ length: kind < 40 ? 4 : 1 }, step));
 }
 
-test("a history of several blocks equals the one in memory, through compactions and crashes", async (t) => {
+test("a history of several blocks equals the one in memory, through compactions and crashes [slow]", async (t) => {
   const [folder, random, limits] = [await folderFor(t), seededRandom(1), keeping(200, 54_000)];
   const memory = new Machine(limits, 0);
   const { keyspace } = memory.state;

@@ -68,7 +68,7 @@ async function behind({ keys = 20, network } = {}) {
 
 const storesCopy = /^n[12] write .*snapshots/;
 
-test.serial("a file is sent once and written once, with no room for a second copy", async (t) => {
+test.serial("a file is sent once and written once, with no room for a second copy [slow]", async (t) => {
   using scene = await behind({ keys: 80 });
   const platter = scene.world.platter("n3");
   platter.sizeBytes = platter.usedBytes + 2_500_000;
@@ -101,7 +101,7 @@ test.serial("a file with a changed chunk is refused before the log refers to it"
   t.notRegex(scene.left, /received/);
 });
 
-test.serial("another leader replaces a file that has arrived in part", async (t) => {
+test.serial("another leader replaces a file that has arrived in part [slow]", async (t) => {
   using scene = await behind({ keys: 80 });
   await scene.isSending();
   scene.world.crash("n1");
@@ -111,18 +111,21 @@ test.serial("another leader replaces a file that has arrived in part", async (t)
   t.is(scene.chunks.filter(({ offset }) => offset === 0).length, 2);
 });
 
-test.serial("a thin link soon gets a stored copy, whose transfer continues after an outage", async (t) => {
-  using scene = await behind({ keys: 80, network: (_, to) => (to === "n3" ? { bytesPerMs: 30 } : {}) });
-  const { world, chunks } = scene;
-  t.true(await world.until(() => scene.did(storesCopy), 10_000));
-  t.true(await world.until(() => chunks.at(-1).offset > 1_200_000, 100_000));
-  const heal = world.partition(["n1", "n2"], ["n3"]);
-  await world.runFor(40_000);
-  heal();
-  chunks.length = 0;
-  await scene.check();
-  t.true(chunks[0].offset > 1_000_000);
-});
+test.serial(
+  "a thin link soon gets a stored copy, whose transfer continues after an outage [slow]",
+  async (t) => {
+    using scene = await behind({ keys: 80, network: (_, to) => (to === "n3" ? { bytesPerMs: 30 } : {}) });
+    const { world, chunks } = scene;
+    t.true(await world.until(() => scene.did(storesCopy), 10_000));
+    t.true(await world.until(() => chunks.at(-1).offset > 1_200_000, 100_000));
+    const heal = world.partition(["n1", "n2"], ["n3"]);
+    await world.runFor(40_000);
+    heal();
+    chunks.length = 0;
+    await scene.check();
+    t.true(chunks[0].offset > 1_000_000);
+  },
+);
 
 for (const [aim, isDurable] of [
   [/write .*received/, false],

@@ -3,6 +3,7 @@
 import { RemoteLog } from "@coterie/client-protocol/internal";
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import { values } from "@coterie/state-machine";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { servedLogLimits } from "../../../foundation/client-protocol/src/gateway/served-log.ts";
@@ -86,7 +87,7 @@ test("a client that may only read writes nothing to the log", async (t) => {
 });
 
 test.serial(
-  "the nodes end the sessions whose unconfirmed results take too much room, and no others",
+  "the nodes end the sessions whose unconfirmed results take too much room, and no others [slow]",
   async (t) => {
     const before = { ...servedLogLimits };
     t.teardown(() => Object.assign(servedLogLimits, before));
@@ -200,7 +201,7 @@ test("no request of a client stops a node, or raises the version that members ne
   ];
   const forNodes = { version: of(2, 9), guard: number, after: of(2 ** 40), exactLease: of(2n ** 60n) };
   const request = fc.oneof(...requests.map(sometimesWith(forNodes)));
-  const sent = fc.sample(request, { numRuns: 400, seed: 1 });
+  const sent = fc.sample(request, { numRuns: depth(400), seed: 1 });
   const outcomes = await run(world, () =>
     Promise.all(
       sent.flatMap((one) => [
@@ -224,7 +225,7 @@ test("no request of a client stops a node, or raises the version that members ne
   t.true(world.node("g1").revision > 2 && world.node("g1").revision < 400);
 });
 
-test("a watch misses nothing that follows its start, and repeats nothing old", async (t) => {
+test("a watch misses nothing that follows its start, and repeats nothing old [slow]", async (t) => {
   const world = await clients(5, 1);
   await run(world, (store) => store.get("a"));
   for (let i = 0; i < 300; i++) await run(world, (store) => store.put("a", "old"), "g1");

@@ -59,7 +59,7 @@ test("a crash loses only the last few batches, and closing loses only a transact
 });
 
 test.serial(
-  "a thread keeps the write-ahead log short, also while a snapshot waits for its receiver",
+  "a thread keeps the write-ahead log short, also while a snapshot waits for its receiver [slow]",
   async (t) => {
     const { get } = SqliteFile.prototype;
     SqliteFile.prototype.get = function (sql, ...values) {
@@ -88,7 +88,7 @@ test("a write-ahead log that was deleted is noticed before a checkpoint", async 
   await machine.close();
 });
 
-test("a large compaction removes its rows in steps, and continues after a crash between them", async (t) => {
+test("a large compaction removes its rows in steps, and continues after a crash between them [slow]", async (t) => {
   const machine = await opened(t);
   machine.apply(change(...Array.from({ length: 8_000 }, (_, i) => put(`old/${i}`)), put("kept")), at);
   machine.apply(change({ type: "delete", keys: keysWithPrefix("old/") }), at);

@@ -66,7 +66,7 @@ async function twoCopies(path: string, count: number): Promise<[Buffer, Buffer]>
   return copies as [Buffer, Buffer];
 }
 
-test("each read of a damaged file is right or fails with the file's name, and the check finds what a read finds", async (t) => {
+test("each read of a damaged file is right or fails with the file's name, and the check finds what a read finds [slow]", async (t) => {
   const path = join(await folderFor(t), "state");
   const [older, good] = await twoCopies(path, 40);
   const expected = new Map<number, unknown[]>();
@@ -195,7 +195,7 @@ test("a file without checksums is migrated, also after a crash during an earlier
   }
 });
 
-test("a single node rebuilds a damaged file from a complete log, and otherwise refuses and deletes nothing", async (t) => {
+test("a single node rebuilds a damaged file from a complete log, and otherwise refuses and deletes nothing [slow]", async (t) => {
   const folder = await folderFor(t);
   const path = join(folder, "state", "store.sqlite");
   const run = async (log: OpenLog, count: number): Promise<string | undefined> => {
@@ -240,7 +240,7 @@ test("a single node rebuilds a damaged file from a complete log, and otherwise r
   await t.throwsAsync(run(short, 0), { code: "RAFT_GROUP_STATE", message: /store\.sqlite\) is at entry 0/ });
 });
 
-test("three nodes return right results and heal, whichever of the store's files is damaged", async (t) => {
+test("three nodes return right results and heal, whichever of the store's files is damaged [slow]", async (t) => {
   await using trial = new DamageTrial({ folder: await folderFor(t), seed: 1 });
   await trial.start();
   for (let i = 0; i < 8 * effort; i++) await trial.round(kinds[i % 4]!, i % 8 >= 4);
@@ -250,7 +250,7 @@ test("three nodes return right results and heal, whichever of the store's files 
   );
 });
 
-test("a leader that finds damage hands over, and its watches and leases continue after the repair", async (t) => {
+test("a leader that finds damage hands over, and its watches and leases continue after the repair [slow]", async (t) => {
   await using trial = new DamageTrial({ folder: await folderFor(t), seed: 2 });
   await trial.start();
   await trial.write("a", 10);

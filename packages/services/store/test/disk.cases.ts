@@ -7,6 +7,7 @@ import { gunzipSync } from "node:zlib";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import type { LogPosition } from "@coterie/state-machine";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import type { Command, Query } from "../src/core/commands.ts";
@@ -80,7 +81,7 @@ test("a state on disk equals one in memory, and after a crash the last synced on
         await machine.close();
       },
     ),
-    { numRuns: 10 },
+    { numRuns: depth(10) },
   );
 });
 

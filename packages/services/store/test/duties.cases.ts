@@ -100,7 +100,7 @@ class Members {
 
 const candidates = (some) => some.map((id) => ({ id, address: `at ${id}` }));
 
-test("replicas reach their planned nodes from any members, one safe change at a time", async (t) => {
+test("replicas reach their planned nodes from any members, one safe change at a time [slow]", async (t) => {
   const situations = new Situations("add", "promote", "remove", "replace", "transfer", "tick");
   await forEachSeed(16, async ({ between, isLikely }) => {
     const clock = new ManualClock();

@@ -63,7 +63,7 @@ async function started(nodes) {
 }
 
 for (const role of ["leader", "follower"])
-  test(`the others go on while the disk of a ${role} is full, and it catches up once there is room`, async (t) => {
+  test(`the others go on while the disk of a ${role} is full, and it catches up once there is room [slow]`, async (t) => {
     const scene = await started(3);
     using world = scene.world;
     const id = scene[role];
@@ -76,7 +76,7 @@ for (const role of ["leader", "follower"])
     await scene.hasCaughtUp(id, "key/119", value);
   });
 
-test("a node without room for a snapshot catches up once the others have deleted data", async (t) => {
+test("a node without room for a snapshot catches up once the others have deleted data [slow]", async (t) => {
   const scene = await started(3);
   using world = scene.world;
   const { leader, follower } = scene;
@@ -90,7 +90,7 @@ test("a node without room for a snapshot catches up once the others have deleted
   await scene.hasCaughtUp(follower, "last", "write");
 });
 
-test("a node whose own data has filled its disk replaces it once the others have deleted data", async (t) => {
+test("a node whose own data has filled its disk replaces it once the others have deleted data [slow]", async (t) => {
   const scene = await started(3);
   using world = scene.world;
   const { leader, follower } = scene;

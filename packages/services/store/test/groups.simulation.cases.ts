@@ -79,29 +79,32 @@ async function spreadStore(): Promise<World<Store>> {
   return world;
 }
 
-test.serial("a sharded store balances its keys as it grows, and behaves like a single one", async (t) => {
-  const world = await spreadStore();
-  const listed = await run(
-    world,
-    async (store) => {
-      const seen: string[] = [];
-      for await (const { key } of store.entries({ prefix: "key/" }, { limit: 30 })) {
-        // Others write and keys move meanwhile: the listing is as of one revision.
-        if (seen.length % 50 === 7) await store.delete(names[150]!);
-        seen.push(key);
-      }
-      return seen;
-    },
-    "n2",
-  );
-  t.deepEqual(listed, names);
-  t.true(Math.max(...sizes(world)) < 25_000, String(sizes(world)));
-  const { revision } = await run(world, async (store) => (await store.get(names[3]!))!);
-  t.is(
-    await run(world, async (store) => (await store.get(names[3]!, { revision }))!.value, "n3"),
-    `value of ${names[3]}`,
-  );
-});
+test.serial(
+  "a sharded store balances its keys as it grows, and behaves like a single one [slow]",
+  async (t) => {
+    const world = await spreadStore();
+    const listed = await run(
+      world,
+      async (store) => {
+        const seen: string[] = [];
+        for await (const { key } of store.entries({ prefix: "key/" }, { limit: 30 })) {
+          // Others write and keys move meanwhile: the listing is as of one revision.
+          if (seen.length % 50 === 7) await store.delete(names[150]!);
+          seen.push(key);
+        }
+        return seen;
+      },
+      "n2",
+    );
+    t.deepEqual(listed, names);
+    t.true(Math.max(...sizes(world)) < 25_000, String(sizes(world)));
+    const { revision } = await run(world, async (store) => (await store.get(names[3]!))!);
+    t.is(
+      await run(world, async (store) => (await store.get(names[3]!, { revision }))!.value, "n3"),
+      `value of ${names[3]}`,
+    );
+  },
+);
 
 test.serial("a watch over several groups returns every change once, in the order of revisions", async (t) => {
   const world = await spreadStore();
@@ -277,7 +280,7 @@ test("groups have replicas on some of the voters, and every node can read all ke
   t.is(await run(world, async (store) => (await store.get("a"))?.value, "n4"), "1");
 });
 
-test("replicas move to the available nodes, and no node keeps keys of other groups", async (t) => {
+test("replicas move to the available nodes, and no node keeps keys of other groups [slow]", async (t) => {
   let members = ["n1", "n2", "n3"];
   const world = new World<Store>({
     seed: 11,
@@ -387,7 +390,7 @@ test("with members, a replica that has lost its disk gets its vote back", async 
   await t.notThrowsAsync(put("n2"));
 });
 
-test("members can be replaced group by group while the store is used", async (t) => {
+test("members can be replaced group by group while the store is used [slow]", async (t) => {
   const members: Record<string, Raft<never, never, never, never>[]> = {};
   const world = new World<Store>({
     seed: 8,

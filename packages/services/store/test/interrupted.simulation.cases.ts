@@ -76,7 +76,7 @@ const shardedCalls = {
     lease[Symbol.asyncDispose]().catch(() => {});
   },
 };
-test("interrupted calls on several shards leave nothing behind", async (t) => {
+test("interrupted calls on several shards leave nothing behind [slow]", async (t) => {
   const world = await open("sharded", 2);
   /** The second shard gets the last key again. */
   const prepare = async (store) => {

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { checkStateMachine } from "@coterie/log-engine/testing";
-import { temporaryFolder } from "@coterie/test-support";
+import { allowMissIfShort, depth, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { allKeys, contains, keysWithPrefix, oneKey } from "../src/core/key-range.ts";
 import { leaseFields, leaseOf } from "../src/core/lease-id.ts";
@@ -130,7 +130,7 @@ async function checkStore(t, shards, seeds, draw) {
           : drawTransaction(run, store.machines[0].state, ["get"]),
     });
   await checkStateMachine({
-    seeds,
+    seeds: depth(seeds),
     commands: 70,
     // Short times, so that commands arrive just before and just when leases end.
     pauseMsMax: 3,
@@ -153,7 +153,7 @@ async function checkStore(t, shards, seeds, draw) {
       );
       compare(model, store, run);
     },
-  });
+  }).catch(allowMissIfShort);
   const folder = temporaryFolder(t);
   for (const [i, { run, steps }] of sequences.slice(0, shards ? 3 : 8).entries()) {
     const [model, store] = [new StoreModel(run, bounds, shards), new Shards(run.settings, shards)];
@@ -182,7 +182,7 @@ const drawCompaction = ({ between }, { keyspace }) => ({
   revision: Math.max(0, between(keyspace.compacted - 1, keyspace.revision + 1)),
 });
 
-test("drawn commands: the store returns what was written, at every revision, and watches miss nothing", (t) =>
+test("drawn commands: the store returns what was written, at every revision, and watches miss nothing [slow]", (t) =>
   t.notThrowsAsync(
     checkStore(t, undefined, 60, ({ machines: [{ state }] }, { index, time }, run) => {
       const { pick, isLikely, between, oneOf, uses } = run;
@@ -251,7 +251,7 @@ function drawStep({ isLikely, between }, machines, from) {
     : { shard: from, command: { type: "forget", until } };
 }
 
-test("drawn commands: keys migrate between shards, and none is lost or has two owners", (t) =>
+test("drawn commands: keys migrate between shards, and none is lost or has two owners [slow]", (t) =>
   t.notThrowsAsync(
     checkStore(t, 3, 40, ({ machines, sent }, { index, time }, run) => {
       const { pick, isLikely, between, oneOf } = run;

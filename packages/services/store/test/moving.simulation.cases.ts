@@ -39,7 +39,7 @@ for (const [from, to, own] of [
   ["1", "2", { n4: withCopy, n5: withoutCopy }],
   ["123", "234", {}],
 ])
-  test(`no call fails or waits, and watches and leases go on, while a busy shard moves from ${from} to ${to}`, async (t) => {
+  test(`no call fails or waits, and watches and leases go on, while a busy shard moves from ${from} to ${to} [slow]`, async (t) => {
     const { world, plan, arrived, replica } = await shardOn(from, 5, own);
     plan(to);
     await world.runFor(4_800);

@@ -2,6 +2,7 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { createRaft } from "@coterie/raft";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { allTrials, isShort } from "@coterie/test-support";
 import test from "ava";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
@@ -73,6 +74,7 @@ const common = {
 
 test.serial("keys that migrate to other shards keep their values and their history", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...common,
     prepare: filled,
     async call(node, scene) {
@@ -98,12 +100,13 @@ test.serial("keys that migrate to other shards keep their values and their histo
       await demandValues(scene);
     },
   });
-  t.true(counts.unknown > 5);
+  t.true(isShort || counts.unknown > 5);
 });
 
 test.serial("a transaction over all shards takes effect once, and completely", async (t) => {
   const changed = [keys[0], keys[12], keys[23]];
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...common,
     prepare: spread,
     call: ({ store }) =>
@@ -120,11 +123,12 @@ test.serial("a transaction over all shards takes effect once, and completely", a
     },
     faults: ["power", "slow", "twice"],
   });
-  t.true(counts.unknown > 3);
+  t.true(isShort || counts.unknown > 3);
 });
 
 test.serial("a compaction discards the earlier history of all shards, and nothing else", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...common,
     async prepare() {
       const scene = await spread();
@@ -149,11 +153,12 @@ test.serial("a compaction discards the earlier history of all shards, and nothin
     },
     faults: ["power", "slow", "twice"],
   });
-  t.true(counts.unknown > 2);
+  t.true(isShort || counts.unknown > 2);
 });
 
 test.serial("the end of a lease deletes its keys in all shards", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...common,
     async prepare() {
       const scene = await spread();
@@ -174,6 +179,7 @@ test.serial("the end of a lease deletes its keys in all shards", async (t) => {
 
 test.serial("once a node has given its replicas to another one, it can be switched off", async (t) => {
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     ...common,
     async prepare() {
       const scene = { at: "n1", members: [{ id: "n1" }], isOff: false };

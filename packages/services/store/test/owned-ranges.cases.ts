@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import type { Command } from "../src/core/commands.ts";
@@ -141,7 +142,7 @@ test("a snapshot contains the owned ranges and the migrations of a shard", async
       second.run(after);
       t.deepEqual(second.seen, first.seen);
     }),
-    { numRuns: 50 },
+    { numRuns: depth(50) },
   );
 });
 

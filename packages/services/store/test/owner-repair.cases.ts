@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { allKeys } from "../src/core/key-range.ts";
@@ -65,7 +66,7 @@ test("wherever the logs of the shards end, the repair gives each key one owner, 
     t.deepEqual(stored.sort(), keys);
     for (const key of ["", ...keys, "z"]) t.is(ownersOf(states, key).length, 1);
   };
-  fc.assert(fc.property(moves, fc.tuple(fc.nat(9), fc.nat(9), fc.nat(9)), check), { numRuns: 300 });
+  fc.assert(fc.property(moves, fc.tuple(fc.nat(9), fc.nat(9), fc.nat(9)), check), { numRuns: depth(300) });
   t.true([0, 1, 2].every((count) => ownerCounts.has(count)));
 });
 

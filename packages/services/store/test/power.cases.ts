@@ -70,7 +70,7 @@ async function run(seed, faults, rounds) {
   return `${world.digest} ${promised.count}`;
 }
 
-test.serial("a synced state survives power failures and kills at any step", async (t) => {
+test.serial("a synced state survives power failures and kills at any step [slow]", async (t) => {
   await t.notThrowsAsync(run(1, ["power", "power", "process"], 36));
 });
 

@@ -36,7 +36,7 @@ async function start(id: string, folder: string, others: Iterable<Host>): Promis
   return { host, store, [Symbol.asyncDispose]: close };
 }
 
-test("three members with several groups lose nothing while one is down", async (t) => {
+test("three members with several groups lose nothing while one is down [slow]", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), "store-"));
   const members = new Map<string, Member>();
   const hosts = (): Host[] => [...members.values()].map(({ host }) => host);

@@ -68,7 +68,7 @@ test("shards: a gateway without a replica serves every call, within the client's
   t.is(await run(world, (store) => store.get("z/1")), null);
 });
 
-test("shards: large results come in pieces, and a costly transaction is refused", async (t) => {
+test("shards: large results come in pieces, and a costly transaction is refused [slow]", async (t) => {
   const { world, client } = await cluster(2);
   const keys = ["a1", "a2", "a3", "a4", "z1", "z2", "z3"];
   for (const key of keys) await run(world, (store) => store.put(key, "x".repeat(300_000)), "m1");
@@ -95,7 +95,7 @@ test("shards: large results come in pieces, and a costly transaction is refused"
   t.is(await codeOf(run(world, (store) => store.watch({}, { from: 2 }).next())), "STORE_COMPACTED");
 });
 
-test("shards: a write whose connection ends is not sent again, and abandoned reads hold up no others", async (t) => {
+test("shards: a write whose connection ends is not sent again, and abandoned reads hold up no others [slow]", async (t) => {
   const { world, client } = await cluster(3);
   await run(world, (store) => store.put("z", ""));
   const { revision } = world.node("m1");

@@ -139,7 +139,7 @@ function checkPieces(logs) {
   }
 }
 
-test("reads and watches at any revision agree with the acknowledged changes, however keys migrate", async (t) => {
+test("reads and watches at any revision agree with the acknowledged changes, however keys migrate [slow]", async (t) => {
   await forEachSeed(24, async (run) => {
     const { clock, logs, hosts, stores, until } = laggingStores({
       nodes: 2,

@@ -167,26 +167,29 @@ test.serial("copies that wait for their receivers are spooled, and arrive whole"
   t.is(namesOf(world), "store store-wal");
 });
 
-test.serial("no spool remains after a crash, after closing, or if the disk has no room for it", async (t) => {
-  using world = await filled();
-  const spooled = async (machine) => {
-    const chunks = machine.snapshot();
-    await writeMuch(machine);
-    return chunks;
-  };
-  await world.call("n1", spooled);
-  world.crash("n1", "process");
-  t.regex(namesOf(world), /spool/);
-  restart(world);
-  await world.call("n1", async (machine) => {
-    t.is(namesOf(world), "store store-wal");
-    const chunks = await spooled(machine);
-    await machine.close();
-    await t.throwsAsync(Array.fromAsync(chunks), { message: /Start the copy again/ });
-    t.is(namesOf(world), "store");
-    await machine.open();
-    leave(world, 1_000_000);
-    await t.throwsAsync(Array.fromAsync(await spooled(machine)), { code: "DISK_FULL" });
-    t.is(namesOf(world), "store store-wal");
-  });
-});
+test.serial(
+  "no spool remains after a crash, after closing, or if the disk has no room for it [slow]",
+  async (t) => {
+    using world = await filled();
+    const spooled = async (machine) => {
+      const chunks = machine.snapshot();
+      await writeMuch(machine);
+      return chunks;
+    };
+    await world.call("n1", spooled);
+    world.crash("n1", "process");
+    t.regex(namesOf(world), /spool/);
+    restart(world);
+    await world.call("n1", async (machine) => {
+      t.is(namesOf(world), "store store-wal");
+      const chunks = await spooled(machine);
+      await machine.close();
+      await t.throwsAsync(Array.fromAsync(chunks), { message: /Start the copy again/ });
+      t.is(namesOf(world), "store");
+      await machine.open();
+      leave(world, 1_000_000);
+      await t.throwsAsync(Array.fromAsync(await spooled(machine)), { code: "DISK_FULL" });
+      t.is(namesOf(world), "store store-wal");
+    });
+  },
+);

@@ -72,7 +72,7 @@ test("a snapshot that replaces the state in the middle of a command ends that co
   t.is(machine.state.keyspace.size, 301);
 });
 
-test("a snapshot with a large revision is written and read with pauses", async (t) => {
+test("a snapshot with a large revision is written and read with pauses [slow]", async (t) => {
   const [memory, disk] = [new Machine(), await onDisk(t)];
   for (const command of [puts(names("ä/", 2_500), "\xff"), remove("ä/"), puts(["b"])])
     memory.apply(command, at);
@@ -150,7 +150,7 @@ test("a watch that catches up with many revisions lets other work run", async (t
 });
 
 for (const isOnDisk of [false, true])
-  test(`a large delete ${isOnDisk ? "on disk" : "in memory"} is one revision for readers, watches and clients`, async (t) => {
+  test(`a large delete ${isOnDisk ? "on disk" : "in memory"} is one revision for readers, watches and clients [slow]`, async (t) => {
     const folder = await folderFor(t);
     await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory: folder });
     const options = { log: createRaft, voters: ["a"], timeoutMs: 60_000 };

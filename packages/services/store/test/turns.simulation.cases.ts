@@ -181,7 +181,7 @@ test("turns: a gateway refuses malformed writes alone, and a batch that is too l
     await t.throwsAsync(send([write]), { name: "StoreLimitError" });
 });
 
-test("turns: a client reads alone what does not fit into the answer to its gets", async (t) => {
+test("turns: a client reads alone what does not fit into the answer to its gets [slow]", async (t) => {
   const world = await upgraded(clients(5));
   await run(world, (store) => store.put("a", "x".repeat(600_000)));
   const { outcomes, sent } = await counted(world, (store) => times(3, () => store.get("a")));

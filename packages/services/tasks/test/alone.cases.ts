@@ -179,7 +179,7 @@ test("a schedule of several declarations adds each task once", async (t) => {
   t.is((await peek()).length, 7, "the others continue");
 });
 
-test("the controller gives tasks to workers on other nodes, and to none that was disposed of", async (t) => {
+test("the controller gives tasks to workers on other nodes, and to none that was disposed of [slow]", async (t) => {
   const { world, warnings, ask, sleep } = await start({ assign: leastLoaded }, 4, "n4");
   // Another program on the same channel.
   world.on("n4", ({ host }) => {

@@ -39,7 +39,7 @@ function add(world: World<Node>, at: NodeId, names: readonly string[]): void {
   });
 }
 
-test("the policy assigns tasks, and another process becomes the controller when the first one dies", async (t) => {
+test("the policy assigns tasks, and another process becomes the controller when the first one dies [slow]", async (t) => {
   let asked = 0;
   // Everything goes to n2, as long as it is there.
   const { world, begun } = group(() => ({
@@ -66,7 +66,7 @@ test("the policy assigns tasks, and another process becomes the controller when 
   t.is(begun.length, names.length);
 });
 
-test("leastLoaded distributes tasks evenly", async (t) => {
+test("leastLoaded distributes tasks evenly [slow]", async (t) => {
   const { world, begun } = group(leastLoaded);
   await world.until(() => leaderOf(world) !== undefined, 10_000);
   await world.runFor(3_000);

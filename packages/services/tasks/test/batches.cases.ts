@@ -11,7 +11,7 @@ import { ScheduleRecords } from "../src/schedules/records.ts";
 import { UnservedTasks } from "../src/unserved.ts";
 import { run } from "./outside-world.ts";
 
-test("all failed tasks of a name are retried, even behind a whole page of another name", async (t) => {
+test("all failed tasks of a name are retried, even behind a whole page of another name [slow]", async (t) => {
   const seen = await run(async ({ host, tasks, queues }) => {
     for (const [name, count] of Object.entries({ other: 1_000, job: 1_001 })) {
       await tasks.configure(name, { attemptsMax: 1, deadLetters: "shared" });

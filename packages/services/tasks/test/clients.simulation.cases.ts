@@ -66,7 +66,7 @@ test("a client gets only its own replies, also from a worker of an earlier relea
   t.is(outcome.output, "secret");
 });
 
-test("the replies for killed clients expire, and make room if their queue is full", async (t) => {
+test("the replies for killed clients expire, and make room if their queue is full [slow]", async (t) => {
   const { world, ask, restart, messages } = await start({ clients: 1 });
   world.on("n2", expectReplies);
   for (let i = 0; i < 3; i++) {

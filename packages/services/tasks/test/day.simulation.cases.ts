@@ -1,7 +1,7 @@
 import test from "ava";
 import { runDay } from "../simulation/day/day.ts";
 
-test("a short day with faults, upgrades and a change of the clocks: each task is done, in order, and alone", async (t) => {
+test("a short day with faults, upgrades and a change of the clocks: each task is done, in order, and alone [slow]", async (t) => {
   const { violations, counts, repetitions } = await runDay(1, {
     processes: 4,
     durationMs: 600_000,

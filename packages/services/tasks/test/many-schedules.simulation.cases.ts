@@ -19,7 +19,7 @@ test("a name whose runs cannot be added leaves room for the other names", async 
   t.is(started.full, 2_000);
 });
 
-test("a client stores schedules of alternating names in few writes, lists them in order, and each fires once", async (t) => {
+test("a client stores schedules of alternating names in few writes, lists them in order, and each fires once [slow]", async (t) => {
   const { world, ask, warnings } = await start({ clients: 2, prefixes: { n3: "b" } });
   const { log } = world.node("n1").queues;
   const before = log.status().lastIndex;

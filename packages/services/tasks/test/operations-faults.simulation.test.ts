@@ -2,6 +2,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createQueues } from "@coterie/queue";
 import { faultAtEveryStep } from "@coterie/simulation";
+import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
 import { outsideOn, roleWorld, throughClients } from "./through-clients.ts";
@@ -81,7 +82,7 @@ const catchingUp = {
     ],
     runs: [5, 10, 15, 20],
     only: isPut,
-    trialsMax: 24,
+    trialsMax: depth(24),
   },
   "a schedule catches up on its latest run only": {
     declarations: [
@@ -90,7 +91,7 @@ const catchingUp = {
     ],
     runs: [5, 20, 25],
     only: isPut,
-    trialsMax: 18,
+    trialsMax: depth(18),
   },
   "a changed pattern starts at its first declaration, and then catches up": {
     declarations: [
@@ -100,7 +101,7 @@ const catchingUp = {
     ],
     runs: [5, 15, 20, 25],
     only: isPut,
-    trialsMax: 24,
+    trialsMax: depth(24),
   },
 };
 
@@ -136,7 +137,7 @@ for (const [title, { declarations, runs, only = isStep, trialsMax }] of Object.e
       trialsMax,
       slowMs,
     });
-    t.true(hasHit(counts));
+    t.true(isShort || hasHit(counts));
   });
 
 test.serial("without catchUp, each run is added once while one of its processes lives", async (t) => {
@@ -163,10 +164,10 @@ test.serial("without catchUp, each run is added once while one of its processes 
     faults: ["kill", "error", "slow"],
     only: isStep,
     repeats: 2,
-    trialsMax: 48,
+    trialsMax: depth(48),
     slowMs,
   });
-  t.true(hasHit(counts));
+  t.true(isShort || hasHit(counts));
 });
 
 // --- Jobs ------------------------------------------------------------------------------------------------------------------
@@ -205,6 +206,7 @@ test.serial("run returns the output of its task, which is repeated only if its w
     return 2 * input;
   };
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     prepare: () => openWorker({ double }, 5),
     async call({ tasks }, scene) {
       const input = ++scene.calls;
@@ -230,7 +232,7 @@ test.serial("run returns the output of its task, which is repeated only if its w
     repeats: 1,
     slowMs,
   });
-  t.true(hasHit(counts, true));
+  t.true(isShort || hasHit(counts, true));
 });
 
 test.serial("a flow is added once, and its parents get the outcome of each child", async (t) => {
@@ -251,6 +253,7 @@ test.serial("a flow is added once, and its parents get the outcome of each child
     children: [part("a"), doomed, part("b")],
   };
   const counts = await faultAtEveryStep({
+    trialsMax: allTrials,
     prepare: () => openWorker(handlers, 2),
     async call({ tasks, host }) {
       const added = await tasks.addFlow(flow);
@@ -293,5 +296,5 @@ test.serial("a flow is added once, and its parents get the outcome of each child
     repeats: 2,
     slowMs,
   });
-  t.true(hasHit(counts, true));
+  t.true(isShort || hasHit(counts, true));
 });

@@ -78,7 +78,7 @@ for (const [who, at] of [
     });
   });
 
-  test(`with keepMs 0, a ${who} gets large outputs, shares an id, and continues after a timeout`, async (t) => {
+  test(`with keepMs 0, a ${who} gets large outputs, shares an id, and continues after a timeout [slow]`, async (t) => {
     const { world, ask } = await start();
     await ask("n3", ({ tasks }) => tasks.work("job", echo, quiet));
     await ask(at, async ({ tasks }) => {
@@ -162,7 +162,7 @@ test("a token that may only add gets its own outputs, and none that the history 
   });
 });
 
-test("the runs of a client share one poll, and make no calls while they wait", async (t) => {
+test("the runs of a client share one poll, and make no calls while they wait [slow]", async (t) => {
   const { world, ask } = await start({ clients: 1 });
   const { link } = world.node("n2");
   const inputs = Array.from({ length: 300 }, (_, i) => i);

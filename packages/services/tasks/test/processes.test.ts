@@ -25,7 +25,7 @@ const jobs = 30;
 
 // Windows cannot suspend a process.
 test.skipIf(process.platform === "win32")(
-  "with a killed controller and a suspended worker, every task is done by one process at a time",
+  "with a killed controller and a suspended worker, every task is done by one process at a time [slow]",
   async (t) => {
     const directory = await mkdtemp(join(tmpdir(), "coterie-tasks-"));
     const done: Done[] = [];

@@ -1,3 +1,4 @@
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { Cron } from "croner";
 import fc from "fast-check";
@@ -118,9 +119,9 @@ test("plain patterns have the times that croner gives them", (t) => {
         `${pattern} in ${timezone} after ${from}`,
       );
     }),
-    { numRuns: Number(process.env.RUNS ?? 500) },
+    { numRuns: Number(process.env.RUNS ?? depth(500)) },
   );
-  t.true(plain > 100);
+  t.true(isShort || plain > 100);
 });
 
 test("a schedule runs once at each time of its pattern, until it is cancelled", (t) => {

@@ -35,7 +35,7 @@ async function start(options) {
 const betweenRuns = (world) => world.runFor(1_500 - (world.host("n1").clock.wall() % 1_000));
 
 for (const catchUp of ["none", "all"])
-  test(`with catchUp "${catchUp}", a stored schedule fires once for each time without clients, while leaders and all nodes restart`, async (t) => {
+  test(`with catchUp "${catchUp}", a stored schedule fires once for each time without clients, while leaders and all nodes restart [slow]`, async (t) => {
     const { world, nodes, every, restart, messages, leader, secondsSince, warnings } = await start({
       voters: 3,
       clients: 1,

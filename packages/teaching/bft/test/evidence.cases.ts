@@ -1,4 +1,5 @@
 import { type Random, seededRandom } from "@coterie/host";
+import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { contradict, findEvidence } from "../src/core/evidence.ts";
@@ -91,7 +92,7 @@ function live(network: Network, honest: string, random: Random): { votes: Vote[]
 
 test("15: validators that run twice, once in each half, are found for every fork, and no honest one is", (t) => {
   let forks = 0;
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= depth(10); seed++) {
     const random = seededRandom(seed);
     // c and d run in both halves with the same keys, and follow the protocol in each.
     const [one, two] = ["b", "a"].map((absent) => {
@@ -111,7 +112,7 @@ test("15: validators that run twice, once in each half, are found for every fork
     const ofFork = [...one.votes, ...two.votes].filter(({ height }) => height === 1);
     t.deepEqual([...findEvidence(ofFork).keys()].sort(), ["c", "d"], `seed ${seed}`);
   }
-  t.true(forks > 5, `${forks} forks`);
+  t.true(isShort || forks > 5, `${forks} forks`);
 });
 
 test("16: a Byzantine member cannot make the others give up a decided block, even if the member that decided is disconnected", (t) => {

@@ -51,7 +51,7 @@ const calls = {
   },
 };
 for (const [name, call] of Object.entries(calls))
-  test(`an interrupted call of ${name} leaves nothing behind`, async (t) => {
+  test(`an interrupted call of ${name} leaves nothing behind [slow]`, async (t) => {
     const failed = await interruptCall(await open(name), { at: "n1", left, settleMs: 200, ...call });
     t.true(failed > 1, `${failed}`);
   });

@@ -46,7 +46,7 @@ async function start(
   return members;
 }
 
-test("four members on real sockets and files agree, and continue after a restart", async (t) => {
+test("four members on real sockets and files agree, and continue after a restart [slow]", async (t) => {
   const directory = temporaryFolder(t);
   const keys = ids.map((id) => ({ id, ...createKeys() }));
   const run = async (text: string): Promise<readonly string[]> => {
@@ -78,7 +78,7 @@ test("four members on real sockets and files agree, and continue after a restart
   );
 });
 
-test("23: a member whose state machine diverges stops and reports it, and the others continue", async (t) => {
+test("23: a member whose state machine diverges stops and reports it, and the others continue [slow]", async (t) => {
   const directory = temporaryFolder(t);
   await using stack = new AsyncDisposableStack();
   const keys = ids.map((id) => ({ id, ...createKeys() }));
@@ -116,7 +116,7 @@ test("the state machine selects the validators: a stake takes effect two blocks 
   t.true(log.status().validators[0]!.power >= 6);
 });
 
-test("a command of the maximum size is accepted, also after a restart, and a larger one is rejected", async (t) => {
+test("a command of the maximum size is accepted, also after a restart, and a larger one is rejected [slow]", async (t) => {
   const directory = temporaryFolder(t);
   const { publicKey, privateKey } = createKeys();
   const open = (host: Host) =>

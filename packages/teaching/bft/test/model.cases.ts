@@ -1,5 +1,6 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
+import { allowMissIfShort, depth } from "@coterie/test-support";
 import test from "ava";
 import { textOfVote } from "../src/core/signatures.ts";
 import { createKeys, signOrder, stake } from "../src/index.ts";
@@ -153,7 +154,7 @@ test("accounts and validators have what drawn orders leave them, and nothing is 
   let burned = 0;
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 24,
+      seeds: depth(24),
       commands: 50,
       pauseMsMax: 2,
       situations: [
@@ -222,7 +223,7 @@ test("accounts and validators have what drawn orders leave them, and nothing is 
         burned = total - sum;
         deepEqual(machine.query("validators"), model.elected);
       },
-    }),
+    }).catch(allowMissIfShort),
   );
 });
 

@@ -59,7 +59,7 @@ test("the order of proposers continues after a restart at any height, also with 
   }
 });
 
-test("a member that lacks more blocks than a message can have receives all of them", (t) => {
+test("a member that lacks more blocks than a message can have receives all of them [slow]", (t) => {
   const network = new Network();
   const sizes = [];
   const among = ({ from, to }) => from !== "d" && to !== "d";

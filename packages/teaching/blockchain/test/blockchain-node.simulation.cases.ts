@@ -1,4 +1,5 @@
 import { simulate, World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/blockchain.suite.ts";
 import { type Blockchain, confirmations, createBlockchain, simulatedMiner } from "../src/index.ts";
@@ -21,7 +22,7 @@ const agreed = (w: World<Blockchain>): boolean => {
   return height > 0 && new Set(w.ids.map((id) => w.node(id)!.headers.at(height)!.hash)).size === 1;
 };
 
-test("three nodes agree on one chain with a payment, over a network that loses and reorders messages", async (t) => {
+test("three nodes agree on one chain with a payment, over a network that loses and reorders messages [slow]", async (t) => {
   const w = world(1, { loss: 0.2, duplicate: 0.2, reorder: 0.3 });
   await w.run(10);
   let paid: string | undefined;
@@ -55,7 +56,7 @@ test("a restarted node restores the chain and the pending payments", async (t) =
   t.true(await w.until(() => w.ids.every((id) => w.node(id)!.confirmations(paid!) >= 3), 120_000));
 });
 
-test("rule 6, with crashes: after a crash at any point of a reorganisation, the coins match the chain", async (t) => {
+test("rule 6, with crashes: after a crash at any point of a reorganisation, the coins match the chain [slow]", async (t) => {
   for (let nth = 1; nth <= 4; nth++) {
     const w = world(nth);
     await w.run(10);
@@ -94,7 +95,7 @@ test("calls end at their timeout or signal, and invalid arguments are rejected",
 });
 
 test("simulated worlds with failures, the first one twice", async (t) => {
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= depth(2); seed++) {
     const report = await simulate({ ...suite, seed, twice: seed === 1 });
     t.true(report.ok, report.story);
   }

@@ -45,7 +45,7 @@ function wants(core: ChainCore): [string, number][] {
     );
 }
 
-test("a new node fetches the whole chain from a peer, headers first", (t) => {
+test("a new node fetches the whole chain from a peer, headers first [slow]", (t) => {
   const [old, late] = [coreOf("a", ["a", "b"]), coreOf("b", ["a", "b"])];
   const source = chainOf();
   for (let height = 1; height <= 530; height++) {

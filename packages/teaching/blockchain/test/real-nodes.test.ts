@@ -21,7 +21,7 @@ const rules = { name: "real", firstTries: 16, blockSeconds: 1 };
 const hostIn = (directory: string, id: string): Promise<Host> =>
   createHost({ id, listen: "tcp://127.0.0.1:*", directory: join(directory, id) });
 
-test("a node mines on a thread, another follows, and both continue after a restart", async (t) => {
+test("a node mines on a thread, another follows, and both continue after a restart [slow]", async (t) => {
   const directory = temporaryFolder(t);
   const [ann, ben] = [createKey(), createKey()];
   let height = 0;

@@ -17,7 +17,7 @@ test("the probability of a reversal is that of Bitcoin's paper", (t) => {
   t.is(reversalProbability(0.3, 0), 1);
 });
 
-test("the table in the documentation matches the simulation", (t) => {
+test("the table in the documentation matches the simulation [slow]", (t) => {
   const page = readFileSync(join(import.meta.dirname, "../docs/chain.md"), "utf8");
   const plain = (text: string): string => text.replaceAll(/-{2,}/g, "--").replaceAll(/\s+/g, " ");
   t.true(plain(page).includes(plain(reversalTable())), "run simulation/draw-docs.ts to update it");

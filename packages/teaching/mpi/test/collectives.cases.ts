@@ -6,7 +6,7 @@ const sizes = [1, 2, 3, 4, 5, 7, 8];
 const join = (lower: string, upper: string): string => lower + upper;
 const letter = (rank: number): string => String.fromCharCode(97 + rank);
 
-test("collective operations return the defined results for any size and root", async (t) => {
+test("collective operations return the defined results for any size and root [slow]", async (t) => {
   for (const size of sizes)
     for (const root of new Set([0, size - 1, size >> 1])) {
       const all = Array.from({ length: size }, (_, rank) => letter(rank));

@@ -24,7 +24,7 @@ async function mpirun(...args: string[]): Promise<{ code: number; out: string; e
   return { code, out, errors };
 }
 
-test("processes count the words of a folder together", async (t) => {
+test("processes count the words of a folder together [slow]", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), "coterie-words-"));
   try {
     for (let i = 0; i < 7; i++)
@@ -38,7 +38,7 @@ test("processes count the words of a folder together", async (t) => {
   }
 });
 
-test("when one process fails, the other one is killed, and its exit code is returned", async (t) => {
+test("when one process fails, the other one is killed, and its exit code is returned [slow]", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), "coterie-fails-"));
   try {
     const file = join(folder, "fails.cjs");
@@ -74,7 +74,7 @@ async function runProgram(size: number, body: string): ReturnType<typeof mpirun>
   }
 }
 
-test("completed sends arrive although their senders end while the receiver computes", async (t) => {
+test("completed sends arrive although their senders end while the receiver computes [slow]", async (t) => {
   const result = await runProgram(
     3,
     `await using comm = await world();
@@ -99,7 +99,7 @@ test("completed sends arrive although their senders end while the receiver compu
   t.deepEqual(result, { code: 0, errors: "", out: "633 MPI_DEADLOCK\n".repeat(2) });
 });
 
-test("a process that ends before it calls world is not waited for", async (t) => {
+test("a process that ends before it calls world is not waited for [slow]", async (t) => {
   const { out } = await runProgram(
     2,
     `if (process.env.COTERIE_MPI_RANK === "1") process.exit(0);

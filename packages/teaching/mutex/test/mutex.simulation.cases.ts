@@ -1,5 +1,6 @@
 import { NodeHealth, withHost } from "@coterie/host";
 import { simulate, World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite as mutex } from "../simulation/mutex.suite.ts";
 import { suite as healthy } from "../simulation/mutex-healthy.suite.ts";
@@ -48,7 +49,7 @@ for (const algorithm of algorithms) {
 
 for (const { name, ...suite } of [mutex, tokenRing])
   test(`${name}: one holder at a time in worlds with faults`, async (t) => {
-    for (let seed = 1; seed <= 6; seed++) {
+    for (let seed = 1; seed <= depth(6); seed++) {
       const report = await simulate({ ...suite, name, seed, twice: seed === 1 });
       t.true(report.ok, report.story);
     }

@@ -1,4 +1,5 @@
 import { DiskError } from "@coterie/storage";
+import { depth } from "@coterie/test-support";
 import { createRpc } from "@coterie/transport";
 import test from "ava";
 import { suite as naive } from "../simulation/naive.suite.ts";
@@ -42,7 +43,7 @@ const primaryBackup: Suite<Register, RegisterCall> = {
 };
 
 test("a correct protocol passes with every seed, and two runs of a seed are equal", async (t) => {
-  for (let seed = 1; seed <= 5; seed++) {
+  for (let seed = 1; seed <= depth(5); seed++) {
     const report = await simulate({ ...primaryBackup, seed, twice: true });
     t.true(report.ok, report.story);
     t.true(report.history.some(({ outcome }) => outcome === "ok"));

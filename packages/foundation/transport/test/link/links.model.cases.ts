@@ -1,5 +1,6 @@
 // Two transports with small limits, on connections that break and stall, between processes that restart and move.
 import assert from "node:assert/strict";
+import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -116,6 +117,6 @@ test("messages of a lane arrive once and in order, and are lost only with a conn
     for (const node of Object.values(nodes)) await node.close();
     assert.deepEqual([sockets.clock.waiting, open(0)], [0, undefined]);
   });
-  await fc.assert(property, { numRuns: 40 });
-  t.deepEqual(situations.missed, []);
+  await fc.assert(property, { numRuns: depth(40) });
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });

@@ -1,4 +1,5 @@
 import { channelId } from "@coterie/node-kit/wire";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { Window } from "../../src/link/window.ts";
@@ -87,7 +88,7 @@ test("no frame changes before the peer has received it, even if connections brea
       }
       return line.untouched;
     }),
-    { numRuns: 30 },
+    { numRuns: depth(30) },
   );
   t.pass();
 });

@@ -106,7 +106,7 @@ test("measuring the round trip of a long link costs little of its capacity", asy
   t.true(used > 0.94 && status().roundTripMs < 1_100, `${used} at ${status().roundTripMs} ms`);
 });
 
-test("a long link that is full in both directions does not take its queues for distance", async (t) => {
+test("a long link that is full in both directions does not take its queues for distance [slow]", async (t) => {
   const { sockets, dataAtB, flood, status } = pair({ mbit: 0.5, backMbit: 0.5, roundTripMs: 1_000 });
   await sockets.run(140_000, () => {
     flood();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -78,8 +79,8 @@ test("each stream arrives intact and in order, however it is cut, interleaved an
     );
   });
   const long = { channel: 0, way: 0, length: 60_000, count: 30 };
-  fc.assert(property, { numRuns: 25, examples: [[[long]], [[long, { ...long, way: 2, count: 20 }]]] });
-  t.deepEqual(situations.missed, []);
+  fc.assert(property, { numRuns: depth(25), examples: [[[long]], [[long, { ...long, way: 2, count: 20 }]]] });
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("pieces that do not fit together are rejected, and unfinished frames take limited memory", (t) => {

@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import { generateKeys } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
@@ -265,7 +266,7 @@ test("messages keep their order and arrive at most once while a firewall comes a
     }
   });
   await fc.assert(property, {
-    numRuns: 10,
+    numRuns: depth(10),
     examples: [
       [
         [

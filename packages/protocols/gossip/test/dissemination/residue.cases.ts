@@ -1,9 +1,10 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { residueInTheory, spreadOnce } from "../../bench/residue.ts";
 
 test("feedback and coin leave the residue that the theory predicts", (t) => {
   const nodes = 2_000;
-  const runs = 3;
+  const runs = depth(3);
   for (const [k, deviations] of [
     [1, 5],
     [3, 5],

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { hybridStamp } from "@coterie/clocks";
 import { seededRandom } from "@coterie/host";
+import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -250,8 +251,8 @@ test("all nodes end with the latest write of each key, whatever was lost, restar
         }
     },
   );
-  fc.assert(property, { numRuns: 80 });
-  t.deepEqual(situations.missed, []);
+  fc.assert(property, { numRuns: depth(80) });
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });
 
 test("deleted keys stay deleted when a node returns, however long it was away", (t) => {

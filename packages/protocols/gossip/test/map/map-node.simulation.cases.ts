@@ -1,4 +1,5 @@
 import { jsonCodec, simulate, World, type WorldOptions } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import type { Codec } from "@coterie/transport";
 import test from "ava";
 import { suite } from "../../simulation/gossip-map.suite.ts";
@@ -32,7 +33,7 @@ test("a write is visible here at once and on all nodes soon", async (t) => {
   for (const id of w.ids) t.deepEqual([w.node(id)!.size, w.node(id)!.has("k")], [0, false], id);
 });
 
-test("acknowledged writes survive a power failure of all nodes, also after a journal was compacted", async (t) => {
+test("acknowledged writes survive a power failure of all nodes, also after a journal was compacted [slow]", async (t) => {
   const w = world({ journalSegmentBytes: 8_192, certificateMs: 60_000 });
   await w.run(10);
   let answered = 0;
@@ -191,7 +192,7 @@ const raw: Codec<Uint8Array> = {
   decode: () => new Uint8Array(0),
 };
 
-test("malformed messages are counted and dropped", async (t) => {
+test("malformed messages are counted and dropped [slow]", async (t) => {
   const counted: (() => number)[] = [];
   const w = new World<Map | { garble(): void }>({
     seed: 2,
@@ -230,14 +231,14 @@ test("malformed messages are counted and dropped", async (t) => {
 });
 
 test("worlds with long absences, partitions and crashes: no deletion is undone", async (t) => {
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= depth(6); seed++) {
     const report = await simulate({ ...suite, seed, twice: seed === 1 });
     t.true(report.ok, report.story);
   }
 });
 
 test("worlds with very short-lived tombstones: no deletion is undone", async (t) => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= depth(3); seed++) {
     const report = await simulate({ ...away, seed });
     t.true(report.ok, report.story);
   }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
@@ -111,6 +112,6 @@ test("after any faults, every member knows the running members as they are, and 
     assert.deepEqual(running.map(viewOf), running.map(truthOf));
     assert.ok(agrees(), "a member that has stopped is still shown");
   });
-  fc.assert(property, { numRuns: 50 });
-  t.deepEqual(situations.missed, []);
+  fc.assert(property, { numRuns: depth(50) });
+  t.deepEqual(isShort ? [] : situations.missed, []);
 });

@@ -1,4 +1,5 @@
 import { seededRandom } from "@coterie/host";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { Members } from "../../simulation/members.ts";
@@ -82,7 +83,7 @@ test("a member survives arbitrary messages, and keeps its limits", (t) => {
         t.true(Number.isSafeInteger(core.states.own.incarnation));
       }
     }),
-    { numRuns: 60 },
+    { numRuns: depth(60) },
   );
 });
 
@@ -161,7 +162,7 @@ test("malformed records are counted", (t) => {
   t.is(core.metrics().refused_total, 3);
 });
 
-test("a forged incarnation cannot keep a member dead, however high it is and however often it is repeated", (t) => {
+test("a forged incarnation cannot keep a member dead, however high it is and however often it is repeated [slow]", (t) => {
   const forgeries = [
     [1],
     [firstIncarnation(2 ** 20)],

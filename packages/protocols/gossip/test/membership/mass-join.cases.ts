@@ -2,7 +2,7 @@ import test from "ava";
 import { massJoin } from "../../simulation/mass-join.ts";
 
 // With 2,000 members: `npm run bench -- gossip join`.
-test("100 members that start at the same moment soon know each other, and none is flooded", (t) => {
+test("100 members that start at the same moment soon know each other, and none is flooded [slow]", (t) => {
   for (const [seed, loss] of [[2, 0.1]] as const) {
     const seen = massJoin({ count: 100, seeds: 2, seed, loss, untilMs: 60_000 });
     const { completeMs = Number.NaN, failed } = seen;

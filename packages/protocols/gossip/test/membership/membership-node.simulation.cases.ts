@@ -1,5 +1,6 @@
 import type { Host } from "@coterie/host";
 import { simulate, World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { settings, suite } from "../../simulation/gossip.suite.ts";
 import { suite as parted } from "../../simulation/gossip-parted.suite.ts";
@@ -17,20 +18,20 @@ const complete = (w: World<Membership>) => () =>
   allNodes(w).every((node) => node?.alive().length === w.ids.length);
 
 test("worlds with all kinds of faults, the first of them twice", async (t) => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= depth(3); seed++) {
     const report = await simulate({ ...suite, seed, twice: seed === 1 });
     t.true(report.ok, report.story);
   }
 });
 
 test("worlds with long partitions and no restarts", async (t) => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= depth(3); seed++) {
     const report = await simulate({ ...parted, seed });
     t.true(report.ok, report.story);
   }
 });
 
-test("both failure detectors find the crashed member and no other", async (t) => {
+test("both failure detectors find the crashed member and no other [slow]", async (t) => {
   for (const detector of ["swim", "phi"] as const) {
     const w = world(1, 8, { detector });
     t.true(await w.until(complete(w), 20_000), detector);

@@ -15,7 +15,7 @@ const count = Number(process.env.COTERIE_MEMBERS ?? 5);
 
 // Windows cannot suspend a process.
 test.skipIf(process.platform === "win32")(
-  "a killed member fails, a stopped one recovers, and a one-way cut causes no failure",
+  "a killed member fails, a stopped one recovers, and a one-way cut causes no failure [slow]",
   async (t) => {
     t.timeout(900_000);
     await using cluster = await ProcessCluster.start(count);

@@ -1,4 +1,5 @@
 import { seededRandom } from "@coterie/host";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { LocalHealth } from "../../src/core/failure-detector/local-health.ts";
@@ -92,7 +93,7 @@ test("two members have the same records after a sync, and only missing records w
       t.deepEqual(view(a), view(b));
       t.true(recordsPassed() <= differing + different);
     }),
-    { numRuns: 200 },
+    { numRuns: depth(200) },
   );
 });
 

@@ -1,3 +1,4 @@
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { addressOf, Members } from "../../simulation/members.ts";
 import { State } from "../../src/gen/membership.ts";
@@ -189,7 +190,7 @@ test("with each preset members find each other and detect failures; shorter time
 });
 
 test("after a partition the cluster becomes one again, and no member is reported as failed by its own side", (t) => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= depth(10); seed++) {
     const [cluster, ids] = settled(12, seed);
     const [one, other] = [ids.slice(0, 6), ids.slice(6)];
     cluster.partition(one, other);
@@ -203,7 +204,7 @@ test("after a partition the cluster becomes one again, and no member is reported
   }
 });
 
-test("two large halves merge as quickly as small ones, because bulk changes make syncs frequent", (t) => {
+test("two large halves merge as quickly as small ones, because bulk changes make syncs frequent [slow]", (t) => {
   const [cluster, ids] = settled(80);
   const [one, other] = [ids.slice(0, 40), ids.slice(40)];
   cluster.partition(one, other);
@@ -250,7 +251,7 @@ test("a member that receives nothing fails, and no healthy member does", (t) => 
   }
 });
 
-test("a member that reaches only a few others makes no healthy member fail", (t) => {
+test("a member that reaches only a few others makes no healthy member fail [slow]", (t) => {
   const [cluster, ids] = settled(30);
   cluster.partition(["n30"], ids.slice(2, -1));
   cluster.cores.run(cluster.cores.now + 300_000);

@@ -58,7 +58,7 @@ async function stop(nodes: readonly Node[]): Promise<void> {
   for (const { host } of nodes) await host[Symbol.asyncDispose]();
 }
 
-test("clusters that only run groups refuse each other's connections", (t) =>
+test("clusters that only run groups refuse each other's connections [slow]", (t) =>
   folder(async (directory) => {
     const one = await startCluster(directory, ["a", "b", "c"]);
     const other = await startCluster(directory, ["d", "e", "f"]);

@@ -169,7 +169,7 @@ test("any member wakes a quiet group, to write and to read", async (t) => {
 const busy = { delay: { minMs: 15, meanMs: 5 } };
 const many = Array.from({ length: 60 }, (_, i) => `g${i}`);
 
-test("leaders are spread from the first election on, and a failed host's groups elect others without waking the rest", async (t) => {
+test("leaders are spread from the first election on, and a failed host's groups elect others without waking the rest [slow]", async (t) => {
   const world = start(22, many, {}, busy);
   // One election timeout until the first member campaigns, and at most half a timeout for the election.
   t.true(await world.until(() => leading(world).reduce((sum, led) => sum + led, 0) === many.length, 750));

@@ -52,7 +52,7 @@ class Room implements AsyncDisposable {
 }
 
 test.serial(
-  "many groups on three hosts elect leaders, write, go quiet, and restart from one journal",
+  "many groups on three hosts elect leaders, write, go quiet, and restart from one journal [slow]",
   async (t) => {
     const directory = await mkdtemp(join(tmpdir(), "coterie-groups-"));
     const hosts = new Map<string, Host>();

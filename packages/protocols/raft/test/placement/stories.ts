@@ -152,15 +152,18 @@ export const longStories = {
 export function tell(protocol, stories, quietMs) {
   for (const [name, story] of Object.entries(stories)) {
     const { steps, because, to, withinMs, groups = 1, afterMs = quietMs } = story;
-    test.serial(`placement: ${name}: the leader ${because ? "hands over once" : "stays"}`, async (t) => {
-      const s = await scene(protocol, story);
-      for (const step of steps) await step(s);
-      if (because) t.true(await s.isReplaced(withinMs));
-      await s.world.runFor(afterMs);
-      t.is(s.leaders.length, because ? groups : 0, s.handovers().join("\n"));
-      t.regex(s.handovers().join("\n"), because ?? /^$/);
-      if (to) t.is(s.ledBy(to).length, groups);
-      t.deepEqual(s.world.failures, []);
-    });
+    test.serial(
+      `placement: ${name}: the leader ${because ? "hands over once" : "stays"} [slow]`,
+      async (t) => {
+        const s = await scene(protocol, story);
+        for (const step of steps) await step(s);
+        if (because) t.true(await s.isReplaced(withinMs));
+        await s.world.runFor(afterMs);
+        t.is(s.leaders.length, because ? groups : 0, s.handovers().join("\n"));
+        t.regex(s.handovers().join("\n"), because ?? /^$/);
+        if (to) t.is(s.ledBy(to).length, groups);
+        t.deepEqual(s.world.failures, []);
+      },
+    );
   }
 }

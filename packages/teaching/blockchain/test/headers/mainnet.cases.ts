@@ -28,7 +28,7 @@ const works = new Map([
   [832_608, 0x6cba5548513889a0030bd7b4n],
 ]);
 
-withMainnet("every real header is taken in where its place is, and the stale blocks lose", (t) => {
+withMainnet("every real header is taken in where its place is, and the stale blocks lose [slow]", (t) => {
   const headers = mainnetHeaders();
   const early = new HeaderChain(bitcoin);
   const first = headers.find(({ height }) => height === 822_528)!;

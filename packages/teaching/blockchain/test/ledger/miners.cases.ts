@@ -35,7 +35,7 @@ function fetch(chain, other) {
   return { undone: [], done: [] };
 }
 
-test("miners with competing branches always have the coins of their best branch, and payments that can be mined", async (t) => {
+test("miners with competing branches always have the coins of their best branch, and payments that can be mined [slow]", async (t) => {
   const situations = new Situations(
     "two blocks are undone",
     "an undone payment is pending again",
