@@ -38,12 +38,13 @@ async function* compile(): AsyncGenerator<Report> {
 }
 
 const name = process.argv[2]!;
-console.log(`The task ${name} has begun`);
+const file = `out/reports/${name}.json`;
+mkdirSync(dirname(file), { recursive: true });
+// If this process crashes, the file stays without reports.
+writeFileSync(file, "{}");
 const steps = { lint, manual, compile }[name];
 const reports: Report[] = [];
 for await (const report of steps?.() ?? [attemptTests(name, [], placeOf(name))]) reports.push(report);
-const file = `out/reports/${name}.json`;
-mkdirSync(dirname(file), { recursive: true });
 writeFileSync(file, JSON.stringify({ run: process.env.COTERIE_TEST_RUN, reports }));
 console.log(`The report is in ${file}`);
 process.exitCode = reports.some(({ failed }) => failed > 0) ? 1 : 0;

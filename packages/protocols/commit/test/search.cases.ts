@@ -1,10 +1,11 @@
+import { slowUnless } from "@coterie/test-support";
 import { search } from "@coterie/test-support/search/search";
 import test from "ava";
 import { commitScope } from "./search/commit-scope.ts";
 import { small } from "./search/scopes.ts";
 
 for (const scope of small)
-  test(`no state in the scope ${scope.name} violates a property [slow]`, (t) => {
+  test(slowUnless(scope === small[0], `no state in the scope ${scope.name} violates a property`), (t) => {
     const { violation, missed } = search(scope);
     t.is(violation, undefined);
     t.deepEqual(missed, []);

@@ -6,7 +6,7 @@ import test from "ava";
 import { ProcessCluster } from "../processes/cluster.ts";
 
 /**
- * Real processes over ZeroMQ. The short form is part of `npm test`. It does not depend on the speed of the machine. The long form
+ * Real processes over ZeroMQ. The short form is part of `.ci/run`. It does not depend on the speed of the machine. The long form
  * (`npm run processes`) needs an idle machine: it stops a member for ten seconds and also checks that no healthy member is ever
  * reported as failed.
  */
