@@ -80,10 +80,25 @@ test("a handler that exceeds its time limit keeps its shared slot until it is ab
   for (const name of "ab") await tasks.work(name, handle, { concurrencyLimit });
   await cluster.advance(0);
   for (const name of "ab") await tasks.add(name, 0);
-  await cluster.advance(5_000);
+  await cluster.advance(10_000);
   t.deepEqual(started, ["a1"]);
   t.like(await tasks.counts("b"), { running: 0, failed: 0 });
   await cluster.advance(2_000);
+  t.is(started.length, 2);
+});
+
+test("a slow handler of a cancelled job keeps its slot beyond its time limit", async (t) => {
+  await using own = await setUp();
+  const { cluster, tasks, handle, started, end } = own;
+  await tasks.configure("a", { holdMsMax: 60_000 });
+  await tasks.work("a", handle, { concurrency: 1 });
+  const id = await tasks.add("a", 0);
+  await tasks.add("a", 1);
+  await cluster.advance(0);
+  await tasks.cancel(id, { running: true });
+  await cluster.advance(540_000);
+  t.is(started.length, 1);
+  await end(1);
   t.is(started.length, 2);
 });
 

@@ -314,13 +314,18 @@ test("a handler that hangs beyond its time limit gives up its slot, and is repor
   const [hang, done] = [Promise.withResolvers(), []];
   const consumer = queue.notify(({ body }) => (body === "bad" ? hang.promise : done.push(body)));
   await until(queue.putAll(["bad", "good"]));
-  await clock.pass(5_000);
+  await clock.pass(10_000);
   t.deepEqual([done, consumer.running], [[], 1], "a handler gets some time to stop");
+  t.regex(warnings.at(-1), /message 1 has ended\. It keeps its slot for up to 5 more seconds/);
+  t.is(a.metrics().abandonedHandlers, 1);
   await clock.pass(3_000);
   t.deepEqual(done, ["good"], "but its retry does not");
   await clock.pass(30_000);
   t.deepEqual([done, consumer.running, a.metrics().abandonedHandlers], [["good"], 0, 3]);
-  t.regex(warnings.join(), /message 1 has ended\. It is abandoned/);
+  t.regex(
+    warnings.join(),
+    /message 1 has ended\. It is abandoned.*concurrency, so further handlers exceed that limit/,
+  );
   await until(consumer.close());
   hang.resolve();
   await clock.pass(0);
@@ -328,12 +333,50 @@ test("a handler that hangs beyond its time limit gives up its slot, and is repor
 });
 
 test("a hung message without a time limit keeps one slot, however often its session ends", async (t) => {
-  const { a, queue, until, clock, member, state } = await laggingNodes();
+  const { queue, until, clock, member, state } = await laggingNodes();
   const consumer = queue.notify(never, { concurrency: 3 });
   await until(queue.put("bad"));
   for (const _ of [1, 2, 3, 4]) {
     await until(member.propose({ type: "close", session: [...state.sessions.keys()][0] }));
     await clock.pass(10_000);
   }
-  t.deepEqual([consumer.running, a.metrics().abandonedHandlers], [1, 4]);
+  t.is(consumer.running, 3, "the handlers may only be slow");
+  await clock.pass(700_000);
+  t.is(consumer.running, 1);
+});
+
+for (const [what, holdMsMax, endsSession] of [
+  ["exceed their time limit", 3_000, false],
+  ["lose their lease", 3_000, true],
+  ["lose their lease and have no time limit", undefined, true],
+])
+  test(`slow handlers that ${what} stay within concurrency`, async (t) => {
+    const { a, queue, until, clock, member, state } = await laggingNodes({ holdMsMax, attemptsMax: 2 });
+    let [running, most] = [0, 0];
+    const done = new Set();
+    const handle = async ({ body }) => {
+      most = Math.max(most, ++running);
+      await new Promise((resolve) => clock.wake(clock.now() + 27_000, resolve));
+      running--;
+      done.add(body);
+    };
+    queue.notify(handle, { concurrency: 2 });
+    await until(queue.put(1));
+    await clock.pass(500);
+    if (endsSession) await until(member.propose({ type: "close", session: [...state.sessions.keys()][0] }));
+    await until(queue.putAll([2, 3]));
+    await clock.pass(130_000);
+    t.deepEqual([most, done.size, a.metrics().abandonedHandlers], [2, 3, 0]);
+  });
+
+test("closing waits only seconds for a handler that hangs beyond its time limit", async (t) => {
+  const { queue, until, clock } = await laggingNodes({ holdMsMax: 10_000, attemptsMax: 1 });
+  const consumer = queue.notify(never);
+  await until(queue.put("bad"));
+  await clock.pass(20_000);
+  t.is(consumer.running, 1);
+  const closed = consumer.close();
+  await clock.pass(5_000);
+  t.is(consumer.running, 0);
+  await closed;
 });

@@ -127,7 +127,7 @@ export class AssignedWorker<Body> implements Consumer {
     if (message === null) return;
     this.report();
     this.running++;
-    await occupySlot(message, this.#handle(message));
+    await occupySlot(message, this.#handle(message), () => this.isClosed);
     this.#started.delete(message);
     this.running--;
   }

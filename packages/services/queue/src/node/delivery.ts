@@ -387,8 +387,8 @@ export class HeldMessage<Body> implements Delivery<Body> {
   }
 
   /** Resolves when the handler's `work` has ended, or was abandoned. */
-  occupy(work: Promise<void>): Promise<void> {
-    return this.#handlers?.track(this, work) ?? work;
+  occupy(work: Promise<void>, isClosing: () => boolean): Promise<void> {
+    return this.#handlers?.track(this, work, isClosing) ?? work;
   }
 
   timeOut(): void {
@@ -404,8 +404,12 @@ export class HeldMessage<Body> implements Delivery<Body> {
 }
 
 /** For workers outside this package: resolves when the handler's `work` no longer takes a slot. `work` must not reject. */
-export function occupySlot<Body>(message: Delivery<Body>, work: Promise<void>): Promise<void> {
-  return message instanceof HeldMessage ? message.occupy(work) : work;
+export function occupySlot<Body>(
+  message: Delivery<Body>,
+  work: Promise<void>,
+  isClosing: () => boolean = () => false,
+): Promise<void> {
+  return message instanceof HeldMessage ? message.occupy(work, isClosing) : work;
 }
 
 /** Calls the listener once the group has counted the acknowledgement of this delivery. The listener must not throw. */

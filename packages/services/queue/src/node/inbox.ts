@@ -79,7 +79,7 @@ export class Inbox {
     this.#log = log;
     this.#timeoutMs = timeoutMs;
     this.#released = new ChangeWaiter(clock);
-    this.#handlers = new Handlers(host);
+    this.#handlers = new Handlers(host, (queue) => this.#holdMsOf(queue));
     const { supports } = view;
     this.#sessions = new SessionKeeper({
       log,
@@ -172,7 +172,7 @@ export class Inbox {
   }
 
   metrics(): Record<string, number> {
-    return { heldHere: this.holds, abandonedHandlers: this.#handlers.abandoned };
+    return { heldHere: this.holds, abandonedHandlers: this.#handlers.lingering };
   }
 
   get holds(): number {

@@ -62,6 +62,7 @@ export class Worker<Body> implements Consumer {
   readonly #ended = Promise.withResolvers<void>();
   readonly closed: Promise<void> = this.#ended.promise;
   #cancelled: Promise<void> | undefined;
+  readonly #isClosing = (): boolean => this.#cancelled !== undefined;
   #isInterrupted = false;
   readonly #interrupted = Promise.withResolvers<void>();
   #warned = "";
@@ -195,7 +196,7 @@ export class Worker<Body> implements Consumer {
       this.#pool?.hasSlot !== false
     ) {
       const message = this.#waiting.shift()!;
-      const handled = message.occupy(this.#handle(message)).then(() => {
+      const handled = message.occupy(this.#handle(message), this.#isClosing).then(() => {
         this.#running.delete(handled);
         this.#pool?.onFreed();
         this.#next();
