@@ -3,7 +3,7 @@ import { OptionError } from "./errors.ts";
 type Reviver = (key: string, value: unknown, context?: { readonly source?: string }) => unknown;
 
 /**
- * Like `JSON.parse`, but throws `OptionError` instead of rounding a number or dropping a repeated key. A reviver gets the digits
+ * Like `JSON.parse`, but throws `OptionError` instead of changing an integer or dropping a repeated key. A reviver gets the digits
  * of each number, and then decides about the numbers itself. Throws `SyntaxError` if the text is not JSON.
  * @internal
  */
@@ -21,7 +21,7 @@ export function parseExactJson(text: string, reviver?: Reviver): unknown {
     } else if (token === "{") keysOfOpenObjects.push(new Set());
     else if (token === "}") keysOfOpenObjects.pop();
     else if (token === ":") addKey(keysOfOpenObjects.at(-1)!, quoted);
-    else if (!reviver && !keepsDigits(token))
+    else if (!reviver && !isInSafeRange(Number(token)) && !keepsDigits(token))
       throw new OptionError(
         `JavaScript would change the number ${token.slice(0, 60)} to ${Number(token)}. Send it as a string, in quotes.`,
       );
@@ -42,6 +42,11 @@ function addKey(keys: Set<string>, quoted: string): void {
   keys.add(key);
 }
 
+/** In this range, every integer is exact. A fraction becomes the nearest float, as in other JSON parsers. */
+function isInSafeRange(number: number): boolean {
+  return number !== 0 && Math.abs(number) <= Number.MAX_SAFE_INTEGER;
+}
+
 /** The digits of a number, without its exponent and without the zeros at both ends. */
 function significantDigits(number: string): string {
   return /[1-9](?:\d*[1-9])?/.exec(number.replace(/e.*/i, "").replace(".", ""))?.[0] ?? "";
@@ -49,11 +54,10 @@ function significantDigits(number: string): string {
 
 /** Whether the number that JavaScript reads from this text can be printed with the same digits. */
 function keepsDigits(written: string): boolean {
-  if (written.length <= 15 && !/e/i.test(written)) return true;
   const [number, digits] = [Number(written), significantDigits(written)];
   if (digits === significantDigits(String(number))) return true;
   if (/^-?\d+$/.test(written) || digits.length > 100) return false;
-  // Other languages print a float with more digits than it needs, as in 0.10000000000000001. They may round a final 5 down.
+  // Other languages print a float with more digits than it needs, as in 9.9999999999999992e22. They may round a final 5 down.
   return (
     digits === significantDigits(number.toPrecision(digits.length)) ||
     `${digits}5` === significantDigits(number.toPrecision(100))

@@ -22,12 +22,12 @@ function warningsOf(act) {
   return warnings;
 }
 
-test("JSON: a number keeps its digits or is refused", (t) => {
-  for (const text of "9007199254740991 -0 0e999 1.50000000000000000000 1E+22 0.10000000000000001 4.9E-324 1.0000076293945312".split(
+test("JSON: a fraction may be rounded, but an integer keeps its digits or is refused", (t) => {
+  for (const text of "9007199254740991 -0 0e999 1.50000000000000000000 1E+22 0.10000000000000001 4.9E-324 1.0000076293945312 33.3333333333333333 -0.1234567890123456789 3.33333333333333333e-7 0.99999999999999999999 99999999999999.99".split(
     " ",
   ))
     t.is(parseExactJson(text), Number(text));
-  for (const text of "9007199254740993 -9007199254740993.0 9.007199254740993e15 1152921504606846976 1e400 1e-400 99999999999999.99 0.1234567890123456789".split(
+  for (const text of "9007199254740993 -9007199254740993.0 9.007199254740993e15 1152921504606846976 1e400 1e-400 9007199254740993.5".split(
     " ",
   )) {
     t.throws(() => parseExactJson(`{"a\\\\":[${text}]}`), { message: /Send it as a string/ }, text);
