@@ -59,3 +59,28 @@ test("the built package uses every service, and its script ends by itself [slow]
     await client.close();`;
   t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "8\nvalue true 42");
 });
+
+test("the documented test recognizes each service's timeout in the built package [slow]", async (t) => {
+  await using node = await openCluster({ inMemory: true, log: () => {} });
+  await using server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));
+  // After a plain request, the node's answers wait until the next one.
+  const sockets = [];
+  server.on("upgrade", (_, socket) => sockets.push(socket));
+  server.on("request", ({ url }, response) => {
+    for (const socket of sockets) url === "/hold" ? socket.cork() : socket.uncork();
+    response.end();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const code = `import { connect, defineWorkflow, resultOf } from "@coterie/client";
+    const client = await connect();
+    const { tasks, store, queues, coordination } = await client.services(["tasks", "store", "queues", "coordination"]);
+    const objects = await client.objects({ order: defineWorkflow({ run() {} }) });
+    const soon = { timeoutMs: 200 };
+    await fetch(process.env.COTERIE_URL + "/hold");
+    const ends = await Promise.allSettled([store.put("key", "value", soon), queues.open("queue", soon), tasks.run("job", 1, soon),
+      coordination.withLock("lock", () => {}, soon), objects.get("order", "a", soon).start(), resultOf(objects, "order", "a", soon)]);
+    await fetch(process.env.COTERIE_URL + "/release");
+    console.log(ends.filter(({ reason }) => reason.name.endsWith("TimeoutError")).length);
+    await client.close();`;
+  t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "6");
+});

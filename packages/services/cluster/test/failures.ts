@@ -9,10 +9,11 @@ const thing = defineObject({
   methods: { take: () => null, wait: () => gate.promise, fail: () => Promise.reject(declined()) },
 });
 const order = defineWorkflow({ run: () => Promise.reject(declined(NonRetryableError)) });
+const idle = defineWorkflow({ run: (run) => run.waitForEvent("never") });
 
 export async function servicesOf(cluster) {
   const services = await cluster.services(["store", "queues", "tasks", "coordination"]);
-  const objects = await cluster.objects({ thing, order }, { queueMax: 2 });
+  const objects = await cluster.objects({ thing, order, idle }, { queueMax: 2 });
   const [queue, empty] = [await services.queues.open("queue"), await services.queues.open("empty")];
   await services.tasks.configure("job", {});
   return { ...services, cluster, objects, queue, empty, files: services.coordination.files };
@@ -27,7 +28,7 @@ const writes = {
   "an object's method": (s, wait, value) => s.objects.get("thing", "a", wait).take(value),
 };
 
-const calls = {
+export const calls = {
   ...writes,
   "store.get": (s, wait) => s.store.get("key", wait),
   "store.txn": (s, wait) => s.store.txn({ do: [{ delete: "key" }] }, wait),
@@ -66,6 +67,16 @@ async function overload({ objects }) {
   await Promise.all([1, 2, 3, 4, 5].map(() => objects.get("thing", "b").wait())).finally(gate.resolve);
 }
 
+async function slowMethod({ objects }) {
+  gate = Promise.withResolvers();
+  await objects.get("thing", "c", soon).wait().finally(gate.resolve);
+}
+
+async function slowRun({ objects }) {
+  await objects.get("idle", "a").start();
+  await resultOf(objects, "idle", "a", soon);
+}
+
 /** A title, a pattern for one of the error's classes, and the call. */
 export const failures = [
   ...each(calls, "with a text as timeoutMs", /^OptionError/, { timeoutMs: "5000" }),
@@ -77,6 +88,10 @@ export const failures = [
   ["no message", /^Timeout/, (s) => s.empty.get(soon)],
   ["no worker", /^Timeout/, async (s) => s.tasks.result(await s.tasks.add("job", 1), soon)],
   ["a held lock", /^LockTimeout/, whileLocked(soon)],
+  ["no worker for run", /^Timeout/, (s) => s.tasks.run("job", 1, soon)],
+  ["no room in time", /^QueueFull/, (s) => full(s, soon)],
+  ["a slow method", /^Timeout/, slowMethod],
+  ["a slow run", /^Timeout/, slowRun],
   ["an overloaded object", /^Busy/, overload],
   ["a full queue", /^QueueFull/, (s) => full(s, { whenFull: "refuse" })],
   ["a missing queue", /^NoQueue/, (s) => s.queues.existing("none").put(1)],

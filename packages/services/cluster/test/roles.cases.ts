@@ -1,9 +1,10 @@
+import { createServer } from "node:http";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import { createLink } from "../src/client/client-host.ts";
 import * as coterie from "../src/index.ts";
-import { failures, failuresAfterClose, servicesOf } from "./failures.ts";
-import { roles } from "./roles.ts";
+import { calls, failures, failuresAfterClose, servicesOf } from "./failures.ts";
+import { clientOf, roles } from "./roles.ts";
 
 const classes = Object.entries({ ...coterie, Error, URIError, TypeError }).filter(([name]) =>
   name.endsWith("Error"),
@@ -21,6 +22,9 @@ const onlyOnNodes = {
   "cluster.releaseFormerProcess": "Internal: a step of taking over a folder.",
 };
 
+/** The test for a timeout in docs/concepts/errors.md. */
+const isTimeout = (error) => error.name.endsWith("TimeoutError");
+
 function traitsOf(error) {
   const { name, code, mayCommit, cause } = error;
   const is = classes.flatMap(([title, Class]) => (error instanceof Class ? title : []));
@@ -32,7 +36,10 @@ function traitsOf(error) {
 async function failureOf(services, call) {
   let hasEnded = false;
   const ending = Promise.try(call, services)
-    .then(() => ({ is: [] }), traitsOf)
+    .then(
+      () => ({ is: [] }),
+      (error) => ({ ...traitsOf(error), isTimeout: isTimeout(error) }),
+    )
     .finally(() => (hasEnded = true));
   while (services.cluster.advance && !hasEnded) {
     await setImmediate();
@@ -69,7 +76,9 @@ const ofNode = (t) => (known ??= openNode(t).then(behaviorOf));
 test.serial("each failure has its class on a node [slow]", async (t) => {
   const { errors } = await ofNode(t);
   const wrong = [...failures, ...failuresAfterClose].filter(
-    ([title, wanted]) => !errors[title].is.some((name) => wanted.test(name)),
+    ([title, wanted]) =>
+      !errors[title].is.some((name) => wanted.test(name)) ||
+      errors[title].isTimeout !== wanted.source.includes("Timeout"),
   );
   t.deepEqual(
     wrong.map(([title]) => [title, errors[title]]),
@@ -94,4 +103,21 @@ test("a client's own timeout has the code of a node's", async (t) => {
     instanceOf: coterie.TimeoutError,
     code: "RAFT_TIMEOUT",
   });
+});
+
+test.serial("each call to a silent node passes the test for a timeout [slow]", async (t) => {
+  const sockets = [];
+  const server = createServer().on("connection", (socket) => sockets.push(socket));
+  const services = await servicesOf(await clientOf(t, await openNode(t), server));
+  for (const socket of sockets) socket.cork();
+  const wrong = await Promise.all(
+    Object.entries(calls).map(([title, call]) =>
+      call(services, { timeoutMs: 200 }).then(
+        () => title,
+        (error) => (isTimeout(error) ? [] : `${title}: ${error}`),
+      ),
+    ),
+  );
+  for (const socket of sockets) socket.uncork();
+  t.deepEqual(wrong.flat(), []);
 });

@@ -16,8 +16,8 @@ async function open(t, options) {
   return cluster;
 }
 
-export async function clientOf(t, node) {
-  const server = createServer().on("upgrade", (...request) => node.upgrade(...request));
+export async function clientOf(t, node, server = createServer()) {
+  server.on("upgrade", (...request) => node.upgrade(...request));
   t.teardown(() => void server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   return open(t, { url: `http://127.0.0.1:${server.address().port}` });
