@@ -1,9 +1,11 @@
 import { readFileSync } from "node:fs";
 import { sleep as sleepOn } from "@coterie/host";
 import test from "ava";
+import { queueRoutes } from "../src/gateway/http-queues.ts";
 import * as library from "../src/index.ts";
+import { hashOf } from "../src/tokens.ts";
 import { sleep } from "./nodes.ts";
-import { denied, withClients } from "./token-clients.ts";
+import { denied, dialerOf, withClients } from "./token-clients.ts";
 
 const { connectTasks, defineWorkflow, resultOf } = library;
 const page = (path) => readFileSync(new URL(`../../../../docs/${path}`, import.meta.url), "utf8");
@@ -87,8 +89,9 @@ test("the right add allows adding jobs and learning their outcome, and nothing m
     ]);
     await t.throwsAsync(node.tokens.create({ scopes: ["store:add"] }), { message: /only jobs and queues/ });
     const { tokens } = await client("cluster:write", "jobs:add:a", "jobs:write:b");
-    await tokens.create({ scopes: ["jobs:add:a", "jobs:read:a", "jobs:add:b"] });
-    for (const scope of ["all", "jobs:write:a", "jobs:add"])
+    await tokens.create({ scopes: ["jobs:add:a", "jobs:read:a", "jobs:write:b"] });
+    await (await client("cluster:write", "jobs:write")).tokens.create({ scopes: ["jobs:add:b"] });
+    for (const scope of ["all", "jobs:write:a", "jobs:add", "jobs:add:b"])
       await t.throwsAsync(tokens.create({ scopes: [scope] }), denied);
   }));
 
@@ -101,8 +104,44 @@ test("a scope for a subject allows publishing to all subscribers", (t) =>
     t.is(await Promise.race([waiting, sleep(node, 1_000)]), undefined);
     await audit.purge();
     t.is((await waiting).length, 1);
-    await t.throwsAsync(queues.publish("wages.paid", 1), { ...denied, message: /queues:write:wages.paid/ });
+    await t.throwsAsync(queues.publish("wages.paid", 1), { ...denied, message: /queues:add:wages.paid/ });
     await t.throwsAsync(queues.existing("audit").put(1), denied);
+  }));
+
+test("the right write covers no subject, so it allows publishing only to its own queues", (t) =>
+  withClients(async ({ node, client }) => {
+    const own = await node.queues();
+    await own.open("orders", { subjects: ["orders.#"] });
+    const shipping = await own.open("shipping", { subjects: ["orders.*.paid"] });
+    const queues = await (await client("jobs:write:order")).queues();
+    t.is((await queues.publish("orders.7.placed", 1)).length, 1);
+    await t.throwsAsync(queues.publish("orders.7.paid", 1), {
+      ...denied,
+      message: /queues:add:orders.7.paid/,
+    });
+    t.deepEqual(await shipping.peek(), []);
+  }));
+
+test("a token cannot probe how full the queue of another subscriber is", (t) =>
+  withClients(async ({ node, create, linkOf }) => {
+    await (await node.queues()).open("shipping", { subjects: ["orders.#"] });
+    const token = await create(["jobs:write:order"]);
+    const link = linkOf({ dial: (signal) => dialerOf(node)(signal, token) });
+    const lack = { lacks: "queue", queue: "shipping", limit: 1, bytes: 1, seen: 0 };
+    await t.throwsAsync(link.call("queues.room", lack, { timeoutMs: 1_000 }), denied);
+  }));
+
+test("over HTTP too, retrying and purging failed jobs needs a scope for their dead-letter queue", (t) =>
+  withClients(async ({ node, create }) => {
+    await (await node.queues()).open("mail", { deadLetters: "quarantine" });
+    for (const action of ["retry", "purge"]) {
+      const post = async (...scopes) => {
+        const routes = queueRoutes(node, await node.gateway.admit(hashOf(await create(scopes))));
+        return routes[`/queues/{name}/${action}`].POST({ name: "mail", query: { only: "failed" }, wait: {} });
+      };
+      await t.throwsAsync(post("jobs:write:mail"), { ...denied, message: /jobs:write:quarantine/ });
+      await post("jobs:write:mail", "jobs:write:quarantine");
+    }
   }));
 
 const reportQueues = async (cluster) =>

@@ -27,6 +27,10 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     if (!isReserved(name) && (await queues.names(wait)).includes(name)) return queues.existing(name);
     throw new Problem(404, "JOB_NOT_FOUND", `There is no queue with the name ${name.slice(0, 200)}.`);
   };
+  const demandDeadLetters = async (queue: Queue, wait: Wait): Promise<void> => {
+    const { deadLetters } = await queue.options(wait);
+    if (deadLetters !== null) access.demand("queues", "write", deadLetters);
+  };
   const changing =
     (change: (queue: Queue, request: ApiRequest) => Promise<unknown>) =>
     async (request: ApiRequest): Promise<ApiAnswer> => {
@@ -57,7 +61,8 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     "/queues/{name}/pause": { POST: changing((queue, { wait }) => queue.pause(wait)) },
     "/queues/{name}/resume": { POST: changing((queue, { wait }) => queue.resume(wait)) },
     "/queues/{name}/retry": {
-      POST: changing(async ({ name }, { query, wait }) => {
+      POST: changing(async (queue, { name, query, wait }) => {
+        await demandDeadLetters(queue, wait);
         const tasks = await tasksOf(wait);
         if (query.number === undefined) return tasks.retryAll(name, wait);
         const id = wholeNumber("number", query.number, [1, Number.MAX_SAFE_INTEGER], "MALFORMED_REQUEST");
@@ -76,8 +81,9 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
       POST: changing(async (queue, { query: { only }, wait }) => {
         demandRemovable([queue.name]);
         if (only === "waiting") return queue.purge(wait);
-        if (only === "failed") return deleteFailed(cluster, queue, wait);
-        throw malformed("only must be waiting or failed.");
+        if (only !== "failed") throw malformed("only must be waiting or failed.");
+        await demandDeadLetters(queue, wait);
+        return deleteFailed(cluster, queue, wait);
       }),
     },
     "/queues/{name}/move": {

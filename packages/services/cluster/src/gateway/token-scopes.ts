@@ -69,7 +69,8 @@ export function grantsOf(text: string): readonly Scope[] {
   const { service, right, prefix } = scope;
   if (right === "read") return [scope];
   if (service === addingService) return [scope, { service: "queues", right: "read", prefix }];
-  if (service === "queues") return [scope, { service: addingService, right, prefix }];
+  // `add` also covers subjects, through which it reaches queues with any name.
+  if (service === "queues" && prefix === "") return [scope, { service: addingService, right, prefix }];
   if (service === "objects") return [scope, { service: "queues", right, prefix: reportQueueOf(prefix) }];
   return [scope];
 }

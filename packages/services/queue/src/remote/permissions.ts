@@ -27,6 +27,9 @@ const mayAdd = ({ access }: Caller, name: string): boolean =>
 export const mayAddAny = ({ access }: Caller): boolean =>
   access.prefixes(service, "write").length > 0 || access.prefixes(adding, "write").length > 0;
 
+/** Whether the token may publish to queues that its scopes do not name. */
+export const coversSubjects = ({ access }: Caller): boolean => access.prefixes(adding, "write").length > 0;
+
 /** Decides what clients may do. The methods whose names begin with `demand` throw `AccessDeniedError`. */
 export class Permissions {
   readonly #guard: QueuesGuard | undefined;
@@ -46,12 +49,15 @@ export class Permissions {
     this.demand(caller, queue, "open");
   }
 
-  /** A scope for the subject suffices, because a publisher cannot know who subscribes. The error names none of the queues. */
+  /** The right `add` for the subject suffices, because a publisher cannot know who subscribes. The error names none of the queues. */
   demandPublish(caller: Caller, subject: string, queues: readonly string[]): void {
     const isReserved = this.#guard?.({ caller, queue: subject, use: "put" }) !== undefined;
-    if (!isReserved && mayAdd(caller, subject)) return;
-    if (!mayAddAny(caller) || !queues.every((queue) => this.allows(caller, queue, "put")))
-      throw denied(service, "write", subject);
+    if (!isReserved && caller.access.allows(adding, "write", subject)) return;
+    if (mayAddAny(caller) && queues.every((queue) => this.allows(caller, queue, "put"))) return;
+    const scope = isReserved ? "queues:write" : `queues:add:${subject.slice(0, 200)}`;
+    throw new AccessDeniedError(
+      `The client's token does not allow publishing under this subject. It needs a scope such as ${scope}, or a scope for each queue that subscribes.`,
+    );
   }
 
   demand(caller: Caller, queue: string, use: QueueUse): void {
