@@ -26,12 +26,14 @@ export const features = {
   "owned-jobs": ["queues.propose/command/flows/owns"],
   "move-pages": ["queues.propose/command/type=move/afterId"],
   "schedule-tags": ["tasks.change/declarations/tags"],
+  "cluster-version": ["cluster.raiseVersion"],
   "store-batches": [
     "store.batchCounts",
     "store.getMany",
     "store.propose/command/type=batch",
     "store.propose/command/omitsAnswers",
   ],
+  "kept-turns": ["queues.propose/command/*/keepsTurn"],
 } as const;
 
 export type Feature = keyof typeof features;

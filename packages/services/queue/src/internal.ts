@@ -1,4 +1,5 @@
 // For Coterie's own packages. Any release may change these exports.
 export { onAcknowledged } from "./node/delivery.ts";
 export type { MessageOutcome, Outcomes } from "./node/history/outcomes.ts";
+export { keepsTurn } from "./node/put-commands.ts";
 export { type QueuesNode, queuesMachine } from "./node/queues.ts";

@@ -244,7 +244,8 @@ export interface PutOptions extends Wait {
   readonly at?: Date | undefined;
   /**
    * With `put`, a delayed or postponed message holds up the later ones of its key. With `due`, it does not. `priority` is like
-   * `due`, and the message's priority also counts within its key. Default: `put`, and `due` for jobs.
+   * `due`, and the message's priority also counts within its key.
+   * Default: `put`, but a job holds up no others before it is first due.
    */
   readonly keyOrder?: "put" | "due" | "priority" | undefined;
   /** How long the message may wait before it is deleted. Default: the queue's `ttlMs`. */

@@ -1,4 +1,4 @@
-// Draws the commands of version 10, which the model does not know, and checks the rules that hold after each of them.
+// Draws the commands of versions 10 and 11, which the model does not know, and checks the rules that hold after each of them.
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { Machine } from "../src/core/machine.ts";
 import { holdsKey, sizeOf } from "../src/core/message.ts";
@@ -33,7 +33,7 @@ function drawCommand(state, random, index, at) {
   const plain = () => ({
     queue: pick([queue, "q"]),
     body: Uint8Array.of(index),
-    ...some(0.6, { key: ["k", "k", "l"], isAside: [true] }),
+    ...some(0.6, { key: ["k", "k", "l"], isAside: [true], keepsTurn: [true] }),
     ...some(0.2, {
       priority: [1],
       keyPriority: [-1, 1],
@@ -154,7 +154,10 @@ export async function drawJobSteps(random, counts) {
   const [machine, restored] = [new Machine(), new Machine()];
   const steps = [];
   for (let [index, time] = [1, 1_000]; index <= 120; index++, time += random.between(0, 2)) {
-    const command = { ...drawCommand(machine.state, random, index, 1e12 + time), version: 10 };
+    const command =
+      index === 60
+        ? { type: "upgrade", version: 11 }
+        : { ...drawCommand(machine.state, random, index, 1e12 + time), version: 10 };
     const at = { index, time };
     steps.push({ command, at });
     try {

@@ -37,7 +37,7 @@ function endTurns(clock) {
  * clients, `a` and `b` are clients of these nodes. `member` is the log of the leader. With `versionMax`, the group refuses
  * later upgrades until the test raises `log.versionMax`.
  */
-export async function laggingNodes(queueOptions = {}, { versionMax, ...options } = {}) {
+export async function laggingNodes(queueOptions = {}, { versionMax, format, ...options } = {}) {
   const [clock, log, warnings] = [new ManualClock(), new LaggingLog(), []];
   clock.wall = () => clock.time + 1e9;
   if (throughClients.isOn) endTurns(clock);
@@ -49,7 +49,7 @@ export async function laggingNodes(queueOptions = {}, { versionMax, ...options }
   };
   const [a, b] = ["a", "b"].map((id) => {
     const [host, machine] = [hostOf(throughClients.isOn ? `${id}-node` : id), new Machine()];
-    const node = new QueuesNode(host, machine, log.open(host, machine), chosen);
+    const node = new QueuesNode(host, machine, log.open(host, machine), chosen, undefined, format);
     if (!throughClients.isOn) return node;
     addSessions(node.log, machine);
     serve(host, node);

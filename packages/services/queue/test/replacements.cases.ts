@@ -217,6 +217,16 @@ test("keyPriority orders a key and its list, and the key keeps its turn", (t) =>
   t.is(line.run(), "3 4 2 1 b c low");
 });
 
+test("keepsTurn counts only after the upgrade to version 11, because earlier releases ignore it", (t) => {
+  for (const version of [10, 11]) {
+    const line = new Line();
+    line.do({ type: "upgrade", version });
+    for (const text of "ab") line.add(text, { key: "k", keepsTurn: true });
+    line.end(line.take(), "refused", postponed);
+    t.is(line.take(), version === 10 ? "b" : undefined);
+  }
+});
+
 test("a postponed message holds up its key only if a delayed one would", (t) => {
   for (const isAside of [true, undefined]) {
     const line = new Line();

@@ -2,6 +2,7 @@
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { Downtime } from "../src/node/downtime.ts";
+import { keepsTurn } from "../src/node/put-commands.ts";
 import { behind, laggingNodes, never } from "./lagging-nodes.ts";
 import { Scene } from "./scene.ts";
 
@@ -95,6 +96,16 @@ test("the leader discards outdated ids once all consumers can follow, and pauses
     [counts, sent("forget-ids").length, state.queues.get("q").ids.get("x")],
     [[0, 1, 1], 2, undefined],
   );
+});
+
+test("version 11 and its field appear only in a folder with format 2", async (t) => {
+  for (const format of [1, 2]) {
+    const { queue, until, clock, sent, state } = await laggingNodes({}, { format });
+    await clock.pass(11_000);
+    await until(queue.put(0, { key: "k", delayMs: 500, keyOrder: "due", [keepsTurn]: true }));
+    const [put] = sent("put")[0].messages;
+    t.deepEqual([state.isVersion11, "keepsTurn" in put, put.isAside], [format === 2, format === 2, true]);
+  }
 });
 
 /** A member with messages that are due after 100 seconds, and one that a consumer holds. */

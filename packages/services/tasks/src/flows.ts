@@ -1,5 +1,6 @@
 import { OptionError, type Random } from "@coterie/host";
 import type { ChildOutcome, ErrorInfo, Flow } from "@coterie/queue";
+import { keepsTurn } from "@coterie/queue/internal";
 import {
   drawKey,
   keyOption,
@@ -61,15 +62,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
           'Each job must have a name: { name: "resize", input }. For a definition, write resize.with(input).',
         );
       const known = knownOptions("A job of a batch or flow", task);
-      const {
-        name,
-        definition,
-        input,
-        children = [],
-        onChildFailure = "fail",
-        keyOrder = "due",
-        ...options
-      } = known;
+      const { name, definition, input, children = [], onChildFailure = "fail", keyOrder, ...options } = known;
       if (onChildFailure !== "fail" && onChildFailure !== "continue")
         throw new OptionError(`onChildFailure must be "fail" or "continue", not ${String(onChildFailure)}.`);
       names.add(name);
@@ -85,7 +78,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
       return {
         ...options,
         keep: options.keep ?? true,
-        keyOrder,
+        ...orderOf(keyOrder),
         queue: name,
         body,
         children: convert(children, depth + 1, ownerOption(task)?.run),
@@ -93,6 +86,13 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
     });
   };
   return { flows: convert(tasks, 1), names, checks, traced };
+}
+
+const defaultOrder = { keyOrder: "due", [keepsTurn]: true } as const;
+
+/** By default, a job joins the others of its key when it is due, and then keeps its turn. */
+export function orderOf(keyOrder: Flow["keyOrder"]): Pick<Flow, "keyOrder"> {
+  return keyOrder === undefined ? defaultOrder : { keyOrder };
 }
 
 /** `ids` has each parent before its children. */

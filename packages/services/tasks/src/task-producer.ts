@@ -8,7 +8,7 @@ import {
   type TraceContext,
 } from "@coterie/service-blocks/internal";
 import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
-import { type AddedTask, addedTasksOf, type Converted, flowsOf } from "./flows.ts";
+import { type AddedTask, addedTasksOf, type Converted, flowsOf, orderOf } from "./flows.ts";
 import { type Adding, JobLine } from "./job-line.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 import type { AddAwaited, ProgressListener, TaskOutcomes } from "./task-outcomes.ts";
@@ -134,6 +134,12 @@ function tracedFlowsOf(
 /** Throws `InvalidInputError`. */
 function oneJob(task: string | AnyTaskDefinition, body: TaskMessage<unknown>, own: PutOptions): Adding {
   const [queue, check, options] = [nameOf(task), checkInput(task, body.input), withDefaults(task, own)];
-  const job = { ...options, keep: options.keep ?? true, keyOrder: options.keyOrder ?? "due", queue, body };
+  const job = {
+    ...options,
+    keep: options.keep ?? true,
+    ...orderOf(options.keyOrder ?? undefined),
+    queue,
+    body,
+  };
   return { flows: [job], names: [queue], checks: check ? [check] : [] };
 }

@@ -101,10 +101,14 @@ test("retry says why it skips a failed job that is superseded", async (t) => {
   t.regex(warnings.join(), /a later job has replaced it/);
 });
 
-test("within a key, priority counts on request, and a postponed job holds up no others", async (t) => {
+test("within a key, priority counts on request, and so does the time at which a postponed job is due", async (t) => {
   const { ask, world } = await start();
   const seen = [];
-  const options = { postponed: {}, high: { priority: 9 }, urgent: { priority: 1, keyOrder: "priority" } };
+  const options = {
+    postponed: { keyOrder: "due" },
+    high: { priority: 9 },
+    urgent: { priority: 1, keyOrder: "priority" },
+  };
   await ask(async ({ tasks }) => {
     for (const [input, own] of Object.entries(options)) await tasks.add("sync", input, { key: "k", ...own });
     await tasks.work(
@@ -115,6 +119,43 @@ test("within a key, priority counts on request, and a postponed job holds up no 
   await world.runFor(3_000);
   t.deepEqual(seen, ["urgent", "postponed", "high"]);
 });
+
+for (const version of [10, 11])
+  test(`at version ${version}, a postponed job keeps its turn unless it has a keyOrder`, async (t) => {
+    const { ask, world } = await start();
+    const member = world.ids.at(-1);
+    await ask(({ queues }) => queues.log.propose({ type: "upgrade", version }), member);
+    const adders = {
+      add: (tasks, name, options) => tasks.add(name, "a", options),
+      batched: (tasks, name, options) =>
+        Promise.all(["x", "x", name].map((one) => tasks.add(one, "a", options))),
+      addAll: (tasks, name, options) => tasks.addAll([{ name, input: "a", ...options }]),
+    };
+    const delayed = version === 11 ? "aab" : "aba";
+    const cases = [
+      [{}, "aab"],
+      [{ id: "x", replace: true }, "aab"],
+      [{ delayMs: 200 }, delayed],
+      [{ id: "x", replace: true, delayMs: 200 }, delayed],
+      [{ keyOrder: "due" }, "aba"],
+      [{ keyOrder: "priority", delayMs: 200 }, "aba"],
+    ];
+    for (const [way, add] of Object.entries(adders))
+      for (const [i, [options, wanted]] of cases.entries()) {
+        const [name, seen] = [way + i, []];
+        await ask(async ({ tasks }) => {
+          await tasks.add(name, "later", { key: "k", delayMs: 1e9 });
+          await add(tasks, name, { key: "k", ...options });
+        });
+        await world.runFor(400);
+        await ask(async ({ tasks }) => {
+          await tasks.add(name, "b", { key: "k" });
+          await tasks.work(name, ({ input, postpone }) => seen.push(input) === 1 && postpone(500));
+        });
+        await world.until(() => seen.length === 3, 5_000);
+        t.is(seen.join(""), wanted, name);
+      }
+  });
 
 test("each key has its own limit, and a backlog of one key does not hold up another", async (t) => {
   const { ask, world, sleep } = await start();

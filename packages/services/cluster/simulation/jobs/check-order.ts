@@ -77,7 +77,8 @@ function checkKeys(history: History, { expect, reach }: Verdict, { keyConcurrenc
           if (!isSerial || mayBeRetried(history, a.first)) continue;
           const isPassed = a.attempts.findLast(wasHeld)!.startedAt > b.first.startedAt;
           expect(
-            !isPassed || a.first.input.endings.includes("postpone"),
+            !isPassed ||
+              (a.add.options!.keyOrder !== undefined && a.first.input.endings.includes("postpone")),
             "a job keeps its key between attempts",
             a,
             b,

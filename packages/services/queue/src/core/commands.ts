@@ -15,6 +15,8 @@ export interface Put {
   readonly subject?: string;
   /** In version 3: a delayed message takes its place among the messages of its key only when it is due. Since version 10, so does a postponed one. */
   readonly isAside?: true;
+  /** `isAside` does not apply to postponements. Ignored before the upgrade to version 11. */
+  readonly keepsTurn?: true;
   /** In version 7: the message's own limit for failures. */
   readonly attemptsMax?: number;
   /** In version 7: takes the place of the waiting message with the same `id`, and is added if there is none. */

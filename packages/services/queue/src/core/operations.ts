@@ -80,7 +80,9 @@ export type Addition =
   /** Includes version 8. Adds the reserve for running work, and lets dead letters expire. */
   | { readonly type: "upgrade"; readonly version: 9 }
   /** Includes version 9. Any other command of version 10 has the same effect. */
-  | { readonly type: "upgrade"; readonly version: 10 };
+  | { readonly type: "upgrade"; readonly version: 10 }
+  /** Includes version 10, and adds `keepsTurn`. No other command has this version. */
+  | { readonly type: "upgrade"; readonly version: 11 };
 
 const additions = new Set<string>([
   "upgrade",
@@ -108,6 +110,7 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       if (command.version === 8) dismissJudges(state);
       if (command.version === 9) beginVersion9(state);
       if (command.version === 6) state.followsQuota = true;
+      if (command.version === 11) state.isVersion11 = true;
       return { values: [] };
     case "forget-ids":
       for (const queue of state.queues.values()) yield* forgetIds(state, queue);

@@ -111,7 +111,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     priority: priority ?? 0,
     key: key ?? "",
     keyPriority: put.keyPriority ?? 0,
-    yieldsKey: state.isVersion10 && put.isAside === true,
+    yieldsKey: state.isVersion10 && put.isAside === true && !(state.isVersion11 && put.keepsTurn),
     expiresAt: lifeMs === Number.POSITIVE_INFINITY ? 0 : state.time + lifeMs,
     ...state.until(delayMs ? state.time + delayMs : 0),
     dueWall: state.after(delayMs ?? 0).dueWall,

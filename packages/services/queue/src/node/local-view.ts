@@ -56,6 +56,10 @@ export class LocalView implements ProducerView, InboxView {
     return this.upgradeTo10.isDone;
   }
 
+  get keepsTurns(): boolean {
+    return this.#machine.state.isVersion11;
+  }
+
   /** A later batch would miss the log's write of this turn. */
   afterCollecting(flush: () => void): void {
     void Promise.resolve().then(flush);

@@ -10,7 +10,15 @@ import { idBytes } from "../core/put-ids.ts";
 import { isTooLarge, QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
 import { batchBytesMax, PutBatcher, type SinglePut } from "./put-batcher.ts";
-import { afterWait, flowPutsOf, type PutCommand, putsOf, upgradeFor, versioned } from "./put-commands.ts";
+import {
+  afterWait,
+  beforeVersion11,
+  flowPutsOf,
+  type PutCommand,
+  putsOf,
+  upgradeFor,
+  versioned,
+} from "./put-commands.ts";
 import { needsOrder, PutOrder, type Ticket } from "./put-order.ts";
 import type { Lack } from "./room.ts";
 import type { ProducerView } from "./views.ts";
@@ -280,14 +288,15 @@ export class Producer {
 
   async #propose(command: Command, left: () => LeftWait): Promise<Result> {
     const log = this.#log;
+    const supported = (): Command => (this.#view.keepsTurns ? command : beforeVersion11(command));
     this.onPropose();
     // A node without a vote has no log sessions. If a response is lost, the put may have taken effect, and the error says so.
     // A client's log uses a session by itself.
-    if (!hasSessions(log)) return log.propose(command, left());
+    if (!hasSessions(log)) return log.propose(supported(), left());
     for (;;) {
       const session = this.#session ?? (await this.#openSession(log, left));
       try {
-        return await session.propose(command, left());
+        return await session.propose(supported(), left());
       } catch (error) {
         // The session had expired before it got this command, because it was idle for too long.
         if (!(error instanceof SessionExpiredError)) throw error;

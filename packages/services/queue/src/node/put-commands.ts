@@ -15,6 +15,9 @@ export type PutCommand = CommandOf<"put" | "publish"> | Extract<Addition, { read
 /** The option of a put whose caller waits for the outcome. */
 export const awaited: unique symbol = Symbol("awaited");
 
+/** The option that limits `keyOrder: "due"` to the put's own delay, so that a postponed message keeps its turn. */
+export const keepsTurn: unique symbol = Symbol.for("coterie.queue.keepsTurn");
+
 /** A client leaves it to its gateway to turn a date into a delay. */
 export type DatedPut = Put & { readonly dueAt?: number };
 
@@ -24,7 +27,8 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
   const { key, priority, at, ttlMs, id, keyOrder, attemptsMax } = options;
   const dueAt = wall === undefined ? at?.getTime() : undefined;
   const delayMs = at === undefined || wall === undefined ? options.delayMs : Math.max(0, at.getTime() - wall);
-  const isAside = (keyOrder ?? "put") !== "put" && key !== undefined ? true : undefined;
+  const mayYield = (keyOrder ?? "put") !== "put" && key !== undefined;
+  const isAside = mayYield && (delayMs || dueAt || !(keepsTurn in options)) ? true : undefined;
   const about = {
     key,
     priority,
@@ -33,6 +37,7 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
     ttlMs,
     id,
     isAside,
+    keepsTurn: keepsTurn in options ? isAside : undefined,
     attemptsMax,
     replace: options.replace || undefined,
     delayMsMax: Number.isFinite(options.delayMsMax) ? options.delayMsMax : undefined,
@@ -135,9 +140,27 @@ export function afterWait<Sent extends PutCommand | PutBatch>(command: Sent, ms:
   const shortened = <One extends Put>(put: One): One =>
     put.delayMs ? { ...put, delayMs: Math.max(0, put.delayMs - waitedMs) } : put;
   const at = command.at! + waitedMs;
-  if (command.type === "put") return { ...command, at, messages: command.messages.map(shortened) };
+  return { ...mapPuts(command, shortened), at };
+}
+
+/** For a group without version 11. There, only a message without a delay can keep its turn. */
+export function beforeVersion11(command: Command): Command {
+  return mapPuts(command, <One extends DatedPut>(put: One): One => {
+    if (!put.keepsTurn) return put;
+    const { keepsTurn: _, isAside, ...older } = put;
+    return (put.delayMs || put.dueAt ? { ...older, isAside } : older) as One;
+  });
+}
+
+function mapPuts<Sent extends Command | Addition>(
+  command: Sent,
+  change: <One extends Put>(put: One) => One,
+): Sent {
+  if (command.type === "put") return { ...command, messages: command.messages.map(change) };
   if (command.type === "put-batch")
-    return { ...command, at, puts: command.puts.map((put) => put && shortened(put)) };
-  if (command.type === "publish") return { ...command, at, message: shortened(command.message) };
-  return { ...command, at, flows: command.flows.map((flow) => flow.map(shortened)) };
+    return { ...command, puts: command.puts.map((put) => put && change(put)) };
+  if (command.type === "publish") return { ...command, message: change(command.message) };
+  if (command.type === "put-flows")
+    return { ...command, flows: command.flows.map((flow) => flow.map(change)) };
+  return command;
 }

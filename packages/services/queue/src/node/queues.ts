@@ -11,6 +11,7 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
+import { formatOf } from "@coterie/host/clusters";
 import { MembersBehindError } from "@coterie/log-engine";
 import { LogClock, type LogTime, openGroup } from "@coterie/service-blocks/internal";
 import type { Command } from "../core/commands.ts";
@@ -63,11 +64,12 @@ export async function openQueues(
 ): Promise<QueuesNode> {
   const chosen = chooseOptions("createQueues", options, queuesTable);
   const { log: openLog, voters, votes, folder, group, timeoutMs } = chosen;
+  const format = await formatOf(host.disk);
   const machine = given ?? queuesMachine(host, group, votes ? folder : undefined);
   // With two journal writes at a time, messages wait less while the disk is still writing earlier entries.
   const settings = { votes, group, voters, stateMachine: machine, timeoutMs, journalWritesMax: 2 };
   const { log, followers } = await openGroup(host, openLog, settings);
-  return new QueuesNode(host, machine, log, chosen, followers);
+  return new QueuesNode(host, machine, log, chosen, followers, format);
 }
 
 /** A new state machine, which keeps its state in `folder` or else in memory. Opens no file yet. */
@@ -107,13 +109,14 @@ export class QueuesNode extends BaseQueues {
   readonly #events: Events<{ change: undefined }> = new Events();
   #timer: JobTimer | undefined;
 
-  /** `followers` serves nodes without a vote. */
+  /** `followers` serves nodes without a vote. `format` is that of the host's folder. */
   constructor(
     host: Host,
     machine: QueuesMachine,
     log: QueuesLog,
     options: Chosen<QueuesOptions>,
     followers?: Disposable,
+    format: number = 1,
   ) {
     super();
     const { clock } = host;
@@ -153,7 +156,7 @@ export class QueuesNode extends BaseQueues {
       inbox.onCancelled(message);
       for (const observer of this.#observers) observer.onCancelled(message);
     };
-    this.#watchdog = new Watchdog(host, machine, log, inbox, inspector);
+    this.#watchdog = new Watchdog(host, machine, log, inbox, inspector, format);
     machine.onDied = (message, reason) => {
       this.#watchdog.onDied(message, reason);
       this.#timer?.onDied(message);

@@ -30,6 +30,8 @@ export interface ProducerView extends Upgrades {
   spareBytesFor?(command: PutCommand): number;
   /** Whether the group is known to have the command `put-batch`. */
   readonly takesBatches: boolean;
+  /** Whether the group is known to have version 11. Before that, a client may fail over to a gateway that refuses `keepsTurn`. */
+  readonly keepsTurns: boolean;
   /** Whether the first put of a turn joins the batch too. A client's frame leaves only at the end of the turn anyway. */
   readonly collectsFirst?: boolean;
   /** Calls `flush` when a new batch has collected for long enough. */

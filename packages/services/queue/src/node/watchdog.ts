@@ -36,6 +36,8 @@ export class Watchdog {
   readonly #log: QueuesLog;
   readonly #inbox: Inbox;
   readonly #inspector: Inspector;
+  /** The format of the node's folder when the queues opened. */
+  readonly #format: number;
   readonly #failures: Map<string, Failures> = new Map();
   /** The queues without consumers at the last check, each with its number of ended deliveries. */
   #idle: Map<string, number> = new Map();
@@ -48,7 +50,15 @@ export class Watchdog {
   /** The upgrade that `onChange` has tried last, and when it may try that upgrade again. */
   #looked = { version: 0, until: 0 };
 
-  constructor(host: Host, machine: QueuesMachine, log: QueuesLog, inbox: Inbox, inspector: Inspector) {
+  constructor(
+    host: Host,
+    machine: QueuesMachine,
+    log: QueuesLog,
+    inbox: Inbox,
+    inspector: Inspector,
+    format: number,
+  ) {
+    this.#format = format;
     this.#host = host;
     this.#machine = machine;
     this.#log = log;
@@ -135,9 +145,10 @@ export class Watchdog {
   }
 
   /** Version 10 includes 5, 7, 8 and 9, which a group needs by themselves only while a member runs an earlier release. */
-  get #missingVersions(): (5 | 6 | 7 | 8 | 9 | 10)[] {
+  get #missingVersions(): (5 | 6 | 7 | 8 | 9 | 10 | 11)[] {
     const { hasManyJudges, quota, followsQuota, isVersion7, isVersion8, reserveStart } = this.#machine.state;
-    const missing: (5 | 6 | 7 | 8 | 9)[] = quota === undefined || followsQuota ? [] : [6];
+    const missing: (5 | 6 | 7 | 8 | 9 | 11)[] = quota === undefined || followsQuota ? [] : [6];
+    if (this.#format >= 2 && !this.#machine.state.isVersion11) missing.push(11);
     if (this.#machine.state.isVersion10) return missing;
     if (this.#hasOldMembers && !hasManyJudges) missing.push(5);
     if (this.#hasOldMembers && !isVersion7) missing.push(7);

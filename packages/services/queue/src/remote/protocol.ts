@@ -51,6 +51,8 @@ export interface LookedUp {
   readonly mayConsume?: boolean;
   /** Whether the group has the command `put-batch`. The result of a `put` tells this too, because an upgrade may come later. */
   readonly takesBatches?: boolean;
+  /** Whether the group has version 11. The results of commands tell this too. */
+  readonly keepsTurns?: boolean;
 }
 
 /** The result of `outcomes`. */

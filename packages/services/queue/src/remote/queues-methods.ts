@@ -23,7 +23,7 @@ import { ClientQueries, type ClientQuery } from "./client-queries.ts";
 import { rowOf } from "./delivery-rows.ts";
 import { Feeds, sentSettings } from "./feeds.ts";
 import { awaitedIn, OutcomeFeed } from "./outcome-feed.ts";
-import { mayAddAny, Permissions, type QueuesGuard } from "./permissions.ts";
+import { coversSubjects, mayAddAny, Permissions, type QueuesGuard } from "./permissions.ts";
 import { proposeFor, withSpareBytes } from "./proposing.ts";
 import type { Cursor, LookedUp, TimedAnswer } from "./protocol.ts";
 import { cursorFields, followFields, lackFields, lookUpFields, newsFields } from "./request-fields.ts";
@@ -94,7 +94,10 @@ export function queuesMethods(
       result(result, { caller }, sent) {
         for (const id of awaitedIn(sent as Command, result as Result)) feedOf(caller).follow(id);
         const offersBatches = (sent as Command).type === "put" && node.view.takesBatches;
-        const told = withSpareBytes(node, sent as Command, result as Result);
+        const told = {
+          ...withSpareBytes(node, sent as Command, result as Result),
+          ...(node.view.keepsTurns && { keepsTurns: true }),
+        };
         return offersBatches ? { ...told, takesBatches: true } : told;
       },
       isRenewal: ({ type }) => type === "renew",
@@ -136,7 +139,10 @@ export function queuesMethods(
         const queue = node.catalog.nameHere(lack.queue);
         await catchUp(log, seen, call);
         // A publisher may have to wait for the queue of any subscriber.
-        if (lack.lacks === "group" || node.view.settingsOf(queue)?.subjects?.length)
+        if (
+          lack.lacks === "group" ||
+          (coversSubjects(call.caller) && node.view.settingsOf(queue)?.subjects?.length)
+        )
           permissions.demandAny(call.caller, "add");
         else permissions.demand(call.caller, queue, "put");
         await node.view.room.wait({ ...lack, queue }, { signal: call.signal, timeoutMs: call.timeoutMs });
@@ -196,6 +202,7 @@ async function lookUp(
   return {
     isOpen: node.catalog.has(queue, settings),
     takesBatches: node.view.takesBatches,
+    ...(node.view.keepsTurns && { keepsTurns: true }),
     settings: current && sentSettings(current),
     ...(!permissions.allows(caller, queue, "consume") && { mayConsume: false }),
   };

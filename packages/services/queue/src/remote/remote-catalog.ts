@@ -23,6 +23,8 @@ interface Known {
 export class RemoteCatalog implements Catalog {
   /** Whether a gateway has told that the group has the command `put-batch`. */
   takesBatches = false;
+  /** Whether a gateway has told that the group has version 11. */
+  keepsTurns = false;
   readonly #log: GatewayLog;
   readonly #cluster: string | null;
   readonly #timeoutMs: number;
@@ -60,6 +62,7 @@ export class RemoteCatalog implements Catalog {
     const asked = settingsFor(log.link, given);
     const found = await log.call<LookedUp>("lookUp", { queue, settings: asked, seen: log.seen }, wait);
     this.takesBatches ||= found.takesBatches === true;
+    this.keepsTurns ||= found.keepsTurns === true;
     // A client knows the features of its gateway only once it is connected.
     const settings = settingsFor(log.link, given);
     // The gateway adds the defaults.

@@ -99,6 +99,9 @@ class QueuesClient extends BaseQueues {
       get takesBatches() {
         return catalog.takesBatches && Link.supports(link, "put-batches");
       },
+      get keepsTurns() {
+        return catalog.keepsTurns && Link.supports(link, "kept-turns");
+      },
       collectsFirst: true,
       afterCollecting: (flush) => clock.wake(clock.now(), flush),
     };
@@ -137,6 +140,7 @@ class QueuesClient extends BaseQueues {
       isRepeatable(command) ? { ...wait, isBackground: true } : wait,
     );
     this.catalog.takesBatches ||= "takesBatches" in result;
+    this.catalog.keepsTurns ||= "keepsTurns" in result;
     for (const one of (result as BatchResult).refusals?.values() ?? [result])
       if (one.refused === "no-queue") this.catalog.forget(one.queue);
     if (command.type === "settle") this.#deliveries.onEnded(command.endings);

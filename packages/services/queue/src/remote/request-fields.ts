@@ -75,6 +75,7 @@ const put = {
   ttlMs: optional(between(Number.MIN_VALUE, never)),
   id: optional(queue),
   isAside: optional(oneOf(true)),
+  keepsTurn: optional(oneOf(true)),
   attemptsMax: optional(is("a whole number from 1", isAttemptsMax)),
   replace: optional(oneOf(true)),
   delayMsMax: optional(duration),
