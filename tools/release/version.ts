@@ -41,6 +41,8 @@ if (waiting.length === 0) {
     if (manifest.name === "coterie")
       for (const file of ["package.json", "apps/cluster/package.json"])
         await replaceIn(join(workspace, file), /(?<="version": ")[^"]+/, manifest.version);
+    if (manifest.name === "@coterie/cluster")
+      await replaceIn(join(folder, "src/core/release.ts"), /(?<=name: ")[^"]+/, manifest.version);
     console.log(`version: ${manifest.name} ${manifest.version}`);
   }
   // The linter checks the changelogs too, and would reject the release's commit.

@@ -8,6 +8,7 @@ export { adoptFolder, folderOwner } from "#node/folder";
 export { keysFromSecretFile } from "#node/secret-file";
 export type { HostOptions } from "./create-host.ts";
 export type { DataFolder } from "./data-folder.ts";
+export { raiseFormat } from "./data-format.ts";
 export {
   ForeignFolderError,
   HostOptionError,

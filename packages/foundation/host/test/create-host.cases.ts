@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileDisk, openAtomicFile, openJournal } from "@coterie/storage";
 import test from "ava";
+import { formatOf, raiseFormat } from "../src/data-format.ts";
 import {
   adoptFolder,
   createHost,
@@ -53,7 +54,14 @@ test("a folder of a later format is refused with the release that it needs, and 
     await start();
     await writeFile(join(host, "format-1-needs-0.1.0"), "");
     await start();
-    for (const name of ["format-2-needs-0.3.0", "format-10-needs-1.4.0"])
+    {
+      await using raised = await createHost({ id: "a", listen, directory });
+      t.is(await formatOf(raised.disk), 1);
+      await raiseFormat(raised);
+    }
+    await start();
+    t.true((await readdir(host)).includes("format-2-needs-0.4.0"));
+    for (const name of ["format-9-needs-1.3.0", "format-10-needs-1.4.0"])
       await writeFile(join(host, name), "");
     const contents = async (): Promise<unknown> =>
       Promise.all((await readdir(host)).map(async (name) => [name, await readFile(join(host, name))]));

@@ -236,7 +236,7 @@ export class StateMachineError extends GroupError {
 /**
  * The command requires a newer version of the state machine, but some members do not run that version or did not respond.
  * - May have happened: no
- * - What to do: Upgrade or start the nodes listed in `members`, then retry.
+ * - What to do: Upgrade or start the nodes listed in `members`. If the message names the cluster version, raise it. Then retry.
  */
 export class MembersBehindError extends Error {
   readonly code: string = "LOG_MEMBERS_BEHIND";
@@ -244,9 +244,10 @@ export class MembersBehindError extends Error {
   readonly mayCommit = false;
   /** The members that cannot apply the command, or have not confirmed that they can. */
   readonly members: readonly string[];
-  constructor(version: number, members: readonly string[]) {
+  constructor(version: number, members: readonly string[], message?: string) {
     super(
-      `The command needs a state machine of version ${version}, and ${members.join(", ")} cannot apply it, or did not answer in time. Upgrade all nodes first, including those without a vote.`,
+      message ??
+        `The command needs a state machine of version ${version}, and ${members.join(", ")} cannot apply it, or did not answer in time. Upgrade all nodes first, including those without a vote.`,
     );
     this.members = members;
   }

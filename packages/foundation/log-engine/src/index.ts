@@ -62,7 +62,7 @@ export { destroyLog } from "./journal/destroyed.ts";
 export { LogFiller } from "./journal/log-filler.ts";
 export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
 export { Links, linksOf, urgent } from "./links.ts";
-export { presumeVersion } from "./node/agreement.ts";
+export { limitVersion, presumeVersion } from "./node/agreement.ts";
 export type { Pause, StateCopy } from "./node/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";

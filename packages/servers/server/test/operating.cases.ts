@@ -50,6 +50,8 @@ test.serial("one address and one token serve the commands for nodes, keys and lo
   t.is(await ask("list"), "b");
   t.is(await ask(["lock", "x", "--", process.execPath, "-e", ""]), "");
   t.like(JSON.parse(await ask("status --json")), [{ http: url, id: "a", keys: 1 }]);
+  t.regex(await ask("status"), /\nCoterie \d\S+: a\nThe cluster version is \d+\./);
+  t.regex(await ask("raise-version"), /^The cluster version is \d+\. You cannot roll back/);
   t.is(await ask("ready --all-voters"), "a is ready");
   t.regex(await ask("problems"), /^a knows of no problem\n.*: a is the only voter/);
   t.is(await ask("verify-data"), "a has found no new damage");

@@ -42,6 +42,8 @@ export interface ClusterMember {
   readonly votes: boolean;
   /** The node's option `version`. */
   readonly version: string;
+  /** The release of Coterie that the node runs. Missing if this node has not heard of the member. */
+  readonly release?: string;
   /** The node's option `zone`. Missing if the node names none, or if this node has not heard of the member. */
   readonly zone?: string;
   /** Whether `leave` or `remove` was called for the node. */
@@ -105,9 +107,24 @@ export interface WorkProblem {
   readonly text: string;
 }
 
+/** The cluster version says which formats the cluster writes. Until it rises, an upgrade of Coterie can be undone. */
+export interface ClusterVersionStatus {
+  readonly current: number;
+  /** The highest version that this node's release has. */
+  readonly latest: number;
+  /** Whether a release with a lower `latest` can still run this cluster. */
+  readonly canRollBack: boolean;
+  /** The earliest time at which the version rises by itself, in milliseconds since 1970. Missing while a member is not upgraded. */
+  readonly risesAt?: number;
+  /** Says to which release you can roll back, and until when. */
+  readonly text: string;
+}
+
 export interface ClusterStatus {
   readonly id: NodeId;
   readonly members: readonly ClusterMember[];
+  /** Missing on a client whose node runs 0.3.0 or earlier. */
+  readonly clusterVersion?: ClusterVersionStatus;
   /** Missing if no node names a zone. */
   readonly zones?: readonly ZoneStatus[];
   /** Missing until the store or the queues are open on this node. */
@@ -233,6 +250,11 @@ export interface ClusterHandle extends Cluster {
    * keeps its own history, and a client reads that of its node. Throws `ClusterOptionError`.
    */
   metricsHistory(options?: MetricsHistoryOptions): Promise<MetricsHistory>;
+  /**
+   * Completes an upgrade of Coterie: the cluster begins to use the formats of this node's release, and **cannot be rolled back**.
+   * Does nothing if it uses them already. Throws `MembersBehindError` if a member is down or not upgraded, and `TimeoutError`.
+   */
+  raiseVersion(wait?: Wait): Promise<void>;
   /** Creates, lists and revokes the tokens of clients. */
   readonly tokens: Tokens;
   /** What `@coterie/console` shows of workflows, objects and clients. */

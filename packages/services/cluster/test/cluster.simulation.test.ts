@@ -30,6 +30,7 @@ import "./stuck-node.cases.ts";
 import "./token-renewal.cases.ts";
 import "./token-scopes.cases.ts";
 import "./tokens.cases.ts";
+import "./versions.cases.ts";
 import "./zones.cases.ts";
 
 test("one process with data becomes three, and then any of them may fail", async (t) => {

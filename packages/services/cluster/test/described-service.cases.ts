@@ -1,71 +1,15 @@
-// A service that exists only in this file. Its description is all that the nodes and the client know about it.
-import { carrierPair, Link } from "@coterie/client-protocol/internal";
-import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
-import { clientHost } from "../src/client/client-host.ts";
-import { ClusterClient } from "../src/client/cluster-client.ts";
-import { NodeView } from "../src/client/node-view.ts";
-import type { ServiceDescription } from "../src/services/description.ts";
 import { nodeServices } from "../src/services/list.ts";
 import { clientServices } from "../src/services/on-clients.ts";
 import { addressOf, began, founders, Nodes } from "./nodes.ts";
+import { add, clientOf, describeTally, listWith } from "./tally.ts";
 
-interface Tally extends AsyncDisposable {
-  add(amount: number): Promise<number>;
-  version?(): number;
-}
-
-/** A replicated sum. Draining adds 100, which works only while the service can still reach its log. */
-function describeTally(version = 2): ServiceDescription<Tally> {
-  const machine = () =>
-    stateMachine({
-      version,
-      versionOf: (command) => command.version ?? 0,
-      initial: () => ({ sum: 0 }),
-      apply: (state, { amount }) => (state.sum += amount),
-    });
-  return {
-    name: "tally",
-    replication: {
-      machines: () => new Map([["tally", machine()]]),
-      upgrade: (latest) => ({ version: latest, command: { amount: 0, version: latest } }),
-      jump: () => ({ amount: 1_000 }),
-    },
-    async open({ host, log, voters }) {
-      const group = await log(host, { group: "tally", voters, stateMachine: machine() });
-      return {
-        add: (amount) => group.propose({ amount }),
-        version: () => group.status().requiredVersion,
-        [Symbol.asyncDispose]: () => group[Symbol.asyncDispose](),
-      };
-    },
-    methods: { tally: (_, tally) => ({ add: { run: (amount) => tally.add(Number(amount)) } }) },
-    connect: (_, link) => ({
-      add: (amount) => link.call("tally.add", amount, {}),
-      async [Symbol.asyncDispose]() {},
-    }),
-    metrics: (tally) => ({ tally_version: tally.version() }),
-    drain: async (tally) => void (await tally.add(100)),
-  };
-}
-
-const listWith = (description) => new Map([...nodeServices, [description.name, description]]);
 const serviceList = listWith(describeTally());
-const add = (amount) => async (cluster) => (await cluster.services(["tally"])).tally.add(amount);
-
-async function clientOf({ host: { clock, random }, gateway }) {
-  const [near, far] = carrierPair(clock);
-  gateway.acceptLocal(far);
-  const link = new Link({ clock, random: random.fork("link"), dial: async () => near });
-  const view = new NodeView(link, undefined);
-  await view.start({});
-  return new ClusterClient(clientHost(link), link, {}, view, undefined, [...serviceList.values()]);
-}
 
 test("a described service serves nodes and clients, has metrics, drains, and survives a restart [slow]", async (t) => {
   const nodes = await began("described", [...founders, "d"], { serviceList });
   await nodes.ask("a", async (node) => {
-    await using client = await clientOf(node);
+    await using client = await clientOf(node, serviceList);
     t.is(await add(1)(client), 1);
     t.true(client.status().services.includes("tally"));
   });

@@ -4,8 +4,9 @@ import test from "ava";
 import { Archive } from "../src/backup/archive.ts";
 import { RefusedError, UnreachableError } from "../src/backup/bucket.ts";
 import { Objects } from "../src/backup/objects.ts";
+import { thisRelease } from "../src/core/release.ts";
 import { backupTo, key, problemOf, put, restoreFrom, single, TestBucket } from "./backups.ts";
-import { began, founders, greeting, hold, Nodes } from "./nodes.ts";
+import { founders, greeting, hold, Nodes, together } from "./nodes.ts";
 
 const count = 40;
 const { signal } = new AbortController();
@@ -164,20 +165,30 @@ test("the upload of a full copy repeats only the part that has failed", async (t
   t.deepEqual([tried.size, bucket.names("bases/").length, problemOf(nodes)], [1, 1, undefined]);
 });
 
-test("the cluster compresses only while every voter can read that", async (t) => {
+test("the backup follows the cluster version, and a restore keeps that version", async (t) => {
   const bucket = new TestBucket();
-  const nodes = await began("formats", founders, backupTo(bucket));
+  const nodes = new Nodes("formats", founders);
+  const settings = { ...together, ...backupTo(bucket) };
+  const release = { ...thisRelease, latest: 4 };
+  for (const id of founders) await nodes.start(id, id === "c" ? { ...settings, release } : settings);
+  await nodes.up(...founders);
   const formatAfter = async (value) => {
     await nodes.world.runFor(3_000);
     await put(nodes, value);
     await nodes.world.runFor(1_000);
     return bucket.objects.get(bucket.names("log/").at(-1))[0];
   };
-  t.is(await formatAfter("new"), 2);
-  const { membership } = nodes.world.node("c");
-  const { backup: _, ...earlier } = membership.self.metadata;
-  membership.update(earlier);
   t.is(await formatAfter("mixed"), 1);
+  nodes.world.crash("c");
+  await nodes.start("c", settings);
+  await nodes.world.runFor(35_000);
+  t.is(await formatAfter("upgraded"), 2);
+  const restored = async () =>
+    (await single("restored", restoreFrom(bucket))).world.node("a").status().clusterVersion;
+  t.like(await restored(), { current: 5, canRollBack: true });
+  await nodes.ask("b", (node) => node.raiseVersion());
+  await nodes.world.runFor(3_000);
+  t.like(await restored(), { current: thisRelease.latest, canRollBack: false });
 });
 
 /** A clock that stands still, and ends each pause at once. */

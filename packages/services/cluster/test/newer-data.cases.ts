@@ -15,7 +15,7 @@ const backupOf = (header: object, ...parts: BackupPart[]): Promise<Buffer> =>
   buffer(writeBackup({ cluster: "c", takenAt: 1, services: [], ...header } as BackupHeader, each(...parts)));
 
 test("a backup of a later format is refused, with the release that it needs", async (t) => {
-  const bytes = await backupOf({ needs: { format: 2, release: "0.7.0" } });
+  const bytes = await backupOf({ needs: { format: 20, release: "0.7.0" } });
   const retitled = ["2", "12"].map((version) =>
     Buffer.from(bytes.toString("latin1").replace("backup 1", `backup ${version}`), "latin1"),
   );

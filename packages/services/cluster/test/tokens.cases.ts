@@ -4,7 +4,7 @@ import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { checkBackup } from "../src/index.ts";
-import { provenVersion, raiseVersion } from "../src/node/latest-version.ts";
+import { raiseGroup } from "../src/node/versions/group-versions.ts";
 import { nodeServices, versionOfService } from "../src/services/list.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
@@ -212,22 +212,14 @@ test("a service that is first used while a node is down gets its latest version"
   await nodes.ask("a", async (node) => (await (await node.queues()).open("q")).pause());
   await nodes.world.runFor(3_000);
   await nodes.ask("a", async (node) => {
-    const { host, tokenKeeper } = node;
+    const { host } = node;
     for (const name of ["coordination", "queues"])
       t.is(
         (await node[name]()).log.status().requiredVersion,
         versionOfService(host, nodeServices.get(name)),
         name,
       );
-    const store = nodeServices.get("store");
-    t.is(provenVersion(tokenKeeper.record, store), versionOfService(host, store));
-    t.is(
-      provenVersion(tokenKeeper.record, store, true),
-      versionOfService(host, store, { shards: 2, replicas: 1 }),
-    );
   });
-  const duringUpgrade = { status: () => ({ requiredVersion: 2 }) };
-  t.is(provenVersion(duringUpgrade as never, nodeServices.get("queues")), 0);
 });
 
 test("a leader raises the version after its last follower is upgraded, without an election", async (t) => {
@@ -243,7 +235,14 @@ test("a leader raises the version after its last follower is upgraded, without a
       raised.resolve(command);
     },
   };
-  t.teardown(raiseVersion(clock, leader, { version: 6, command: "tick" }));
+  t.teardown(
+    raiseGroup(
+      clock,
+      leader,
+      () => 6,
+      () => "tick",
+    ).stop,
+  );
   t.is(await clock.until(raised.promise), "tick");
 });
 

@@ -29,6 +29,8 @@ test("the overview lists each node's problems with advice, and then the repair",
     /needs attention.*The node a is not ready\. A sync hangs\. If this lasts/,
   );
   t.regex((await user.open("Members")).rows[0]!, /not ready/);
+  t.true(user.rows[0]!.includes(cluster.status().members[0]!.release!));
+  t.regex(user.text, /The cluster version is \d+\. You cannot roll back/);
   cure();
   t.notRegex((await user.open()).text, /not ready/);
 

@@ -35,6 +35,18 @@ export function presumeVersion(stateMachine: object, version: (member: NodeId) =
   presumedVersions.set(stateMachine, version);
 }
 
+type VersionCheck = (version: number, wait: Wait) => Promise<void> | undefined;
+const versionChecks: WeakMap<object, VersionCheck> = new WeakMap();
+
+/**
+ * For a caller that holds back versions of this state machine, although all members may have them. If `check` rejects, a command
+ * whose version is new to the log fails without an effect.
+ * @internal
+ */
+export function limitVersion(stateMachine: object, check: VersionCheck): void {
+  versionChecks.set(stateMachine, check);
+}
+
 /**
  * The information that members exchange about their state machines. Before a new kind of command gets into the log, every
  * member must have reported that it can apply the command. Otherwise a member would stop or diverge. Members also exchange
@@ -60,6 +72,8 @@ export class Agreement {
     const began = clock.now();
     const deadline = began + timeoutMs;
     if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
+    const checked = stateMachine && versionChecks.get(stateMachine)?.(version, { signal, timeoutMs });
+    if (checked) await checked;
     while (version > replica.level) {
       const presumed = stateMachine && presumedVersions.get(stateMachine);
       const behind = others().filter(

@@ -7,6 +7,7 @@ interface Member {
   readonly state: string;
   readonly votes: boolean;
   readonly version: string;
+  readonly release?: string;
   readonly zone?: string;
   readonly isLeaving: boolean;
 }
@@ -22,6 +23,7 @@ interface Cluster {
   status(): {
     readonly id: string;
     readonly members: readonly Member[];
+    readonly clusterVersion?: object;
     readonly groups: Readonly<Record<string, Group>>;
     readonly services: readonly string[];
   };
@@ -33,12 +35,13 @@ interface Cluster {
 const mainGroup = "cluster";
 
 export async function clusterStatus(cluster: Cluster, { wait }: ApiRequest): Promise<ApiAnswer> {
-  const { id, groups, services } = cluster.status();
+  const { id, groups, services, members, clusterVersion } = cluster.status();
   // A status must not open the store, and must also be possible while the store cannot answer.
   const opening = services.includes("store") ? cluster.store({ ...wait, timeoutMs: 1_000 }) : undefined;
   const store = await opening?.catch(() => undefined);
   const { store_keys, store_keys_total: keys = store_keys } = store?.metrics() ?? {};
-  return json({ id, ...groups[mainGroup], keys, groups });
+  const releases = Object.fromEntries(members.map((member) => [member.id, member.release]));
+  return json({ id, ...groups[mainGroup], keys, groups, releases, clusterVersion });
 }
 
 /** `removed`: a node whose removal is committed, although this node may not have applied it yet. */
@@ -53,9 +56,9 @@ export async function clusterMembers(
   const inGroups = new Set(Object.values(groups).flatMap(({ voters, learners }) => [...voters, ...learners]));
   return known
     .filter(({ id }) => inGroups.has(id) && id !== removed)
-    .map(({ id, address, state, votes, version, zone, isLeaving }) => {
+    .map(({ id, address, state, votes, version, release, zone, isLeaving }) => {
       const role = id === groups[mainGroup]?.leader ? "leader" : votes ? "voter" : "learner";
-      return { id, role, address, state, behind: reports.get(id)?.behind, version, zone, isLeaving };
+      return { id, role, address, state, behind: reports.get(id)?.behind, version, release, zone, isLeaving };
     })
     .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
 }

@@ -1,9 +1,17 @@
 import { Argument, type Command } from "commander";
-import { problems, ready, setQuota, showQuota, transfer, verifyData } from "../commands/health.ts";
+import {
+  problems,
+  raiseVersion,
+  ready,
+  setQuota,
+  showQuota,
+  transfer,
+  verifyData,
+} from "../commands/health.ts";
 import { duration, whole } from "./arguments.ts";
 import { gatewayCommand } from "./options.ts";
 
-/** Adds the commands for readiness, problems, leaders and space. */
+/** Adds the commands for readiness, problems, leaders, upgrades and space. */
 export function healthCommands(program: Command): void {
   gatewayCommand(program, "ready", "wait until each node of --url has caught up, and its vote counts")
     .option("--all-voters", "also wait until the other voters are up; use this before you stop a node")
@@ -16,6 +24,11 @@ export function healthCommands(program: Command): void {
     .option("--to <id>", "the voter that should lead")
     .option("--group <name>", "only this group, as status names it")
     .action(transfer);
+  gatewayCommand(
+    program,
+    "raise-version",
+    "complete an upgrade of Coterie; you cannot roll back afterwards",
+  ).action(raiseVersion);
   gatewayCommand(program, "verify-data", "let each node of --url check and repair its files now").action(
     verifyData,
   );

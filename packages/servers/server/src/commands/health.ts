@@ -1,4 +1,4 @@
-import type { ClusterStatus } from "@coterie/cluster";
+import type { ClusterStatus, ClusterVersionStatus } from "@coterie/cluster";
 import { splitList } from "@coterie/options";
 import { askGateway, type GatewayOptions, gatewaysOf } from "../client/gateway.ts";
 import { note, sayResult } from "../command-line/terminal.ts";
@@ -81,6 +81,12 @@ export async function transfer(
   const query = { to: options.to, group: options.group };
   await askGateway(options, { method: "POST", path: ["leaders"], query, isOnce: true, isSlow: true });
   sayResult(options.json, { transferred: true }, "transferred");
+}
+
+export async function raiseVersion(options: GatewayOptions): Promise<void> {
+  const request = { method: "POST", path: ["cluster-version"], isOnce: true, isSlow: true };
+  const answer = await askGateway<ClusterVersionStatus>(options, request);
+  sayResult(options.json, answer, answer.text);
 }
 
 export async function verifyData(options: GatewayOptions): Promise<void> {

@@ -28,6 +28,9 @@ interface Answer extends GroupStatus {
   readonly keys?: number;
   /** A node of `openCluster` reports each of its replicated groups. */
   readonly groups?: Readonly<Record<string, GroupStatus>>;
+  /** The release of Coterie on each member. */
+  readonly releases?: Readonly<Record<string, string>>;
+  readonly clusterVersion?: { readonly text: string };
 }
 
 /** Resolves with the reason if the address answers without a status, and with undefined if it does not answer. */
@@ -80,6 +83,14 @@ function describe(nodes: readonly string[], answers: readonly (Answer | undefine
   );
 }
 
+function describeVersions(answers: readonly (Answer | undefined)[]): string {
+  const { releases = {}, clusterVersion } = answers.find((answer) => answer?.clusterVersion) ?? {};
+  if (clusterVersion === undefined) return "";
+  const byRelease = Map.groupBy(Object.keys(releases).sort(), (id) => releases[id]);
+  const lines = [...byRelease].map(([release, ids]) => `Coterie ${release}: ${ids.join(", ")}`);
+  return ["", "", ...lines, clusterVersion.text].join("\n");
+}
+
 /** The status of each node, as a table or as JSON. Throws if no node reports its status. */
 export async function status(addresses: readonly string[], json = false, token?: string): Promise<string> {
   const nodes = addresses.map((node) => (isGateway(node) ? node.slice(0, -gatewayPath.length) : node));
@@ -96,5 +107,5 @@ export async function status(addresses: readonly string[], json = false, token?:
   for (const { message } of refusals) note(message);
   return json
     ? JSON.stringify(answers.map((answer, i) => ({ http: nodes[i], ...answer })))
-    : describe(nodes, answers);
+    : describe(nodes, answers) + describeVersions(answers);
 }

@@ -26,7 +26,10 @@ export interface BackupHeader {
   readonly services: readonly string[];
 }
 
-type FullHeader = BackupHeader & {
+export type FullHeader = BackupHeader & {
+  /** These two are missing in the backups of 0.3.0 and earlier. */
+  readonly clusterVersion?: number | undefined;
+  readonly needs?: DataFormat;
   readonly tokens?: TokenTable | undefined;
   /** Set if the store has shards. Each is a part of its own. */
   readonly counts?: ShardCounts | undefined;
@@ -79,11 +82,9 @@ export async function readBackup(
   const reader = new Frames(source);
   try {
     const isNewer = !(await reader.title());
-    const header = await reader
-      .json<FullHeader & { readonly needs?: DataFormat }>()
-      .catch((error: unknown) => {
-        throw isNewer ? newerBackup() : error;
-      });
+    const header = await reader.json<FullHeader>().catch((error: unknown) => {
+      throw isNewer ? newerBackup() : error;
+    });
     if (isNewer || (header?.needs && !canRead(header.needs))) throw newerBackup(header?.needs?.release);
     if (!Array.isArray(header?.services)) throw damaged();
     for (let about = await reader.json<object>(); about !== undefined; about = await reader.json()) {
@@ -107,7 +108,12 @@ export async function readBackup(
 export async function checkBackup(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<BackupHeader & { readonly bytes: number }> {
-  const { tokens: _, ...header } = await readBackup(chunks, async () => {});
+  const {
+    tokens: _,
+    clusterVersion: _version,
+    needs: _needs,
+    ...header
+  } = await readBackup(chunks, async () => {});
   return header;
 }
 

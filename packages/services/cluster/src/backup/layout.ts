@@ -99,6 +99,8 @@ export interface SegmentHeader {
   readonly services: readonly string[];
   /** Set if the store has shards. */
   readonly counts?: ShardCounts | undefined;
+  /** Missing in the segments of 0.3.0 and earlier. */
+  readonly clusterVersion?: number | undefined;
   /** The version of the state machine that each group needs. */
   readonly versions: Readonly<Record<string, number>>;
   /** The name of the run's latest complete base. */

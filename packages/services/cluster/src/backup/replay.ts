@@ -9,6 +9,7 @@ import { inTurns } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import type { RecordLog } from "../core/record.ts";
+import type { Release } from "../core/release.ts";
 import { groupsOf, restoredCounts, type ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
@@ -29,6 +30,7 @@ export interface ReplayParts {
   readonly raft: RaftGroupsHandle;
   readonly origin: Origin;
   readonly serviceList: ServiceList;
+  readonly release: Release;
   readonly options: NodeServicesOptions & { readonly cluster?: string | undefined };
   readonly signal: AbortSignal;
   readonly tell: (text: string, isProblem?: boolean) => void;

@@ -2,7 +2,7 @@ import { serveDocuments } from "@coterie/crdt-sync";
 import { groupsOf } from "../core/shard-nodes.ts";
 import { versionOfService } from "../services/list.ts";
 import { Archive } from "./archive.ts";
-import { type BackupHeader, newerBackup, readBackup } from "./backup-file.ts";
+import { type FullHeader, newerBackup, readBackup } from "./backup-file.ts";
 import type { SegmentHeader } from "./layout.ts";
 import { isDamage } from "./objects.ts";
 import { findPaths } from "./paths.ts";
@@ -21,13 +21,13 @@ export type Restore = BackupSource | { readonly settings: () => RestoreSettings 
  * Checks a backup, and writes it to the disk of a node that has not begun its cluster yet. After a crash, the next start calls
  * this again. Throws `ClusterBackupError`, the signal's reason, and the disk's errors.
  */
-export function restoreBackup(restore: Restore, parts: ReplayParts): Promise<BackupHeader> {
+export function restoreBackup(restore: Restore, parts: ReplayParts): Promise<FullHeader> {
   return typeof restore === "function"
     ? restoreFile(restore, parts)
     : restoreContinuous(restore.settings(), parts);
 }
 
-async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts): Promise<BackupHeader> {
+async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts): Promise<FullHeader> {
   const { host, origin, options, signal, tell } = parts;
   const [{ clock }, { at, branch }] = [host, settings];
   const archive = new Archive(settings, clock, signal, { isPatient: true, remembers: true, tell });
@@ -39,7 +39,7 @@ async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts):
     clock,
     signal,
   })) {
-    const { cluster, services, time, run } = path.header;
+    const { cluster, services, time, run, clusterVersion } = path.header;
     demandReadable(parts, path.header);
     if (!folder) {
       folder = await RestoreFolder.open(host.disk);
@@ -57,12 +57,12 @@ async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts):
     }
     for (const warning of path.warnings) tell(warning, true);
     if (path.isShort) settings.onShort?.(path.warnings[0]!);
-    return { cluster, services, takenAt: time };
+    return { cluster, services, takenAt: time, clusterVersion };
   }
   throw noBase(archive);
 }
 
-async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<BackupHeader> {
+async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<FullHeader> {
   const { host, raft, origin, options, signal } = parts;
   const read = async function* (): AsyncIterable<Uint8Array> {
     for await (const chunk of source()) {
@@ -71,10 +71,13 @@ async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<Ba
     }
   };
   const versions: Record<string, number> = {};
-  const { cluster, services, tokens, counts, takenAt } = await readBackup(read(), async (part) => {
-    if ("group" in part) versions[part.group] = part.version;
-  });
-  demandReadable(parts, { services, counts, versions });
+  const { cluster, services, tokens, counts, takenAt, clusterVersion } = await readBackup(
+    read(),
+    async (part) => {
+      if ("group" in part) versions[part.group] = part.version;
+    },
+  );
+  demandReadable(parts, { services, counts, versions, clusterVersion });
   if (origin.afterReplay) throw otherRestore();
   await origin.update({
     restored: services,
@@ -89,13 +92,20 @@ async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<Ba
   await readBackup(read(), (part) =>
     "group" in part ? raft.beginFrom(part.group, part) : importDocument(documents, part, signal),
   );
-  return { cluster, services, takenAt };
+  return { cluster, services, takenAt, clusterVersion };
 }
 
 function demandReadable(
-  { host, serviceList }: ReplayParts,
-  { services, counts, versions }: Pick<SegmentHeader, "services" | "counts" | "versions">,
+  { host, serviceList, release }: ReplayParts,
+  {
+    services,
+    counts,
+    versions,
+    clusterVersion = 0,
+  }: Pick<SegmentHeader, "services" | "counts" | "versions" | "clusterVersion">,
 ): void {
+  if (clusterVersion > release.latest)
+    throw newerBackup(undefined, `The backup has cluster version ${clusterVersion}`);
   const unknown = services.find((name) => !serviceList.has(name));
   if (unknown !== undefined)
     throw newerBackup(undefined, `The backup has the service ${unknown}, which this release does not have`);

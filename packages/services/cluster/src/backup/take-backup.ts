@@ -3,6 +3,7 @@ import { type Clock, type Deadline, errorText, StoppedError } from "@coterie/hos
 import { inTurns } from "@coterie/log-engine";
 import { countsOf, groupsOf, type ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
+import type { VersionKeeper } from "../node/versions/version-keeper.ts";
 import { type BackupPart, writeBackup } from "./backup-file.ts";
 import { type Copies, type CutParts, copyGroups } from "./consistent-cut.ts";
 import type { DistributedCut } from "./distributed-cut.ts";
@@ -12,6 +13,7 @@ import { type Moment, momentOf } from "./times.ts";
 export interface BackupParts extends CutParts {
   readonly cluster: string;
   readonly clock: Clock;
+  readonly versions: Pick<VersionKeeper, "writable" | "format">;
   readonly distributed: DistributedCut;
   /** Undefined unless the store has shards. */
   readonly sharding: () => ShardCounts | undefined;
@@ -26,7 +28,10 @@ export interface BackupParts extends CutParts {
 }
 
 /** The moment that a backup shows. */
-export type Taken = Pick<SegmentHeader, "services" | "counts" | "tokens" | "ends" | "versions"> & {
+export type Taken = Pick<
+  SegmentHeader,
+  "services" | "counts" | "tokens" | "ends" | "versions" | "clusterVersion"
+> & {
   readonly moment: Moment;
 };
 
@@ -56,14 +61,15 @@ export async function* takeBackup(
       for await (const { name, bytes } of documents?.export({ signal }) ?? [])
         yield { document: name, chunks: [bytes] };
     };
-    const about = { services, tokens: parts.tokens?.(), counts: countsOf(parts.sharding()) };
+    const { writable: clusterVersion, format: needs } = parts.versions;
+    const about = { services, clusterVersion, tokens: parts.tokens?.(), counts: countsOf(parts.sharding()) };
     onTaken?.({
       ...about,
       moment,
       ends: Object.fromEntries(groups.map(([name, { index, term }]) => [name, { index, term }])),
       versions: Object.fromEntries(groups.map(([name, { version }]) => [name, version])),
     });
-    const header = { cluster, takenAt: moment.wall, ...about };
+    const header = { cluster, takenAt: moment.wall, needs, ...about };
     for await (const chunk of inTurns(clock, writeBackup(header, all()))) {
       signal?.throwIfAborted();
       yield chunk;

@@ -2,6 +2,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import type { Host, Wait } from "@coterie/host";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
+import type { VersionKeeper } from "../node/versions/version-keeper.ts";
 import type { CutParts } from "./consistent-cut.ts";
 import type { DistributedCut } from "./distributed-cut.ts";
 import type { BackupSettings } from "./settings.ts";
@@ -15,6 +16,7 @@ export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
   readonly cluster: string;
   readonly settings: BackupSettings;
   readonly record: RecordLog;
+  readonly versions: VersionKeeper;
   /** The record as this node has last read it. */
   readonly knownRecord: () => ClusterRecord;
   /** Undefined unless the service is open. */

@@ -1,8 +1,8 @@
 import { publicMarkOf } from "@coterie/client-protocol/internal";
 import { allowingForLinks, Deadline } from "@coterie/host";
 import type { ClusterRecord } from "../core/record.ts";
+import { oldestWritable } from "../core/release.ts";
 import { countsOf, groupsOf } from "../core/shard-nodes.ts";
-import { readsCompressedBackup } from "../node/metadata.ts";
 import { Archive, BucketError } from "./archive.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
@@ -76,8 +76,7 @@ export class Uploader implements Disposable {
     this.#root = new Archive(parts.settings, parts.host.clock, this.#stop.signal, {
       tell: (text) => parts.tell(text, true),
       // The next leader must read the last segment.
-      compresses: () =>
-        parts.record.status().voters.every((id) => readsCompressedBackup(parts.membership.member(id))),
+      compresses: () => parts.versions.current >= 5,
     });
     this.#ownership = new Ownership(parts, writer, this.#root);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
@@ -223,7 +222,8 @@ export class Uploader implements Disposable {
     const names = this.#groupsOf(record);
     if (this.#beginning || this.#uploaded || this.#documents.areDue || this.#upkeep.isPointDue(this.#last!))
       return true;
-    const { isPoint, services, ends } = this.#last!.header;
+    const { isPoint, services, ends, clusterVersion = oldestWritable } = this.#last!.header;
+    if (clusterVersion < this.#parts.versions.writable) return true;
     if (!isPoint || services.length !== Object.keys(record.services).length) return true;
     if (this.#tokens !== JSON.stringify(record.tokens ?? null)) return true;
     return this.#news.hasAny(names, ends, this.#deadline());
@@ -285,6 +285,7 @@ export class Uploader implements Disposable {
     };
     const common = {
       ...{ ...author, ...stamp, steadyTime, cluster: this.#parts.cluster, versions: logs.versions },
+      clusterVersion: this.#parts.versions.writable,
       rival: await this.#ownership.rivalAt(stamp.ageMs),
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),

@@ -216,6 +216,10 @@ export class ClusterClient implements ClusterHandle {
     await this.#operate("transfer", { group, to }, this.#begin(wait, 10_000), true);
   }
 
+  async raiseVersion(wait: Wait = {}): Promise<void> {
+    await this.#operate("raiseVersion", null, this.#begin(wait), true);
+  }
+
   async *backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
     yield* remoteBackup(this.#link, ++this.#backups, this.#begin(wait).timeoutMs, wait.signal);
   }

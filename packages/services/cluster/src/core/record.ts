@@ -2,6 +2,7 @@ import { NewerDataError, type NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import type { BackupRights } from "../backup/policy.ts";
+import { thisRelease } from "./release.ts";
 import type { ShardCounts, Sharding, ShardNode } from "./shard-nodes.ts";
 import {
   changeTokens,
@@ -49,7 +50,7 @@ export type RecordCommand =
   /** Adds writers of the continuous backup. */
   | ({ readonly type: "backup"; readonly writers: readonly string[] } & BackupRights)
   | { readonly type: "jump"; readonly to: number }
-  | { readonly type: "jumped"; readonly group: string }
+  | { readonly type: "jumped"; readonly group: string; readonly version?: number }
   | TokenCommand;
 
 type RecordResult = TokenRefusal | null;
@@ -65,7 +66,6 @@ type Writable = {
   sharding?: Sharding;
 };
 
-export const recordVersion = 5;
 const writersMax = 32;
 
 const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
@@ -80,8 +80,10 @@ export function founding(
   return { type: "found", service, voters, ...(service === "store" && counts && { counts }) };
 }
 
+/** The command that raises the cluster version. It has a type that earlier releases know, and names no group. */
+export const raising = (version: number): RecordCommand => ({ type: "jumped", group: "", version });
+
 function versionOf(command: RecordCommand): number {
-  // Versions 4 and 5 have no commands of their own. They prove the versions of the services.
   if ("version" in command) return command.version as number;
   if (command.type === "jump" || command.type === "jumped") return 3;
   if (command.type === "backup" || command.type === "place" || (command.type === "found" && command.counts))
@@ -89,12 +91,13 @@ function versionOf(command: RecordCommand): number {
   return Number(isAboutTokens(command));
 }
 
-/** Calls `onChange` after each change, on every node. */
+/** The version that its commands have required is the cluster version. Calls `onChange` after each change, on every node. */
 export function clusterRecord(
   onChange: () => void,
+  latest: number = thisRelease.latest,
 ): StateMachine<RecordCommand, RecordResult, null, ClusterRecord> {
   return stateMachine<Writable, RecordCommand, RecordResult, null, ClusterRecord>({
-    version: recordVersion,
+    version: latest,
     versionOf,
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {

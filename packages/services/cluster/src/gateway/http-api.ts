@@ -24,7 +24,7 @@ import {
   runRoute,
 } from "@coterie/server-shell/internal/http";
 import { validTraceContext } from "@coterie/service-blocks/internal";
-import type { Cluster } from "../cluster.ts";
+import type { ClusterHandle } from "../cluster.ts";
 import { HttpBudget } from "../http/budget.ts";
 import { Downloads } from "../http/downloads.ts";
 import {
@@ -64,7 +64,7 @@ const despiteDisk = /^\/(locks|members|leaders|verification)(\/|$)/;
 
 /** The routes below `/coterie/v1` on one node. */
 export class HttpApi {
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterHandle;
   readonly #gateway: Gateway;
   readonly #tokens: TokenKeeper;
   readonly #inspector: () => Inspector;
@@ -76,7 +76,7 @@ export class HttpApi {
     new WeakMap();
 
   constructor(
-    cluster: Cluster,
+    cluster: ClusterHandle,
     gateway: Gateway,
     tokens: TokenKeeper,
     inspector: () => Inspector,

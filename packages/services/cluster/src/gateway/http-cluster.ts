@@ -12,7 +12,7 @@ import {
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
 import { setLimit } from "@coterie/store/face";
-import type { Cluster } from "../cluster.ts";
+import type { Cluster, ClusterHandle } from "../cluster.ts";
 import { afterChange, malformed } from "./http-values.ts";
 import { demandBackup, readableBy } from "./operator-methods.ts";
 
@@ -22,7 +22,7 @@ type Handler = (request: ApiRequest) => Promise<ApiAnswer>;
 const managedBytes = 2 ** 30;
 
 /** The routes with which an operator watches a cluster, changes its members and takes a backup. */
-export function clusterRoutes(cluster: Cluster, access: Access): Routes {
+export function clusterRoutes(cluster: ClusterHandle, access: Access): Routes {
   const needing =
     (right: "read" | "write", handler: Handler): Handler =>
     (request) => {
@@ -56,6 +56,16 @@ export function clusterRoutes(cluster: Cluster, access: Access): Routes {
       POST: needing("write", async ({ query: { group, to }, wait }) => {
         await cluster.transferLeadership({ group, to, ...wait });
         return noContent;
+      }),
+    },
+    "/cluster-version": {
+      POST: needing("write", async ({ wait }) => {
+        await cluster.raiseVersion(wait).catch((error: Error) => {
+          throw error.name === "MembersBehindError"
+            ? new Problem(409, "NOT_APPLICABLE", error.message)
+            : error;
+        });
+        return json(cluster.status().clusterVersion!);
       }),
     },
     "/verification": { POST: needing("write", (request) => verify(cluster, request)) },

@@ -81,7 +81,6 @@ const all = {
   ),
   keyOrder: named("query", "With priority, the job's priority also counts within its key.", {
     enum: ["put", "due", "priority"],
-    default: "due",
   }),
   replace: named("query", "Replaces the job with the same id.", { ...flag, default: false }),
   tags: named("query", "Tags of up to 100 characters, separated by commas: nine for a job, ten for a run."),
@@ -394,6 +393,14 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     delete: operation("removeMember", "Removes a node for good.", [], members),
   },
   "/leaders": { post: operation("transferLeaders", "Moves the leaders.", ["group", "to"], done) },
+  "/cluster-version": {
+    post: operation(
+      "raiseVersion",
+      "Raises the cluster version. This cannot be undone.",
+      [],
+      answer({ text }),
+    ),
+  },
   "/verification": {
     post: operation("verifyData", "Checks the node's files.", [], answer({ id: text, findings: texts })),
   },

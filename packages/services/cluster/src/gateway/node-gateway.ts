@@ -20,7 +20,7 @@ import {
 import { diskRoomOf } from "@coterie/storage";
 import type { WebSocketServer } from "ws";
 import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
-import type { Cluster } from "../cluster.ts";
+import type { ClusterHandle } from "../cluster.ts";
 import { requestMemoryBytes } from "../heap.ts";
 import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
@@ -36,13 +36,13 @@ import { localAccess, type TokenKeeper } from "./token-keeper.ts";
 import { tokenCall, tokenMethods } from "./token-methods.ts";
 
 export interface GatewayParts {
-  readonly cluster: Cluster;
+  readonly cluster: ClusterHandle;
   /** Resolves if this node can reach a majority. */
   readonly barrier: (wait: Wait) => Promise<void>;
   /** Resolves once this node has the current state of every service that the cluster uses. */
   readonly catchUp: (wait: Wait) => Promise<unknown>;
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
-  readonly ready: Cluster["ready"];
+  readonly ready: ClusterHandle["ready"];
   readonly tokens: TokenKeeper;
   readonly inspector: () => Inspector;
   readonly usesStore: () => boolean;

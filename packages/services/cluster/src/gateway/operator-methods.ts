@@ -13,7 +13,14 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import { BusyError, sleepUntil, withoutContext } from "@coterie/host";
-import type { Cluster, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
+import type {
+  Cluster,
+  ClusterHandle,
+  ClusterStatus,
+  Decision,
+  ReadyOptions,
+  TransferOptions,
+} from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
 import { otherName } from "../metrics/samples.ts";
@@ -64,7 +71,7 @@ export function operatorMethods(
     cluster,
     ready,
     meter,
-  }: { readonly cluster: Cluster; readonly ready: Cluster["ready"]; readonly meter: NodeMeter },
+  }: { readonly cluster: ClusterHandle; readonly ready: Cluster["ready"]; readonly meter: NodeMeter },
 ): Methods {
   const { clock } = gateway.host;
   const decisions: SentDecision[] = [];
@@ -142,6 +149,7 @@ export function operatorMethods(
         ...waitOf(call),
       });
     }),
+    raiseVersion: operation("write", (_, call) => cluster.raiseVersion(waitOf(call))),
     ...backupMethods(cluster),
   };
 }

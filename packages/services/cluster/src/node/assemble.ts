@@ -13,6 +13,7 @@ import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterEvents, ClusterHandle } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
 import type { RecordLog } from "../core/record.ts";
+import type { Release } from "../core/release.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { NodeGateway } from "../gateway/node-gateway.ts";
 import { TokenKeeper } from "../gateway/token-keeper.ts";
@@ -36,6 +37,7 @@ import { OpenServices } from "./open-services.ts";
 import { ProblemWatch } from "./problems.ts";
 import type { QuotaKeeper } from "./quota/quota-keeper.ts";
 import { UsedServices } from "./used-services.ts";
+import { VersionKeeper } from "./versions/version-keeper.ts";
 
 /** What `startNode` has opened: the cluster's record, and everything below it. */
 export interface BaseParts {
@@ -59,6 +61,7 @@ export interface BaseParts {
   readonly options: NodeServicesOptions & Partial<Record<"cluster" | "preferredZone", string | undefined>>;
   readonly voting: Chosen<VotingOptions>;
   readonly version: string;
+  readonly release: Release;
   readonly backup?: BackupSettings | undefined;
 }
 
@@ -74,6 +77,7 @@ interface WithServices extends BaseParts {
   readonly life: NodeLife;
   readonly peers: () => NodeId[];
   readonly tokenKeeper: TokenKeeper;
+  readonly versions: VersionKeeper;
   readonly shards: ShardKeeper;
   readonly services: OpenServices;
   readonly used: UsedServices;
@@ -152,11 +156,12 @@ function withServices(base: BaseParts): WithServices {
   const peers = (): NodeId[] => membership.alive().flatMap(({ id }) => (id === host.id ? [] : id));
   const members = (): readonly NodeId[] => record.inspect().members.all;
   const tokenKeeper = new TokenKeeper(host, record, base.gatewaySettings.declared);
+  const versions = stack.use(new VersionKeeper(base));
   const shards = stack.use(
     new ShardKeeper({ ...base, wanted: base.counts, sharding: () => used.record.sharding }),
   );
   const services = new OpenServices({
-    ...{ ...base, shards, peers },
+    ...{ ...base, shards, peers, versions },
     discard: (group, error) =>
       damagedLogs.discard(raft, group, error, members(), { isShard: shards.names.includes(group) }),
     checkDocuments: () => damagedLogs.checkDocuments(members()),
@@ -165,19 +170,22 @@ function withServices(base: BaseParts): WithServices {
     ...base,
     life,
     services,
-    onRecord: (known) => tokenKeeper.update(known),
+    onRecord(known) {
+      tokenKeeper.update(known);
+      versions.check();
+    },
   });
   const objects = new ClusterObjects((...args) => createObjects(host, ...args));
   addGroup(groups, recordGroup, record);
   serveGroups(rpc, groups, () => shards.elsewhere());
   reachClients(host, peers);
-  return { ...base, life, peers, tokenKeeper, shards, services, used, objects };
+  return { ...base, life, peers, tokenKeeper, versions, shards, services, used, objects };
 }
 
 function startBackups(parts: WithServices): NodeBackups {
   const { host, membership, rpc, raft, groups, record, life, services, used, log } = parts;
   return new NodeBackups({
-    ...{ host, membership, rpc, raft, groups, record, settings: parts.backup },
+    ...{ host, membership, rpc, raft, groups, record, versions: parts.versions, settings: parts.backup },
     cluster: parts.options.cluster ?? "coterie",
     knownRecord: () => used.record,
     documents: () => services.get<DocumentServer>("documents"),
@@ -229,7 +237,7 @@ function startKeepers(parts: WithServices, { cluster }: Owner, backups: NodeBack
   const { preferredZone } = parts.options;
   const demandOpen = (): void => life.demandOpen();
   const events = new Events<ClusterEvents>();
-  for (const earlier of [damagedLogs, parts.quotas, parts.tokenKeeper]) stack.use(earlier);
+  for (const earlier of [damagedLogs, parts.quotas, parts.tokenKeeper, parts.versions]) stack.use(earlier);
   const removal = new Removal({
     ...{ cluster, groups, shards, record, log, life },
     leaving: () => used.record.leaving,
@@ -240,7 +248,7 @@ function startKeepers(parts: WithServices, { cluster }: Owner, backups: NodeBack
     },
   });
   const keeper = new MemberKeeper({
-    ...{ host, membership, groups, shards, log, version: parts.version },
+    ...{ host, membership, groups, shards, log, version: parts.version, release: parts.release },
     settings: { votersMax, steadyMs, replaceAfterMs, preferredZone, forgetAfterMs: 10 * replaceAfterMs },
     leaving: () => used.record.leaving,
     forget: (node) => record.propose({ type: "leave", node, epoch: -1 }),

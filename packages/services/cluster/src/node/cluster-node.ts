@@ -75,6 +75,7 @@ export class ClusterNode implements ClusterHandle {
   /** Waits until this node is a member of the cluster and has its record. */
   async join(signal: AbortSignal): Promise<void> {
     await this.#parts.used.join(signal);
+    await this.#parts.versions.start();
     this.#parts.backups.continuous?.start();
   }
 
@@ -147,6 +148,7 @@ export class ClusterNode implements ClusterHandle {
     return {
       id: host.id,
       members,
+      clusterVersion: this.#parts.versions.status(),
       ...optional,
       groups,
       services: this.#parts.services.names as readonly ServiceName[],
@@ -200,6 +202,13 @@ export class ClusterNode implements ClusterHandle {
     // No node holds all shards, so they keep their leaders.
     for (const name of group === undefined ? [...all.keys()].filter((one) => !names.includes(one)) : [group])
       leader = await moveLeader(this.#parts.rpc, all, name, leader, deadline);
+  }
+
+  async raiseVersion(wait: Wait = {}): Promise<void> {
+    const { life, versions } = this.#parts;
+    const deadline = life.begin(wait);
+    life.demandMember();
+    await versions.raise(deadline);
   }
 
   backup(wait: Wait = {}): AsyncIterable<Uint8Array> {

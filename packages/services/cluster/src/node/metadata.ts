@@ -1,6 +1,7 @@
 // What nodes tell each other about themselves through gossip.
 import type { Member, Membership } from "@coterie/gossip";
 import { StoppedError } from "@coterie/host";
+import type { Release } from "../core/release.ts";
 
 /** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
 export const processOf = (member: Member | undefined): number => Number(member?.metadata.epoch ?? 0);
@@ -30,13 +31,19 @@ export function publishZone(membership: Membership, zone: string): void {
   membership.update({ ...membership.self.metadata, zone });
 }
 
-/** Tells the other nodes that this node can continue a backup with compressed objects. */
+/** A leader of 0.3.0 compresses the backup only if all voters publish this. */
 export function publishBackupFormat(membership: Membership): void {
   publish(membership, { ...membership.self.metadata, backup: "2" });
 }
 
-export const readsCompressedBackup = (member: Member | undefined): boolean =>
-  Number(member?.metadata.backup) >= 2;
+export const releaseField = ({ latest, name }: Release): string => `${latest} ${name}`;
+
+/** Undefined until the member has published its metadata. Releases before 0.4.0 do not name themselves. */
+export function releaseOf(member: Member | undefined): Pick<Release, "name" | "latest"> | undefined {
+  if (member?.metadata.epoch === undefined) return undefined;
+  const [latest = 0, name = "0.3.0 or earlier"] = member.metadata.coterie?.split(" ") ?? [];
+  return { name, latest: Number(latest) };
+}
 
 export const reportsLoss = (member: Member | undefined, group: string): boolean =>
   (member?.metadata.lost ?? "").split(" ").includes(group);

@@ -1,14 +1,16 @@
 import { hastenFirstElection, presumeVersion } from "@coterie/log-engine";
 import { firstRevisionAt } from "../backup/policy.ts";
-import { clusterRecord, founding, type RecordLog, recordVersion } from "../core/record.ts";
+import { clusterRecord, founding, type RecordLog } from "../core/record.ts";
 import { restoredCounts } from "../core/shard-nodes.ts";
 import type { BaseParts } from "./assemble.ts";
 import { recordGroup } from "./groups.ts";
-import { raiseVersion } from "./latest-version.ts";
 import { recovered } from "./recovery.ts";
 
 interface RecordParts
-  extends Pick<BaseParts, "stack" | "host" | "raft" | "origin" | "damagedLogs" | "options" | "counts"> {
+  extends Pick<
+    BaseParts,
+    "stack" | "host" | "raft" | "origin" | "damagedLogs" | "options" | "counts" | "release"
+  > {
   readonly signal: AbortSignal;
 }
 
@@ -16,7 +18,7 @@ interface RecordParts
 export async function openRecord(parts: RecordParts, onChange: () => void): Promise<RecordLog> {
   const { stack, host, raft, origin, damagedLogs, options, signal } = parts;
   const open = async (): Promise<RecordLog> => {
-    const stateMachine = clusterRecord(onChange);
+    const stateMachine = clusterRecord(onChange, parts.release.latest);
     const member = await raft.open(recordGroup, {
       ...options.snapshots,
       voters: origin.firstVoters,
@@ -30,8 +32,6 @@ export async function openRecord(parts: RecordParts, onChange: () => void): Prom
     damagedLogs.discard(raft, recordGroup, error, undefined, { signal }).then(open),
   );
   stack.defer(hastenFirstElection(host, record));
-  const command = { type: "jumped", group: "", version: recordVersion };
-  stack.defer(raiseVersion(host.clock, record, { version: recordVersion, command }));
   await noteRestore(parts, record);
   return record;
 }

@@ -1,19 +1,21 @@
 import { realStateDisk } from "@coterie/disk-state/internal";
 import { endsWithin, errorText, NewerDataError, type NodeId, type Wait, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
-import { hastenFirstElection, presumeVersion } from "@coterie/log-engine";
+import { hastenFirstElection } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
 import { committedLogOf } from "@coterie/raft/leader";
 import type { Group } from "@coterie/server-shell/internal";
 import type { NodeContext, OpeningContext, ServiceDescription } from "../services/description.ts";
 import type { ServiceList } from "../services/list.ts";
 import { addGroup } from "./groups.ts";
-import { provenVersion, raiseVersion } from "./latest-version.ts";
 import { type JumpParts, NumberJump } from "./number-jump.ts";
+import { followClusterVersion, raiseGroup } from "./versions/group-versions.ts";
+import type { VersionKeeper } from "./versions/version-keeper.ts";
 
 export interface OpenServicesParts extends NodeContext, JumpParts {
   readonly serviceList: ServiceList;
   readonly raft: RaftGroups;
+  readonly versions: VersionKeeper;
   /** The services add their groups here. */
   readonly groups: Map<string, Group>;
   readonly backup?: { readonly backlogBytesMax: number } | undefined;
@@ -28,7 +30,7 @@ export class OpenServices implements AsyncDisposable {
   readonly #open: Map<string, AsyncDisposable> = new Map();
   /** Services whose failure to open was reported. */
   readonly #failed: Set<string> = new Set();
-  /** Stops hastening the first election, for each group. */
+  /** Stops hastening the first election and raising the version, for each group. */
   readonly #stops: Map<string, () => void> = new Map();
   readonly #jump: NumberJump;
   /** The parts that the descriptions have added. */
@@ -133,7 +135,7 @@ export class OpenServices implements AsyncDisposable {
     voters: readonly NodeId[],
     failed: Map<unknown, string>,
   ): Promise<AsyncDisposable> {
-    const { host, raft, groups, shards, options, record, backup, quotas } = this.#parts;
+    const { host, raft, groups, shards, options, versions, backup, quotas } = this.#parts;
     const description = this.#describe(name);
     const bounds = quotas.disk.logBounds(shards.sharding?.shards ?? options.store?.shards);
     const boundedHost =
@@ -142,7 +144,9 @@ export class OpenServices implements AsyncDisposable {
         : host;
     const log: OpeningContext["log"] = async (_, { group, ...rest }) => {
       const isShard = shards.names.includes(group);
-      presumeVersion(rest.stateMachine, () => provenVersion(record, description, isShard));
+      const replication = description.replication!;
+      const table = replication.versions(isShard);
+      followClusterVersion(versions, rest.stateMachine, table);
       const member = await raft
         .open(group, { ...bounds?.log, ...rest, ...options.snapshots })
         .catch((error: unknown) => {
@@ -155,11 +159,12 @@ export class OpenServices implements AsyncDisposable {
       addGroup(isShard ? new Map() : groups, group, member);
       this.#stops.get(group)?.();
       const stopHastening = hastenFirstElection(host, member);
-      const upgrade = description.replication?.upgrade?.(rest.stateMachine.version ?? 0, isShard);
-      const stopRaising = upgrade && raiseVersion(host.clock, member, upgrade);
+      const raiser = raiseGroup(host.clock, member, () => table[versions.writable] ?? 0, replication.upgrade);
+      const stopListening = versions.events.on("risen", raiser.attempt);
       this.#stops.set(group, () => {
         stopHastening();
-        stopRaising?.();
+        stopListening();
+        raiser.stop();
       });
       return member;
     };

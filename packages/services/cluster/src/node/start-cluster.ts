@@ -81,7 +81,12 @@ export async function startNode(
 
     // 3. Answer other nodes that look for a cluster.
     const restore = options.continuousRestore ?? options.restore;
-    const intent: Intent = { founders, restores: (restore ?? options.autoRestore) !== undefined, inMemory };
+    const intent: Intent = {
+      founders,
+      restores: (restore ?? options.autoRestore) !== undefined,
+      inMemory,
+      version: settings.release.latest,
+    };
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
 

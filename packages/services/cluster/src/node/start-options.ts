@@ -3,6 +3,7 @@ import type { RaftGroupsOptions } from "@coterie/raft";
 import type { BackupSource, Restore } from "../backup/restore.ts";
 import type { BackupSettings } from "../backup/settings.ts";
 import type { Capacity } from "../core/quota.ts";
+import { type Release, thisRelease } from "../core/release.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, type GatewaySettings, gatewaySettings } from "../gateway/token-options.ts";
@@ -77,6 +78,8 @@ export interface NodeStartOptions extends StartOptions {
   readonly decisionLog?: Log | undefined;
   /** Lets a test add a service. Default: the services of this release. */
   readonly serviceList?: ServiceList | undefined;
+  /** Lets a test run as another release. */
+  readonly release?: Release | undefined;
 }
 
 export interface StartSettings extends Chosen<ReportingOptions> {
@@ -88,6 +91,7 @@ export interface StartSettings extends Chosen<ReportingOptions> {
   readonly counts: ShardCounts | undefined;
   readonly gatewaySettings: GatewaySettings;
   readonly serviceList: ServiceList;
+  readonly release: Release;
 }
 
 /** Checks the options, and adds their defaults. Throws `ClusterOptionError`. */
@@ -109,5 +113,6 @@ export function startSettings(options: NodeStartOptions): StartSettings {
     counts: checkShards(options.store),
     gatewaySettings: gatewaySettings(options.gateway),
     serviceList: options.serviceList ?? nodeServices,
+    release: options.release ?? thisRelease,
   };
 }

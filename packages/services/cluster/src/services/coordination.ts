@@ -13,8 +13,8 @@ export const coordinationService: ServiceDescription<Coordination> = {
   ...coordinationOnClients,
   replication: {
     machines: () => new Map([["coordination", coordinationMachine(noListener) as ServiceMachine]]),
-    versionsByRecord: () => ({ 3: 5, 4: 5, 5: 5 }),
-    upgrade: (version) => ({ version, command: { type: "advance", revision: 0 } }),
+    versions: () => ({ 3: 5, 4: 5, 5: 5, 6: 5 }),
+    upgrade: () => ({ type: "advance", revision: 0 }),
     jump: (to) => ({ type: "advance", revision: to }),
   },
   open: ({ host, options, log, voters }) =>

@@ -51,22 +51,16 @@ export interface Replication {
     options: NodeServicesOptions,
     counts: ShardCounts | undefined,
   ): ReadonlyMap<string, ServiceMachine>;
-  /**
-   * The service's version in the first release with each version of the record. A node that can apply the record has at least
-   * that version. So a later version of the service needs a later version of the record.
-   */
-  versionsByRecord?(hasShards: boolean): Readonly<Record<number, number>>;
-  /** How a leader raises the group to the state machine's version. Missing if the service does that itself. */
-  upgrade?(latest: number, hasShards: boolean): Upgrade;
+  /** A later version of the service needs a later cluster version. Until then, its groups refuse the new commands. */
+  versions(hasShards: boolean): VersionTable;
+  /** The command with which a leader raises the group to a version. Undefined if the service does that itself. */
+  upgrade(version: number): object | undefined;
   /** The command that moves ids and revisions beyond `to`, after a restore or a recovery. It may be repeated. */
   jump?(to: number): object;
 }
 
-export interface Upgrade {
-  readonly version: number;
-  /** Needs that version, and changes nothing. */
-  readonly command: object;
-}
+/** The version of a service's commands for each cluster version. */
+export type VersionTable = Readonly<Record<number, number>>;
 
 /** The parts of a node that a service may use. */
 export interface NodeContext {

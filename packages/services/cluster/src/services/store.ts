@@ -30,12 +30,9 @@ export const storeService: ServiceDescription<Store> = {
         : { servesCopies: store?.folder === undefined };
       return storeMachines(host, "store", { folder, ...layout }) as Map<string, ServiceMachine>;
     },
-    versionsByRecord: (hasShards) => (hasShards ? { 3: 3, 4: 5, 5: 7 } : { 3: 2, 4: 4, 5: 6 }),
-    upgrade(latest, hasShards) {
-      // Odd versions mean shards. A store with `folder` has one too, but nodes without that option must read its data.
-      const version = hasShards ? latest : latest - (latest % 2);
-      return { version, command: { type: "tick", version } };
-    },
+    // Odd versions mean shards.
+    versions: (hasShards) => (hasShards ? { 3: 3, 4: 5, 5: 7, 6: 7 } : { 3: 2, 4: 4, 5: 6, 6: 6 }),
+    upgrade: (version) => ({ type: "tick", version }),
     jump: (to) => ({ type: "advance", revision: jumpFactor * to }),
   },
   async open({ boundedHost, options, log, voters, shards, quotas }) {

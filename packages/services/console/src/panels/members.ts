@@ -121,7 +121,7 @@ function healthProblems(cluster: ConsoleCluster, status: ClusterStatus): Problem
 export function membersPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Members",
-    columns: ["node", "role", "state", "leads", "version", "entries behind", "address", "zone"],
+    columns: ["node", "role", "state", "leads", "version", "entries behind", "address", "zone", "Coterie"],
     async rows({ signal, pageOf }) {
       const reports = await cluster.reports({ signal, timeoutMs: reportMs });
       const status = cluster.status();
@@ -149,6 +149,7 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
             behind === undefined ? null : { text: behind },
             { text: address, as: "code" },
             member.zone ?? "",
+            member.release ?? "",
           ],
           isProblem: isAway(member) || isImpaired,
           actions: [
@@ -157,8 +158,9 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
           ],
         };
       };
-      const summary =
+      const roles =
         "A change needs most of the voters. A spare node has a copy, and replaces a voter that is lost.";
+      const summary = `${roles} ${status.clusterVersion?.text ?? ""}`.trim();
       return { ...pageOf(members, ({ id }) => id, rowOf), summary };
     },
     actions: [

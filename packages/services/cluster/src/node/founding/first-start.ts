@@ -9,7 +9,6 @@ import {
   type Introduction,
   versionOfFounders,
 } from "../../core/founding.ts";
-import { recordVersion } from "../../core/record.ts";
 import type { QuotaKeeper } from "../quota/quota-keeper.ts";
 import type { Origin } from "./origin.ts";
 import type { SeedSearch } from "./seed-search.ts";
@@ -36,6 +35,8 @@ export interface Intent {
   /** Becomes false if the node finds that it has nothing to restore. */
   restores: boolean;
   readonly inMemory: boolean;
+  /** The highest cluster version that this node has. */
+  readonly version: number;
 }
 
 export interface FirstStartParts {
@@ -53,13 +54,16 @@ export interface FirstStartParts {
 }
 
 /** Tells other nodes with an empty disk what this node knows. */
-export function introduction(origin: Origin, { founders, restores, inMemory }: Intent): Introduction {
+export function introduction(
+  origin: Origin,
+  { founders, restores, inMemory, version }: Intent,
+): Introduction {
   const { disk, charter, isDecided, earlierServices, isFromBackup } = origin;
   return {
     disk,
     founders: isDecided ? [] : founders,
     charter,
-    recordVersion: charter ? origin.foundersVersion : recordVersion,
+    recordVersion: charter ? origin.foundersVersion : version,
     isMember: earlierServices !== undefined,
     restores: restores || (isDecided && isFromBackup),
     isRestoring: origin.restored !== undefined,

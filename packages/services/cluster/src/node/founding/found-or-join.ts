@@ -1,6 +1,7 @@
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { isUnused } from "../../backup/auto-restore.ts";
 import { restoreBackup } from "../../backup/restore.ts";
+import { oldestWritable, type Release } from "../../core/release.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import type { ServiceList } from "../../services/list.ts";
 import type { DecisionLog } from "../decision-log.ts";
@@ -12,6 +13,7 @@ export interface FoundingParts extends FirstStartParts {
   readonly log: DecisionLog;
   readonly options: NodeStartOptions;
   readonly serviceList: ServiceList;
+  readonly release: Release;
 }
 
 /** Resolves once the node knows to which cluster it belongs. Only the first start on an empty disk has to find that out. */
@@ -73,8 +75,15 @@ async function decide(parts: FoundingParts): Promise<void> {
     return origin.decide(undefined);
   }
   if (intent.restores && voters.length === 1) restore ??= autoRestore;
+  let { version } = step;
   if (restore) {
-    const { cluster, takenAt } = await restoreBackup(restore, { ...parts, tell });
+    const {
+      cluster,
+      takenAt,
+      clusterVersion = oldestWritable,
+    } = await restoreBackup(restore, { ...parts, tell });
+    // A restore is no upgrade. On a host without a disk, each deployment and each rollback is a restore.
+    version = clusterVersion;
     options.onRestored?.(takenAt);
     log.write(
       `${host.id} has restored the backup of cluster ${cluster} from ${new Date(takenAt).toISOString()}.`,
@@ -86,5 +95,5 @@ async function decide(parts: FoundingParts): Promise<void> {
       );
   } else if (intent.founders.length > 1)
     log.write(`${intent.founders.join(", ")} begin a new cluster, because all their disks are empty.`);
-  await origin.decide(step.charter, step.version);
+  await origin.decide(step.charter, version);
 }

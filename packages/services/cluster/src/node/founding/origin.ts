@@ -19,6 +19,16 @@ export interface AfterReplay {
   readonly restoredAfter: BackupRights["restoredAfter"];
 }
 
+/** An upgrade that can still be undone. */
+export interface HeldUpgrade {
+  /** The cluster version that the node's release would use. */
+  readonly to: number;
+  /** When the last member was upgraded. Missing while one is not. */
+  readonly since?: number | undefined;
+  /** The host's epoch at the last start of that release. */
+  readonly epoch: number;
+}
+
 interface Stored {
   readonly disk: string;
   readonly charter?: Charter;
@@ -34,6 +44,7 @@ interface Stored {
   readonly firstVoters?: readonly NodeId[];
   readonly isDiscarding?: boolean;
   readonly hasDocuments?: boolean;
+  readonly upgrade?: HeldUpgrade;
 }
 
 type Changed = { readonly [Key in keyof Omit<Stored, "disk">]: Stored[Key] | undefined };
@@ -100,9 +111,13 @@ export class Origin {
     return this.#stored.charter;
   }
 
-  /** The version of the cluster's record that all founders had when they agreed. 0 if that is not known. */
+  /** The version at which the cluster began: that of its oldest founder, or of its backup. 0 if that is not known. */
   get foundersVersion(): number {
     return this.#stored.foundersVersion ?? 0;
+  }
+
+  get upgrade(): HeldUpgrade | undefined {
+    return this.#stored.upgrade;
   }
 
   /** Whether the node has decided if it begins a cluster or joins one. */

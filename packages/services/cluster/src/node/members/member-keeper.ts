@@ -6,9 +6,10 @@ import { hasLostVote, Reconciler } from "@coterie/service-blocks/internal";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision } from "../../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../../core/next-change.ts";
+import type { Release } from "../../core/release.ts";
 import { type DecisionLog, describeDecision } from "../decision-log.ts";
 import { recordGroup } from "../groups.ts";
-import { hasDisk, isUp, processOf, publish, reportsLoss } from "../metadata.ts";
+import { hasDisk, isUp, processOf, publish, releaseField, reportsLoss } from "../metadata.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
@@ -23,6 +24,7 @@ export interface MemberKeeperParts {
   readonly shards: Pick<ShardKeeper, "names" | "mayLeave" | "plan">;
   readonly settings: VoterSettings;
   readonly version: string;
+  readonly release: Release;
   readonly log: DecisionLog;
   /** Returns the nodes that were told to leave, each with the number of its process. */
   readonly leaving: () => Readonly<Record<NodeId, number>>;
@@ -102,12 +104,12 @@ export class MemberKeeper implements Disposable {
 
   /** Publishes in which groups this node has lost its vote, because only their leaders can restore it. */
   #publish(): void {
-    const { membership, version } = this.#parts;
+    const { membership, version, release } = this.#parts;
     const lost = this.#groups.flatMap(([name, group]) => (hasLostVote(group) ? [name] : [])).join(" ");
     const epoch = String(this.#process);
     const { metadata } = membership.self;
     if (metadata.epoch !== epoch || metadata.lost !== lost)
-      publish(membership, { ...metadata, epoch, lost, version });
+      publish(membership, { ...metadata, epoch, lost, version, coterie: releaseField(release) });
   }
 
   /** A member that gossip does not know has failed before this node's start, or long ago. */

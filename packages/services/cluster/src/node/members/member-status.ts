@@ -3,6 +3,7 @@ import type { Host, NodeId } from "@coterie/host";
 import type { ClusterMember, ClusterStatus, ZoneStatus } from "../../cluster.ts";
 import type { GroupMembers } from "../../core/next-change.ts";
 import { needsZone } from "../../core/zones.ts";
+import { releaseOf } from "../metadata.ts";
 import { problemsOf } from "../problems.ts";
 import { offerOf } from "../quota/capacity.ts";
 
@@ -23,12 +24,14 @@ export function membersOf(
     const problems = isFull
       ? [`The disk of node ${id} is almost full. Free some space on it, or enlarge it.`]
       : reported;
+    const release = releaseOf(member)?.name;
     return {
       id,
       address,
       state,
       votes: voters.includes(id),
       version: metadata.version ?? "",
+      ...(release && { release }),
       ...(metadata.zone && { zone: metadata.zone }),
       isLeaving: isLeaving(id),
       ...(problems.length > 0 && { problems }),

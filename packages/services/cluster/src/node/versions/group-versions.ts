@@ -1,0 +1,62 @@
+// Keeps each replicated group at the version of its commands that the cluster version stands for.
+import { type Cancel, type Clock, withoutContext } from "@coterie/host";
+import { limitVersion, presumeVersion } from "@coterie/log-engine";
+import type { Group } from "@coterie/server-shell/internal";
+import type { RecordLog } from "../../core/record.ts";
+import type { VersionTable } from "../../services/description.ts";
+import type { VersionKeeper } from "./version-keeper.ts";
+
+const retryMs = 30_000;
+
+/** Lets a group accept the commands of the cluster version while a member is down, and refuse all later ones. */
+export function followClusterVersion(keeper: VersionKeeper, stateMachine: object, table: VersionTable): void {
+  presumeVersion(stateMachine, () => table[keeper.recorded] ?? 0);
+  limitVersion(stateMachine, (version, wait) => {
+    const needed = Number(Object.entries(table).find(([, allowed]) => allowed >= version)?.[0] ?? 0);
+    return needed > keeper.writable ? keeper.demand(needed, wait) : undefined;
+  });
+}
+
+export interface Raiser {
+  /** Call this when the target has risen. */
+  readonly attempt: () => void;
+  readonly stop: Cancel;
+}
+
+/**
+ * The first command of a version needs the confirmation of every member. So each new leader proposes one until the group has it.
+ * Otherwise the first use of a feature, such as revoking a token, could fail because a member is down.
+ */
+export function raiseGroup(
+  clock: Clock,
+  member: Group,
+  target: () => number,
+  commandOf: (version: number) => object | undefined,
+): Raiser {
+  const log = member as RecordLog;
+  const isDue = (): boolean => {
+    const { role, requiredVersion = 0 } = log.status();
+    return role === "leader" && requiredVersion < target() && commandOf(target()) !== undefined;
+  };
+  const raise = async (): Promise<void> => {
+    await log.barrier();
+    if (isDue()) await log.propose(commandOf(target()) as never);
+  };
+  let cancel: Cancel | undefined;
+  const attempt = (): void => {
+    cancel?.();
+    if (!isDue()) return;
+    // The last node of an upgrade may be a follower, so there may be no further election.
+    cancel = clock.wake(clock.now() + retryMs, attempt);
+    withoutContext(raise).catch(() => {});
+  };
+  const stopListening = log.on("role", attempt);
+  attempt();
+  return {
+    attempt,
+    stop() {
+      stopListening();
+      cancel?.();
+    },
+  };
+}
