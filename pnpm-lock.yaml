@@ -3316,6 +3316,43 @@ importers:
         specifier: workspace:*
         version: link:../test-support
 
+  tools/upgrades:
+    dependencies:
+      '@coterie/cluster':
+        specifier: workspace:*
+        version: link:../../packages/services/cluster
+      '@coterie/commit':
+        specifier: workspace:*
+        version: link:../../packages/protocols/commit
+      '@coterie/crdt':
+        specifier: workspace:*
+        version: link:../../packages/protocols/crdt
+      '@coterie/crdt-sync':
+        specifier: workspace:*
+        version: link:../../packages/documents/crdt-sync
+      '@coterie/dht':
+        specifier: workspace:*
+        version: link:../../packages/protocols/dht
+      '@coterie/host':
+        specifier: workspace:*
+        version: link:../../packages/foundation/host
+      '@coterie/paxos':
+        specifier: workspace:*
+        version: link:../../packages/protocols/paxos
+      '@coterie/queue':
+        specifier: workspace:*
+        version: link:../../packages/services/queue
+      '@coterie/raft':
+        specifier: workspace:*
+        version: link:../../packages/protocols/raft
+      '@coterie/state-machine':
+        specifier: workspace:*
+        version: link:../../packages/foundation/state-machine
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
+
 packages:
 
   '@andrewbranch/untar.js@1.0.4':

@@ -39,13 +39,19 @@ jobs:
       # Each release creates tags such as @coterie/raft@0.3.0. The commit is the last version before the first tag.
       - name: Check out the last release
         run: |
-          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo 9fe687ac236c4d27369614eb01c5a333a0117531)
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b7f2f6a729651deced203b15fdce512f4e74010c)
           git worktree add --detach "$RUNNER_TEMP/release" "$release"
       - run: npm run nx -- run-many -t generate
         working-directory: ${{ runner.temp }}/release
       - run: npm run nx -- run-many -t generate
       - run: npm run nx -- upgrade @coterie/demo --from "$RUNNER_TEMP/release"
       - run: npm run nx -- upgrade @coterie/demo --from "$RUNNER_TEMP/release" --secure --kill
+      - run: npm run nx -- behavior @coterie/upgrades --from "$RUNNER_TEMP/release"
+        if: ${{ !cancelled() }}
+      - run: npm run nx -- cluster @coterie/upgrades --from "$RUNNER_TEMP/release"
+        if: ${{ !cancelled() }}
+      - run: npm run nx -- packages @coterie/upgrades --from "$RUNNER_TEMP/release"
+        if: ${{ !cancelled() }}
 
   # This suite runs what users deploy, so it gets more than its share of `simulate all`.
   deployed:

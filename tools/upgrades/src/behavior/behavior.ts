@@ -1,0 +1,35 @@
+import type { ClusterHandle, HandleServices } from "@coterie/cluster";
+
+export type Role = "node" | "client";
+
+/** A new cluster of one node. `cluster` and the services belong to the node or to its client. */
+export interface Context extends Omit<HandleServices, "documents"> {
+  readonly cluster: ClusterHandle;
+  /** Connects another client. */
+  connect(token: string): Promise<ClusterHandle>;
+  /** Connects another client, which has only these scopes. */
+  allowed(...scopes: string[]): Promise<ClusterHandle>;
+  /** Calls a route below `/coterie/v1`, by default with all rights. */
+  http(method: string, path: string, body?: string, headers?: Record<string, string>): Promise<Response>;
+}
+
+export interface Behavior {
+  /** The result that the manual promises. */
+  readonly promised: unknown;
+  /** The phrase with which the page on upgrades announces that the last release has another result. */
+  readonly change?: string;
+  run(context: Context): Promise<unknown>;
+}
+
+export type Behaviors = Readonly<Record<string, Behavior>>;
+
+/** Resolves with the code of the call's error, or with "ok". */
+export const codeOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => "ok",
+    (error: Error & { code?: string }) => error.code ?? error.name,
+  );
+
+export function fail(): never {
+  throw new Error("This attempt fails on purpose.");
+}
