@@ -3257,6 +3257,9 @@ importers:
         specifier: 'catalog:'
         version: 15.1.0
     devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../test-support
       '@types/cli-progress':
         specifier: 'catalog:'
         version: 3.11.6

@@ -1,4 +1,5 @@
 import { simulate } from "@coterie/simulation";
+import { isShort } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/store.suite.ts";
 import { suite as clients } from "../simulation/store-clients.suite.ts";
@@ -10,7 +11,7 @@ import { suite as groupsRegisters } from "../simulation/store-groups-registers.s
 import { suite as registers } from "../simulation/store-registers.suite.ts";
 
 /** Shorter worlds than those of `npm run simulate`. */
-const short = { durationMs: 10_000, calls: 100 };
+const short = isShort ? { durationMs: 3_000, calls: 30 } : { durationMs: 10_000, calls: 100 };
 
 test("transactions, watches and leases are correct under all faults", async (t) => {
   const report = await simulate({ ...suite, ...short, seed: 1, twice: true });
