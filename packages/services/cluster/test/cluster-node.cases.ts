@@ -3,6 +3,7 @@ import { Deadline, TimeoutError } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/server-shell/internal";
 import test from "ava";
+import { thisRelease } from "../src/core/release.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
 import { inStep } from "../src/node/in-step.ts";
@@ -14,7 +15,11 @@ import { began, greeting, sleep, together } from "./nodes.ts";
 
 /** The node a, which follows b. The record has no service. Each command of the node is committed at once. */
 function node(up = "abcd", voters = "abc", learners = "d") {
-  const record = new FakeGroup(voters, learners, { role: "follower", leader: "b" });
+  const record = new FakeGroup(voters, learners, {
+    role: "follower",
+    leader: "b",
+    requiredVersion: thisRelease.latest,
+  });
   const scene = surroundings(up, { cluster: record });
   const state = { services: {}, leaving: {} };
   record.read = async () => structuredClone(state);
@@ -24,7 +29,11 @@ function node(up = "abcd", voters = "abc", learners = "d") {
     scene.node.onRecord();
   };
   record.answer = scene.commit;
-  const origin = { earlierServices: [], update: async (changed) => void Object.assign(origin, changed) };
+  const origin = {
+    earlierServices: [],
+    foundersVersion: thisRelease.latest,
+    update: async (changed) => void Object.assign(origin, changed),
+  };
   Object.assign(scene, { record, state, origin, ended: [] });
   const stack = new PartStack();
   stack.defer(() => scene.ended.push("groups"));
@@ -38,6 +47,7 @@ function node(up = "abcd", voters = "abc", learners = "d") {
     quotas: new QuotaKeeper(scene),
     voting: { voters: 3, steadyMs: 0, replaceAfterMs: 60_000 },
     stack,
+    release: thisRelease,
     serviceList: nodeServices,
   });
   /** Lets b report this state of the record's group. */

@@ -46,7 +46,9 @@ export class FakeGroup {
     };
   }
 
-  on() {}
+  on() {
+    return () => {};
+  }
 
   metrics() {
     return {};

@@ -4,7 +4,7 @@ import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { checkBackup } from "../src/index.ts";
-import { raiseGroup } from "../src/node/versions/group-versions.ts";
+import { raiseGroup } from "../src/node/versions/raise-group.ts";
 import { nodeServices, versionOfService } from "../src/services/list.ts";
 import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";

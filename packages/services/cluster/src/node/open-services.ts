@@ -9,7 +9,7 @@ import type { NodeContext, OpeningContext, ServiceDescription } from "../service
 import type { ServiceList } from "../services/list.ts";
 import { addGroup } from "./groups.ts";
 import { type JumpParts, NumberJump } from "./number-jump.ts";
-import { followClusterVersion, raiseGroup } from "./versions/group-versions.ts";
+import { raiseGroup } from "./versions/raise-group.ts";
 import type { VersionKeeper } from "./versions/version-keeper.ts";
 
 export interface OpenServicesParts extends NodeContext, JumpParts {
@@ -146,7 +146,7 @@ export class OpenServices implements AsyncDisposable {
       const isShard = shards.names.includes(group);
       const replication = description.replication!;
       const table = replication.versions(isShard);
-      followClusterVersion(versions, rest.stateMachine, table);
+      versions.limit(rest.stateMachine, table);
       const member = await raft
         .open(group, { ...bounds?.log, ...rest, ...options.snapshots })
         .catch((error: unknown) => {

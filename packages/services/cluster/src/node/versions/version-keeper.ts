@@ -12,16 +12,17 @@ import {
   withoutContext,
 } from "@coterie/host";
 import type { DataFormat } from "@coterie/host/clusters";
-import { MembersBehindError } from "@coterie/log-engine";
+import { limitVersion, MembersBehindError, presumeVersion } from "@coterie/log-engine";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import type { ClusterVersionStatus } from "../../cluster.ts";
 import { type RecordLog, raising } from "../../core/record.ts";
 import { oldestWritable, type Release } from "../../core/release.ts";
+import type { VersionTable } from "../../services/description.ts";
 import type { DecisionLog } from "../decision-log.ts";
 import type { Origin } from "../founding/origin.ts";
 import { releaseOf } from "../metadata.ts";
-import { raiseGroup } from "./group-versions.ts";
+import { raiseGroup } from "./raise-group.ts";
 
 export interface VersionKeeperParts {
   readonly host: Host;
@@ -160,8 +161,17 @@ export class VersionKeeper implements Disposable {
     return { current, latest, canRollBack, ...(risesAt !== undefined && { risesAt }), text };
   }
 
+  /** Lets a group accept the commands of the cluster version while a member is down, and refuse all later ones. */
+  limit(stateMachine: object, table: VersionTable): void {
+    presumeVersion(stateMachine, () => table[this.recorded] ?? 0);
+    limitVersion(stateMachine, (version, wait) => {
+      const needed = Number(Object.entries(table).find(([, allowed]) => allowed >= version)?.[0] ?? 0);
+      return needed > this.writable ? this.#demand(needed, wait) : undefined;
+    });
+  }
+
   /** Throws `MembersBehindError` unless the cluster has this version. */
-  async demand(version: number, wait: Wait): Promise<void> {
+  async #demand(version: number, wait: Wait): Promise<void> {
     // Another node may have raised it a moment ago.
     await this.#parts.record.barrier(wait);
     if (this.current >= version) return;

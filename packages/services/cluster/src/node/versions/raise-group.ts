@@ -1,21 +1,8 @@
-// Keeps each replicated group at the version of its commands that the cluster version stands for.
 import { type Cancel, type Clock, withoutContext } from "@coterie/host";
-import { limitVersion, presumeVersion } from "@coterie/log-engine";
 import type { Group } from "@coterie/server-shell/internal";
 import type { RecordLog } from "../../core/record.ts";
-import type { VersionTable } from "../../services/description.ts";
-import type { VersionKeeper } from "./version-keeper.ts";
 
 const retryMs = 30_000;
-
-/** Lets a group accept the commands of the cluster version while a member is down, and refuse all later ones. */
-export function followClusterVersion(keeper: VersionKeeper, stateMachine: object, table: VersionTable): void {
-  presumeVersion(stateMachine, () => table[keeper.recorded] ?? 0);
-  limitVersion(stateMachine, (version, wait) => {
-    const needed = Number(Object.entries(table).find(([, allowed]) => allowed >= version)?.[0] ?? 0);
-    return needed > keeper.writable ? keeper.demand(needed, wait) : undefined;
-  });
-}
 
 export interface Raiser {
   /** Call this when the target has risen. */
