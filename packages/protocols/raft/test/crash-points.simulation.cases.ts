@@ -13,7 +13,7 @@ const usual = /^(a leader loses|all members .* follower|a failing sync|a disk th
 
 for (const { name, run } of worldCases(raft, { lacking: false }))
   if (process.env.EVERY_PLACE || usual.test(name))
-    test.serial(slowUnless(name.startsWith("a leader loses"), name), (t) =>
+    test.serial(slowUnless(!/^(all members|a disk that)/.test(name), name), (t) =>
       t.notThrowsAsync(async () => run()),
     );
 
