@@ -1,8 +1,9 @@
 // Runs the linters, this folder's checks, the type checker and the tests. It ends with `N passed, N failed`.
 import { execFileSync } from "node:child_process";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../launch/projects.mjs";
+import { manifestOf, projectsWith } from "./runner/projects.ts";
 import { Results } from "./runner/results.ts";
 import { runTasks } from "./runner/run-tasks.ts";
 import { isListedSkip } from "./runner/skips.ts";
@@ -61,14 +62,15 @@ const targets = "--targets=lint,compile,manual,check";
 /** Stops after the first stage that fails. */
 async function runEverything(): Promise<void> {
   await Promise.all([
-    runTasks(results, ["run-many", "--targets=generate,fill-compile-cache,lint"]),
+    runTasks(results, ["run-many", "--targets=generate,fill-compile-cache,lint,compile,manual"]),
     results.check("workflows", [".ci/check-workflows"]),
   ]);
   // This rule scans the whole workspace even for one file, so biome.json leaves it out.
   const rule = ["--config-path=tools/lint/workspace.json", "--only=nursery/noFloatingPromises"];
   await results.check("floating promises", ["biome", "lint", ...rule, "."]);
   if (!results.hasFailed) await results.check("programs", [".ci/install"], { onLine: console.log });
-  if (!results.hasFailed) await runTasks(results, ["run-many", "--targets=compile,manual,check"]);
+  if (!results.hasFailed)
+    await runTasks(results, ["run-many", "--targets=check", "--excludeTaskDependencies"]);
   await results.repeatFailures();
   if (!results.hasFailed) await runSlowSteps(results);
   else console.log("\nA stage has failed, so the later stages have not run.");
@@ -101,10 +103,26 @@ async function runAffected(given: string | undefined): Promise<void> {
   await results.check("examples", ["node", "tools/doc-examples/src/main.ts", "--parallel=2", ...pages]);
 }
 
+/** nx would ignore a misspelled name. */
+function projectOf(given: string): string {
+  const names = projectsWith("test").map((folder) => [manifestOf(folder).name, folder] as const);
+  const found = names.find(([name, folder]) => [name, basename(name), folder].includes(given));
+  return (
+    found?.[0] ??
+    refuse(
+      `No project "${given}" has tests. Choose from ${names.map(([name]) => basename(name)).join(", ")}.`,
+    )
+  );
+}
+
 if (flags.ci) await runEverything();
 else if (flags.affected) await runAffected(positionals[0]);
 else if (flags.projects)
-  await runTasks(results, ["run-many", "--targets=check", `--projects=${flags.projects}`]);
+  await runTasks(results, [
+    "run-many",
+    "--targets=check",
+    `--projects=${flags.projects.split(",").map(projectOf)}`,
+  ]);
 else await runTasks(results, ["run-many", targets]);
 await results.repeatFailures();
 

@@ -6,8 +6,8 @@ import { packageFolders } from "../../launch/projects.mjs";
 
 export type Input = string | { readonly runtime: string };
 
-/** A relative path or one of our packages, at the start of a string. Of a template, it matches the fixed part. */
-const reference = /["`](\.\.?\/[^"`$\s]*)|"@coterie\/([\w-]+)/g;
+/** A string with a relative path, or an import of one of our packages. Of a template, it matches the fixed part. */
+const reference = /(?:["`]|dirname\}\/)(\.\.?\/[^"`$\s]*)|(?:from |import[ (])"@coterie\/([\w-]+)/g;
 
 /** The inputs of a project's tests that lie outside its folder. */
 export function outsideInputs(workspace: string, project: string): Input[] {
@@ -46,7 +46,7 @@ export function outsideInputs(workspace: string, project: string): Input[] {
   for (const file of pending)
     for (const [, path, name] of read(file).matchAll(reference)) {
       if (path !== undefined) addPath(posix.join(file, "..", path).replace(/\/$/, ""));
-      else if (!isOwn(file)) addPackage(name!);
+      else addPackage(name!);
     }
   return [...found.keys()].sort().map((path) => found.get(path)!);
 }

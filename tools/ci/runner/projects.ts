@@ -3,8 +3,11 @@ import { delimiter, join } from "node:path";
 import { projectFolders, root } from "../../launch/projects.mjs";
 import type { Place } from "./command.ts";
 
+export const manifestOf = (project: string): { name: string; scripts?: Record<string, string> } =>
+  JSON.parse(readFileSync(join(root, project, "package.json"), "utf8"));
+
 export const scriptOf = (project: string, script: string): string | undefined =>
-  JSON.parse(readFileSync(join(root, project, "package.json"), "utf8")).scripts?.[script];
+  manifestOf(project).scripts?.[script];
 
 /** The folders of the projects that have a script. */
 export const projectsWith = (script: string): string[] =>

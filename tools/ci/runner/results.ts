@@ -115,7 +115,7 @@ export class Results {
       this.#cached > 0 &&
         `${this.#cached} of ${reports.length} steps were cached. To run them again, add --skip-nx-cache.`,
       sum("leftOut") > 0 &&
-        `This run left out ${sum("leftOut")} slow tests, the long searches and the trials. .ci/run runs everything.`,
+        `This run left out the slow tests (${sum("leftOut")}), the long searches and the trials. .ci/run runs everything.`,
       ...listOf(`${skipped.length} skipped`, skips),
       ...unlisted.map((test) => `Failed, because tools/ci/runner/skips.ts does not list this skip: ${test}`),
       ...listOf(`${this.#repeated.length} repeated`, this.#repeated),

@@ -94,7 +94,7 @@ test("a short run prints one line for a project, and ends with what it has not r
   t.regex(lines.join("\n"), /^✔ tiny: 1 passed, 2 skipped \(\d+ s\)$/);
   t.regex(
     short.text,
-    /s {2}tiny: search of 10\n.*left out 1 slow.*\.ci\/run.*\n2 skipped:\n {2}2 without etcd\n/,
+    /s {2}tiny: search of 10\n.*slow tests \(1\).*\.ci\/run.*\n2 skipped:\n {2}2 without etcd\n/,
   );
   const full = await runProject(t, { a }, { print, isVerbose: true }, { TEST_DEPTH: "full" });
   t.regex(lines.join("\n"), /✔ search of 100/);

@@ -157,7 +157,7 @@ needs(
   "promtool",
   hasPromtool,
   test,
-)("in each case, exactly the expected alerts fire", async (t) => {
+)("in each case, exactly the expected alerts fire [slow]", async (t) => {
   const cwd = temporaryFolder(t);
   for (const [title, one] of Object.entries(cases))
     writeFileSync(join(cwd, title), JSON.stringify(unitTestOf(one)));

@@ -61,7 +61,7 @@ needs(
   "Chromium",
   chromium,
   test,
-)("Chromium runs simulations exactly as Node.js does", async (t) => {
+)("Chromium runs simulations exactly as Node.js does [slow]", async (t) => {
   const browser = await launcher.launch({ executablePath: chromium!, args: [...chromiumFlags] });
   t.teardown(() => browser.close());
   const page = await browser.newPage();

@@ -10,7 +10,7 @@ import { chromium as browser } from "playwright-core";
 
 const inBrowser = needs("Chromium", chromium, test);
 
-inBrowser("two users edit one document with real keys", async (t) => {
+inBrowser("two users edit one document with real keys [slow]", async (t) => {
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(new URL("page.ts", import.meta.url))],
     bundle: true,

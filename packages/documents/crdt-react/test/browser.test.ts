@@ -6,7 +6,7 @@ import { serveExample } from "../examples/server.ts";
 
 const inBrowser = needs("Chromium", chromium, test);
 
-inBrowser("two users edit the example with real keys and an input method", async (t) => {
+inBrowser("two users edit the example with real keys and an input method [slow]", async (t) => {
   const { address, stop } = await serveExample();
   t.teardown(stop);
   const browser = await launcher.launch({ executablePath: chromium!, args: [...chromiumFlags] });

@@ -105,7 +105,7 @@ onMariadb("results have rows, rowCount and insertId, with any options of the poo
 });
 
 onMariadb(
-  "a half-open connection at any statement leaves no locks and no undecided transaction",
+  "a half-open connection at any statement leaves no locks and no undecided transaction [slow]",
   async (t) => {
     const statements = [/^XA START/, /^UPDATE/, /^XA END/, /^XA PREPARE/, /^XA COMMIT/, /^DO RELEASE/];
     const cases = statements.flatMap((at) => [true, false].map((arrives) => ({ at, arrives })));

@@ -117,7 +117,7 @@ onPostgres(
   },
 );
 
-onPostgres("a transaction that the server prepares late is found and ended as decided", async (t) => {
+onPostgres("a transaction that the server prepares late is found and ended as decided [slow]", async (t) => {
   const { pool } = await withServer(t);
   const directory = temporaryFolder(t);
   await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });

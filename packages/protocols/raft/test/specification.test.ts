@@ -9,7 +9,7 @@ import * as runs from "../spec/runs.ts";
 
 const withSpin = needs("spin", hasSpin, test);
 
-withSpin("the specification allows every step of the real members", async (t) => {
+withSpin("the specification allows every step of the real members [slow]", async (t) => {
   using verifier = new Verifier(specification.file, { REPLAY: 1 });
   const { rejections, missed } = await replay(verifier, runs, 12);
   t.deepEqual({ rejections, missed }, { rejections: [], missed: [] });

@@ -109,7 +109,7 @@ function plain(value: unknown): unknown {
 
 const run = needs("etcd", hasEtcd, test.serial);
 
-run("hundreds of random requests get the same responses as from etcd, including errors", async (t) => {
+run("hundreds of random requests get the same responses as from etcd, including errors [slow]", async (t) => {
   await using original = await Original.start();
   await using server = await startServer();
   using ours = new Client(server.address);

@@ -394,7 +394,7 @@ needs(
   "etcd",
   hasEtcd,
   test.serial,
-)("etcd 3.4.23 needs the same permissions, except for its known leaks", async (t) => {
+)("etcd 3.4.23 needs the same permissions, except for its known leaks [slow]", async (t) => {
   await using original = await Original.start();
   t.deepEqual(
     await seen(original.address),

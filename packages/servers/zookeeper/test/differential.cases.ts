@@ -166,37 +166,40 @@ function plain(type: number, { error, record }: Answer): unknown {
 
 const run = needs("ZooKeeper", existsSync(jar), test.serial);
 
-run("hundreds of random operations get the same replies as from ZooKeeper, including errors", async (t) => {
-  await using ensemble = await Ensemble.start(1, { tickMs: 2_000 });
-  await using original = await Original.start();
-  await using ours = await Client.connect(ensemble.addresses[0]!, 40_000);
-  await using theirs = await Client.connect(original.address, 40_000);
-  const random = seededRandom(process.env.COTERIE_SEED ?? 1);
-  for (const client of [ours, theirs]) await client.create("/d");
-  const count = Number(process.env.COTERIE_OPERATIONS ?? 600);
-  const many = 50;
-  for (let done = 0; done < count; done += many) {
-    const operations = Array.from({ length: many }, () => draw(random));
-    const answers = [];
-    for (const client of [ours, theirs]) {
-      for (const [type, record] of operations) client.send(type, record());
-      const received = [];
-      for (const [type] of operations) received.push(plain(type, (await client.answer())!));
-      answers.push(received);
+run(
+  "hundreds of random operations get the same replies as from ZooKeeper, including errors [slow]",
+  async (t) => {
+    await using ensemble = await Ensemble.start(1, { tickMs: 2_000 });
+    await using original = await Original.start();
+    await using ours = await Client.connect(ensemble.addresses[0]!, 40_000);
+    await using theirs = await Client.connect(original.address, 40_000);
+    const random = seededRandom(process.env.COTERIE_SEED ?? 1);
+    for (const client of [ours, theirs]) await client.create("/d");
+    const count = Number(process.env.COTERIE_OPERATIONS ?? 600);
+    const many = 50;
+    for (let done = 0; done < count; done += many) {
+      const operations = Array.from({ length: many }, () => draw(random));
+      const answers = [];
+      for (const client of [ours, theirs]) {
+        for (const [type, record] of operations) client.send(type, record());
+        const received = [];
+        for (const [type] of operations) received.push(plain(type, (await client.answer())!));
+        answers.push(received);
+      }
+      for (const [i, [type, record]] of operations.entries()) {
+        const about = `operation ${done + i}, type ${type}: ${Buffer.from(record().finish()).toString("latin1")}`;
+        t.deepEqual(answers[0]![i], answers[1]![i], about);
+      }
     }
-    for (const [i, [type, record]] of operations.entries()) {
-      const about = `operation ${done + i}, type ${type}: ${Buffer.from(record().finish()).toString("latin1")}`;
-      t.deepEqual(answers[0]![i], answers[1]![i], about);
-    }
-  }
-  await using successor = await Ensemble.start(1, { tickMs: 2_000 });
-  await successor.server(0).importFrom(original.address);
-  t.deepEqual(
-    await readAll(successor.addresses[0]!),
-    await readAll(original.address),
-    "the import is complete",
-  );
-});
+    await using successor = await Ensemble.start(1, { tickMs: 2_000 });
+    await successor.server(0).importFrom(original.address);
+    t.deepEqual(
+      await readAll(successor.addresses[0]!),
+      await readAll(original.address),
+      "the import is complete",
+    );
+  },
+);
 
 test.serial("the random operations include every kind", (t) => {
   const random = seededRandom(1);

@@ -16,7 +16,7 @@ needs(
   "Go",
   hasGo,
   test,
-)("Go's sumdb accepts receipts, checkpoints and tiles (needs golang-golang-x-mod-dev)", async (t) => {
+)("Go's sumdb accepts receipts, checkpoints and tiles (needs golang-golang-x-mod-dev) [slow]", async (t) => {
   const folder = temporaryFolder(t);
   const receipts: { Entry: string; Text: string }[] = [];
   const entryOf = (i: number): string => `entry ${i} größer`;
