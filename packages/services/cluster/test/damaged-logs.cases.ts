@@ -222,6 +222,7 @@ test("services: a service that does not open leaves no group, is reported once, 
   const checkDocuments = () => Promise.reject(damage());
   const services = new OpenServices({
     serviceList: nodeServices,
+    versions: { limit() {} },
     host,
     raft,
     groups,

@@ -83,7 +83,10 @@ test("an upgraded cluster refuses the new command, so all its nodes can go back"
     decisions.map(({ text }) => text).join("\n"),
     /a runs Coterie 9.0.0.*still roll back.*upgrade of c\./,
   );
-  await t.throwsAsync(nodes.ask("a", raise), { name: "MembersBehindError", message: /before 9.0.0: c\./ });
+  await t.throwsAsync(nodes.ask("a", raise), {
+    name: "MembersBehindError",
+    message: /c runs a release before 9.0.0/,
+  });
   await deploy(nodes, earlier, "a", "b");
   t.is(await nodes.ask("a", add(4)), 7);
   t.deepEqual(nodes.world.failures, []);
@@ -92,7 +95,7 @@ test("an upgraded cluster refuses the new command, so all its nodes can go back"
 test("a call raises the version once all members answer, and the earlier release then stops", async (t) => {
   const { nodes } = await upgraded("raise");
   nodes.world.crash("c");
-  t.like(await t.throwsAsync(nodes.ask("a", raise)), { members: ["c"] });
+  t.like(await t.throwsAsync(nodes.ask("a", raise), { message: /c does not answer/ }), { members: ["c"] });
   await deploy(nodes, next, "c");
   await nodes.ask("b", async (node) => raise(await clientOf(node, next.serviceList)));
   for (const id of founders) {
@@ -128,6 +131,19 @@ test("a rollback begins the week again, even if no upgraded node has seen it [sl
   }
   t.is(await pass(6), latest);
   t.is(await pass(1.1), latest + 1);
+});
+
+test("a script that runs only for a moment raises the version at its first start after the week", async (t) => {
+  const nodes = new Nodes("script", ["a"]);
+  const versions = [];
+  for (const release of [earlier, next, next, next]) {
+    await nodes.start("a", { founders: ["a"], ...release });
+    await nodes.up("a");
+    versions.push(versionOn(nodes, "a").current);
+    nodes.world.crash("a");
+    await nodes.world.runFor(4 * dayMs);
+  }
+  t.deepEqual(versions, [latest, latest, latest, latest + 1]);
 });
 
 test("a cluster begins at the version of its oldest founder", async (t) => {

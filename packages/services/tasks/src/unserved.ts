@@ -58,7 +58,7 @@ export class UnservedTasks implements Disposable {
     const listed = names.slice(0, namesMax).map((name) => JSON.stringify(name));
     const more = names.length > namesMax ? ` and ${names.length - namesMax} more names` : "";
     this.#host.warn?.(
-      `Jobs of ${listed.join(", ")}${more} are waiting, but no worker takes them. Check that a process calls work with exactly that name.`,
+      `Jobs of ${listed.join(", ")}${more} are waiting, but no worker takes them. Check that a process calls work with exactly that name. If one does, its handlers may hang.`,
     );
   }
 

@@ -126,8 +126,10 @@ export class VersionKeeper implements Disposable {
     this.#hasStarted = true;
     const noted = this.#isHeld && this.#noteUpgrade(true);
     this.check();
+    // A script may end before the first check.
+    const raised = this.#raiseIfDue();
     // A node must start even if its disk is full.
-    await endsWithin(host.clock, Promise.all([noted, this.#marking]), { timeoutMs: 1_000 });
+    await endsWithin(host.clock, Promise.all([noted, raised, this.#marking]), { timeoutMs: 1_000 });
   }
 
   /** Call this when the record has changed. */
@@ -140,7 +142,7 @@ export class VersionKeeper implements Disposable {
     this.#cancelCheck ??= host.clock.wake(host.clock.now() + checkMs, () => {
       this.#cancelCheck = undefined;
       this.check();
-      withoutContext(() => this.#raiseIfDue());
+      void withoutContext(() => this.#raiseIfDue());
     });
   }
 
@@ -191,11 +193,17 @@ export class VersionKeeper implements Disposable {
       // What gossip knows is not enough: a member that is down may be in the middle of its rollback.
       const answers = await this.#askAll(deadline);
       const behind = this.#others.filter((id) => (answers.get(id)?.latest ?? 0) < latest);
+      const needed = release.versions[latest]!.release;
+      const reasons = behind.map((id) =>
+        answers.has(id) || this.#behind.includes(id)
+          ? `${id} runs a release before ${needed}`
+          : `${id} does not answer`,
+      );
       if (behind.length > 0)
         throw new MembersBehindError(
           latest,
           behind,
-          `The cluster version stays ${this.current}, because these members are down or run a release before ${release.versions[latest]!.release}: ${behind.join(", ")}. Start, upgrade or remove them, and try again.`,
+          `The cluster version stays ${this.current}, because ${reasons.join(", and ")}. Upgrade, start or remove each such member, and try again.`,
         );
       // Spares may come and go every day, so their weeks do not count.
       if (onlyIfDue && record.status().voters.some((id) => answers.get(id)?.isDue === false)) return;
@@ -205,11 +213,11 @@ export class VersionKeeper implements Disposable {
     await deadline.race(this.#mark(), "The version has risen, but this node's disk does not answer.");
   }
 
-  #raiseIfDue(): void {
+  async #raiseIfDue(): Promise<void> {
     const { host, record } = this.#parts;
     if (!this.#isHeld || !this.#isDue || record.status().role !== "leader") return;
     // The status says that all members must be up, and the next check tries again.
-    this.raise(new Deadline(host.clock, { signal: this.#stop.signal, timeoutMs: checkMs }), true).catch(
+    await this.raise(new Deadline(host.clock, { signal: this.#stop.signal, timeoutMs: checkMs }), true).catch(
       () => {},
     );
   }
