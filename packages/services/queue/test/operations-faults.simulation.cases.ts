@@ -94,7 +94,12 @@ test.serial(
           await queues.existing("work").put(id, { id, key: "k" });
         await sleep(host, 100);
       },
-      meanwhile: ({ world }) => world.on("n2", ({ worker }) => void worker.close({ timeoutMs: 1 })),
+      // The first step of n3 may come before n2 has started its worker.
+      meanwhile: ({ world }) =>
+        world.on("n2", async (node) => {
+          if (!node.worker) await sleep(node.host, 1);
+          await node.worker.close({ timeoutMs: 1 });
+        }),
       async check(_, { world, handled, overlaps }, { fault }) {
         const isDone = async ({ queues }) => {
           deepEqual(await listed(queues.existing("work")), []);

@@ -76,7 +76,8 @@ test("the replies for killed clients expire, and make room if their queue is ful
     world.on("n2", expectReplies);
   }
   await ask("n1", ({ tasks }) => tasks.work("job", ({ input }) => input));
-  await world.runFor(200);
+  // The three replies must reach the age of ten seconds between the same two retries, which are 100 ms apart.
+  await world.runFor(250);
   const left = await messages("coterie.replies");
   t.is(left.length, 3);
   await ask("n1", ({ queues }) => queues.open("coterie.replies", { bytesMax: 3 * (left[0].bytes + 320) }));
