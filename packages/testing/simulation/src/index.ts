@@ -44,6 +44,6 @@ export {
   type SetsAccess,
   sets,
 } from "./workloads/sets-and-counters.ts";
-export type { Fate, NodeStep } from "./world/machine.ts";
+export type { Fate, NodeStep, Release } from "./world/machine.ts";
 export type { MachineModel } from "./world/machine-model.ts";
 export { type CrashKind, type NodeFailure, World, type WorldOptions } from "./world/world.ts";

@@ -69,6 +69,12 @@ export interface Suite<Node, Call = unknown> {
   readonly nodes: number | readonly number[];
   /** Starts a node. Its disk is empty the first time. After a crash, the disk has the data that survived. */
   readonly node: (host: Host, nodes: readonly NodeId[], settings: Settings) => Node | Promise<Node>;
+  /**
+   * Starts a node with the second release of the program, in place of `node`. If defined, each plan upgrades nodes, and most
+   * plans also roll them back, whatever `faults` says.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: a suite can be spread into one with another type of nodes.
+  readonly nextRelease?: (host: Host, nodes: readonly NodeId[], settings: Settings) => any;
   /** Settings that differ between runs. Each seed draws a value for every setting. Shrinking a plan tries the first value. */
   readonly settings?: Readonly<Record<string, readonly Settings[string][]>>;
   readonly workload: Workload<Node, Call>;

@@ -9,6 +9,7 @@ import "./machines.cases.ts";
 import "./network.cases.ts";
 import "./nodes.cases.ts";
 import "./parts.model.cases.ts";
+import "./releases.cases.ts";
 import "./simulate.cases.ts";
 import "./world.cases.ts";
 import "./collection-sizes.cases.ts";

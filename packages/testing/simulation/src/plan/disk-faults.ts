@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { isDamage } from "@coterie/storage";
 import type { NodeFailure, World } from "../world/world.ts";
+import { hasCause } from "./causes.ts";
 
 const diskCodes: readonly unknown[] = ["DISK_FAILED", "DISK_FULL", "EIO", "ENOSPC"];
 
@@ -42,11 +43,8 @@ export class DiskFaults {
 
 /** Whether an error comes from the disk, wraps such an error, or quotes its message. */
 function isDiskError(outermost: unknown): boolean {
-  const all = new Set([outermost]);
-  for (const each of all) {
-    const { code, cause, errors, error, suppressed } = (each ?? {}) as Record<string, unknown>;
-    if (diskCodes.includes(code) || String(each).includes("the simulated disk")) return true;
-    for (const inner of [cause, errors, error, suppressed].flat()) all.add(inner);
-  }
-  return false;
+  return hasCause(
+    outermost,
+    (each) => diskCodes.includes(each.code) || String(each).includes("the simulated disk"),
+  );
 }

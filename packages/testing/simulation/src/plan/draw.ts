@@ -7,6 +7,7 @@ import type { Suite } from "../suite.ts";
 import { happens, pick, shuffle } from "../time/chance.ts";
 import { namesOf } from "../world/world.ts";
 import { drawCut } from "./cuts.ts";
+import { drawDeployments } from "./deployments.ts";
 import { type Fault, type FaultKind, faultKinds, type Plan, type Settings, type Step } from "./plan.ts";
 
 /** Kinds that only occur in suites that name them. */
@@ -26,6 +27,7 @@ export function drawPlan<Node, Call>(suite: Suite<Node, Call>, seed: number): Pl
   const steps = [
     ...drawCalls(suite, nodes, durationMs, random.fork("calls")),
     ...drawFaults(mix, nodes, suite, random.fork("faults")),
+    ...(suite.nextRelease ? drawDeployments(nodes, durationMs, random.fork("deployments")) : []),
   ].sort((a, b) => a.atMs - b.atMs);
   return {
     format: "coterie-plan/1",

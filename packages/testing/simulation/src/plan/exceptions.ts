@@ -13,6 +13,7 @@ const ownReasons = {
   "late-restart": "A healthy node noticed an earlier disk fault only in the second phase, and was restarted.",
   "lost-disks": "Too few nodes kept their data, so progress was not checked.",
   "no-second-phase": "`livenessMs` is 0, so progress was not checked.",
+  "release-too-old": "A node of the first release stopped with `NewerDataError`, and was upgraded.",
 };
 
 /** Counts the exceptions of one run. */

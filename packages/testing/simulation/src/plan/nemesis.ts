@@ -3,11 +3,15 @@ import { calmDisk } from "../disk/platter.ts";
 import { calmNetwork, type Pair } from "../network/network.ts";
 import { pick, shuffle } from "../time/chance.ts";
 import type { CrashKind, NodeFailure, World } from "../world/world.ts";
+import { hasCause } from "./causes.ts";
 import { between } from "./cuts.ts";
 import { DiskFaults } from "./disk-faults.ts";
 import { describeStep, type Fault } from "./plan.ts";
 
 type Coups = Extract<Fault, { do: "coups" }>;
+
+/** How long it takes to upgrade a node whose release is too old for its data. */
+const upgradeMs = 500;
 
 /** Injects the faults of a plan, ends each fault on time, and heals a part of the cluster at the end. */
 export class Nemesis {
@@ -25,6 +29,7 @@ export class Nemesis {
   readonly #coups: Coups[] = [];
   /** The nodes that have become leaders since the current `coups` step began. */
   readonly #chiefs = new Set<NodeId>();
+  #hasDeployed = false;
   #over = false;
   #isFrozen = false;
   /** How many faults of each kind occurred. */
@@ -87,12 +92,22 @@ export class Nemesis {
    * Returns the exception that allows a node's stop, if any. A sync may fail in the background, and stop its node only after the
    * faults have ended. Such a node is restarted.
    */
-  onStopped(failure: NodeFailure): "disk-error-stop" | "late-restart" | undefined {
+  onStopped(failure: NodeFailure): "disk-error-stop" | "late-restart" | "release-too-old" | undefined {
+    if (this.#isTooOld(failure)) {
+      this.#world.deploy(failure.node!, 2);
+      this.#world.at(this.#world.now + upgradeMs, () => this.#world.start(failure.node!));
+      return "release-too-old";
+    }
     const cause = this.#disks.causeOf(failure);
     if (cause === undefined) return undefined;
     if (cause === "rot" || !this.#healthy.has(failure.node!)) return "disk-error-stop";
     this.#world.at(this.#world.now, () => this.#world.start(failure.node!));
     return "late-restart";
+  }
+
+  #isTooOld({ node, error }: NodeFailure): boolean {
+    if (!this.#hasDeployed || node === undefined || this.#world.releaseOf(node) !== 1) return false;
+    return hasCause(error, ({ code }) => code === "HOST_NEWER_DATA");
   }
 
   #after(ms: number, act: () => void): void {
@@ -146,6 +161,11 @@ export class Nemesis {
         this.#spoiled.add(step.node);
         this.#crash(step.node, "power", step.forMs);
         return world.wipe(step.node);
+      case "deploy":
+        this.#hasDeployed = true;
+        if (world.releaseOf(step.node) === step.release) return;
+        this.#crash(step.node, "process", step.forMs);
+        return world.deploy(step.node, step.release);
       case "pause":
         return this.#pause(step.node, step.forMs, step.stopped);
       case "coups":

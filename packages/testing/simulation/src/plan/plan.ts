@@ -3,6 +3,7 @@ import type { DiskModel } from "../disk/platter.ts";
 import { PlanError } from "../errors.ts";
 import type { HintModel } from "../network/hints.ts";
 import type { NetworkModel, Pair } from "../network/network.ts";
+import type { Release } from "../world/machine.ts";
 import type { CrashKind } from "../world/world.ts";
 
 /** The kinds of faults, as suites name them. */
@@ -82,6 +83,7 @@ export type Fault = Aimed &
         /** Copies the disk now, and restores the copy after this time. Default: the disk is replaced by an empty one. */
         readonly ageMs?: number;
       })
+    | (Lasting & { readonly do: "deploy"; readonly node: NodeId; readonly release: Release })
     | (Lasting & { readonly do: "pause"; readonly node: NodeId; readonly stopped: boolean })
     | (Lasting & {
         readonly do: "cut";
@@ -173,6 +175,8 @@ function inWords(step: Step): string {
     case "wipe":
       if (step.ageMs === undefined) return `${step.node} loses its disk${lasting}`;
       return `${step.node}'s disk is copied, and restored from the copy after ${Math.round(step.ageMs)} ms; the node is down${lasting}`;
+    case "deploy":
+      return `${step.node} is ${step.release === 1 ? "rolled back" : "upgraded"} to release ${step.release}; it is down${lasting}`;
     case "pause":
       return `${step.node} is paused${step.stopped ? ", its clock too," : ""}${lasting}`;
     case "cut":

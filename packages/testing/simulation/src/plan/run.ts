@@ -113,6 +113,8 @@ class Run<Node, Call> {
       seed: plan.seed,
       nodes: [...namesOf(plan.nodes), ...(this.#script?.machines ?? [])],
       start: (host, nodes) => suite.node(host, nodes, plan.settings ?? {}),
+      nextRelease:
+        suite.nextRelease && ((host, nodes) => suite.nextRelease!(host, nodes, plan.settings ?? {})),
       network: linkModels(plan),
       disk: plan.disk,
       hints: plan.hints,

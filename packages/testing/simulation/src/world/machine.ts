@@ -20,6 +20,9 @@ export interface Event {
   act: (() => void) | undefined;
 }
 
+/** A version of the simulated program. Nodes begin with 1, and 2 is the option `nextRelease`. */
+export type Release = 1 | 2;
+
 export const anyIncarnation = -1;
 
 /** Something that a node is about to do, with an effect outside its process. */
@@ -49,6 +52,8 @@ export class Machine {
   wiped = 0;
   /** The first process on a disk that was restored to an earlier state. 0: none. */
   restored = 0;
+  /** The installed release. */
+  release: Release = 1;
   up = false;
   /** Events that arrived while the machine was paused. Undefined if it is not paused. */
   held: Event[] | undefined;

@@ -11,7 +11,7 @@ import { hashText } from "../time/digest.ts";
 import { orderGapMs, Timeline } from "../time/timeline.ts";
 import { type HostParts, SimulatedHost } from "./host.ts";
 import { Loop } from "./loop.ts";
-import { type Event, type Fate, type Kind, Machine, type NodeStep } from "./machine.ts";
+import { type Event, type Fate, type Kind, Machine, type NodeStep, type Release } from "./machine.ts";
 import { checkMachineModel, type MachineModel } from "./machine-model.ts";
 import { CrashPoints } from "./points.ts";
 
@@ -23,6 +23,8 @@ export interface WorldOptions<Node> {
   readonly nodes: number | readonly NodeId[];
   /** Starts a node on its host: at the beginning, and again after each crash. `nodes` contains the names of all nodes. */
   readonly start: (host: Host, nodes: readonly NodeId[]) => Node | Promise<Node>;
+  /** Starts a node with the second release of the program, in place of `start`. See `deploy`. */
+  readonly nextRelease?: ((host: Host, nodes: readonly NodeId[]) => Node | Promise<Node>) | undefined;
   /** One model for all links, or one for each direction between two nodes. */
   readonly network?: Partial<NetworkModel> | ((from: NodeId, to: NodeId) => Partial<NetworkModel>);
   readonly disk?: Partial<DiskModel>;
@@ -161,6 +163,11 @@ export class World<Node> {
     return this.#machine(id).incarnation;
   }
 
+  /** The release that a node runs, or will run at its next start. */
+  releaseOf(id: NodeId): Release {
+    return this.#machine(id).release;
+  }
+
   /** @deprecated Use `incarnationOf`. */
   lifeOf(id: NodeId): number {
     return this.incarnationOf(id);
@@ -260,7 +267,8 @@ export class World<Node> {
     const host = new SimulatedHost(this.#parts, machine);
     machine.host = host;
     this.#timeline.schedule(this.now, "start", machine, machine.incarnation, machine.incarnation, () => {
-      this.trace?.add({ what: "started", node: id });
+      const release = this.#options.nextRelease && { text: `release ${machine.release}` };
+      this.trace?.add({ what: "started", node: id, ...release });
       // A crash is too early for this, because the process still runs to the end of its event.
       this.#stateDisks.get(machine)?.release();
       if (host.stateDisk) this.#stateDisks.set(machine, host.stateDisk);
@@ -271,7 +279,7 @@ export class World<Node> {
   async #boot(machine: Machine, host: SimulatedHost): Promise<void> {
     const { incarnation } = machine;
     try {
-      const running = await this.#options.start(host, this.ids);
+      const running = await this.#options[machine.release === 1 ? "start" : "nextRelease"]!(host, this.ids);
       if (machine.leads(incarnation)) machine.running = running ?? {};
     } catch (error) {
       if (machine.leads(incarnation)) this.#fail(machine, "did not start", error);
@@ -290,6 +298,19 @@ export class World<Node> {
     if (kind === "power") machine.platter.powerFailure();
     else this.#hints?.processEnded(machine);
     this.trace?.add({ what: "crashed", node: id, text: kind });
+  }
+
+  /** Installs a release: 2 upgrades a node, and 1 rolls it back. Kills and restarts the node if it is up. */
+  deploy(id: NodeId, release: Release): void {
+    const machine = this.#machine(id);
+    if (release !== 1 && release !== 2)
+      throw new WorldOptionsError(`The release must be 1 or 2, not ${String(release)}.`);
+    if (!this.#options.nextRelease)
+      throw new WorldOptionsError("The program has only one release. Set the option nextRelease.");
+    const wasUp = machine.up;
+    this.crash(id, "process");
+    machine.release = release;
+    if (wasUp) this.start(id);
   }
 
   /** Replaces the disk of a node that is down with an empty one. */
