@@ -16,7 +16,7 @@ export interface Program {
   readonly output: readonly string[];
 }
 
-const isCode = (block: Block): boolean => /^[jt]sx?$/.test(block.language);
+export const isCode = (block: Block): boolean => /^[jt]sx?$/.test(block.language);
 const isRunHere = (block: Block): boolean =>
   isCode(block) && block.file === undefined && block.test === undefined;
 
@@ -48,7 +48,7 @@ function sourceOf([first, ...rest]: readonly Block[]): string {
   return `${first!.code}${continuations.join("")}await exampleFixtures.check();\n${"}".repeat(rest.length)}\n`;
 }
 
-function outputOf({ code }: Block): string[] {
+export function outputOf({ code }: Block): string[] {
   return Array.from(code.matchAll(/console\.log\(.*; \/\/ (?!e\.g\.)(.+)$/gm), (match) => match[1]!);
 }
 

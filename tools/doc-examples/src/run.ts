@@ -50,14 +50,31 @@ export async function runProgram(
     join(project.folder, main),
     ...(program.fixture === undefined ? [] : [program.fixture]),
   ];
-  const { stdout } = await promisify(execFile)(process.execPath, args, {
-    cwd: project.folder,
-    env: { ...process.env, FORCE_COLOR: "0", NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled") },
+  const env = { NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled") };
+  await runNode(process.execPath, args, { cwd: project.folder, env, output: program.output, timeoutMs });
+}
+
+interface NodeRun extends Pick<Program, "output"> {
+  readonly cwd: string;
+  /** Changes to the environment of this process. */
+  readonly env: NodeJS.ProcessEnv;
+  readonly timeoutMs: number;
+}
+
+/** Rejects if the process fails, does not end, or does not print each text of `output`. */
+export async function runNode(
+  node: string,
+  args: readonly string[],
+  { cwd, env, output, timeoutMs }: NodeRun,
+): Promise<void> {
+  const { stdout } = await promisify(execFile)(node, args, {
+    cwd,
+    env: { ...process.env, FORCE_COLOR: "0", ...env },
     timeout: timeoutMs,
     killSignal: "SIGKILL",
   }).catch((error: { killed: boolean; stdout: string; stderr: string }) => {
     throw new Error(`${error.killed ? "did not end" : "failed"}:\n${error.stdout}${error.stderr}`);
   });
-  const missing = program.output.filter((text) => !comparable(stdout).includes(comparable(text)));
+  const missing = output.filter((text) => !comparable(stdout).includes(comparable(text)));
   if (missing.length > 0) throw new Error(`did not print ${missing.join(" and ")}, but:\n${stdout}`);
 }

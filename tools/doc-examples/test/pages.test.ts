@@ -2,7 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
 import { blocksOf, pagesIn, root } from "../src/blocks.ts";
-import { faultsOf } from "../src/programs.ts";
+import { faultsOf, isCode } from "../src/programs.ts";
+import { firstExampleOf, readmes } from "./readmes.ts";
 
 const textOf = (page: string) => readFileSync(join(root, page), "utf8").replaceAll(/ +/g, " ");
 
@@ -13,6 +14,19 @@ test("every example is run by pages.trial.ts or by the test that its fence names
     pages.flatMap((page) => faultsOf(blocksOf(page), page)),
     [],
   );
+});
+
+test("each README begins with JavaScript and has no `using`, which the oldest Node.js cannot parse", (t) => {
+  t.true(readmes.includes("packages/protocols/raft/README.md"));
+  const faults: string[] = [];
+  for (const page of [...readmes, "tools/plugin/src/package/files/README.md__tmpl__"]) {
+    const blocks = blocksOf(page).filter(isCode);
+    if (firstExampleOf(blocks)?.language !== "js") faults.push(`${page}: write the first example in \`js\``);
+    for (const { code, line } of blocks.filter(({ fixture }) => fixture !== "outbox-types"))
+      if (/\busing [\w$]+\s*(=|:|of\b)/.test(code.replaceAll(/(^|\s)\/\/.*/g, "")))
+        faults.push(`${page}:${line}: replace \`using\` with \`const\`, and close the resource`);
+  }
+  t.deepEqual(faults, []);
 });
 
 test("the README's figures are rows of the benchmarks", (t) => {

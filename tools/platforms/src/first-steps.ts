@@ -3,26 +3,25 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@coterie/test-support";
-import { transformSync } from "esbuild";
 import { root } from "../../launch/projects.mjs";
 import { publishedPackages } from "../../release/packages.ts";
 import type { Testbed } from "./testbed.ts";
 
-/** Writes `readme-1.mjs` and `readme-2.mjs`. Only their types are removed. */
+/** Writes `readme-1.mjs` and `readme-2.mjs`, as they are printed. */
 export function writeExamples(folder: string): void {
   const blocks = [
     ...readFileSync(join(root, "README.md"), "utf8").matchAll(/^```[jt]s\b[^\n]*\n(.*?)^```/gms),
   ];
   assert.equal(blocks.length, 2, "each example of the README needs a check");
   for (const [index, [, code]] of blocks.entries())
-    writeFileSync(join(folder, `readme-${index + 1}.mjs`), transformSync(code!, { loader: "ts" }).code);
+    writeFileSync(join(folder, `readme-${index + 1}.mjs`), code!);
 }
 
 export async function jobExample(testbed: Testbed): Promise<void> {
   for (let starts = 0; starts < 2; starts++) {
     const example = testbed.start("programs/readme-1.mjs");
-    await example.prints(/^Sending an email to ada@example\.com/m);
-    await example.kill();
+    await example.prints(/^Sent to ada@example\.com/m);
+    await example.succeeds();
   }
 }
 
