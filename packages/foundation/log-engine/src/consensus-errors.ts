@@ -8,7 +8,7 @@ import { GroupError } from "./errors.ts";
  * count votes differently. The node has stopped; if several groups share the host, only this group has stopped.
  * - May have happened: not applicable
  * - What to do: Keep the data folder of the node that holds your data. Start the other nodes with empty data folders and `voters: []`,
- *   then add them with `addLearner` and `promote`.
+ *   then add them with `addVoter`.
  */
 export class FirstMembersError extends GroupError {
   readonly code: string = "LOG_FIRST_MEMBERS";
@@ -21,7 +21,7 @@ export class FirstMembersError extends GroupError {
   readonly there: string;
   constructor(member: string, here: string, there: string) {
     super(
-      `This node's group began with ${here}, but that of ${member} began with ${there}. So they are two groups with the same name. Changing voters does not add a node to a group. Find out which node has the data to keep, and do not change its folder. Start each other node with an empty folder and voters: [], and call addLearner and promote for it on the leader. If there is no data yet, give all nodes the same voters, witness and commitQuorum, and empty folders.`,
+      `This node's group began with ${here}, but that of ${member} began with ${there}. So they are two groups with the same name. Changing voters does not add a node to a group. Find out which node has the data to keep, and do not change its folder. Start each other node with an empty folder and voters: [], and call addVoter for it on the node that you keep. If there is no data yet, give all nodes the same voters, witness and commitQuorum, and empty folders.`,
     );
     this.member = member;
     this.here = here;
@@ -39,14 +39,14 @@ export class FirstMembersError extends GroupError {
  * An existing member started with an empty data folder. The member receives the log but does not vote, because it has
  * lost the record of its earlier votes and acknowledgements, which the other members rely on.
  * - May have happened: not applicable
- * - What to do: Restore the member's data folder, or call `replace(id, id)` on the leader to make the member a voter again.
+ * - What to do: Restore the member's data folder, or call `addVoter(id)` on any member to make the member a voter again.
  */
 export class LostDiskError extends Error {
   readonly code: string = "LOG_LOST_DISK";
   override readonly name = "LostDiskError";
   constructor(group: string, id: string, member: string) {
     super(
-      `${id} has an empty folder for group ${group}, but ${member} knows that it had data before. It receives the log, but does not vote or count toward a majority. Call replace("${id}", "${id}") on the leader to make it a voter again, or restore its folder.`,
+      `${id} has an empty folder for group ${group}, but ${member} knows that it had data before. It receives the log, but does not vote or count toward a majority. Call addVoter("${id}") on any member or replace("${id}", "${id}") on the leader to make it a voter again, or restore its folder.`,
     );
   }
 
@@ -109,6 +109,8 @@ const details = {
   weights:
     "Either all voters have a weight or none, and one weight must be above 0. Weights cannot be combined with a witness or a `commitQuorum`. Pass `weights` with the change.",
   unreachable: "The group would be left without a reachable majority.",
+  "old-leader":
+    "This leader runs an earlier release, which lacks addVoter. Upgrade it, transfer the leadership to an upgraded member, or call addLearner and promote on it.",
 } as const;
 
 type Refusal = keyof typeof refusals;

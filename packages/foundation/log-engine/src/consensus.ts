@@ -111,7 +111,7 @@ export interface ConsensusStatus extends LogStatus {
 export interface ConsensusEvents extends LogEvents {
   /**
    * This member has started with an empty folder, but `member` knows an earlier folder of this member. This member is not part
-   * of any quorum until `replace` makes it a voter again. Without a listener, the error is printed.
+   * of any quorum until `addVoter` makes it a voter again. Without a listener, the error is printed.
    */
   "lost-disk": { readonly member: NodeId; readonly error: Error };
   /** The role, term or leader of this member has changed. */
@@ -170,9 +170,9 @@ export interface Consensus<Command, Result, Query, Answer>
   addLearner(id: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
   /** Adds a voter that holds no state. A group has at most one such voter. */
   addWitness(id: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
-  /** Makes a learner a voter once it has caught up. */
+  /** Makes a learner a voter once it has caught up. Without `timeoutMs`, it waits as long as the learner makes progress. */
   promote(id: NodeId, wait?: ChangeOptions): Promise<void>;
-  /** Removes a voter or learner. A leader that removes itself transfers the leadership. */
+  /** Removes a voter or learner. A leader that removes itself transfers the leadership. Warns if the node is no member. */
   remove(id: NodeId, wait?: ChangeOptions): Promise<void>;
   /**
    * Replaces a member. The new member catches up first, then the two are exchanged in one step. If a voter has lost its disk,
@@ -193,4 +193,16 @@ export interface Consensus<Command, Result, Query, Answer>
   destroy(): Promise<void>;
   /** The internal state, for invariant checks. */
   inspect(): LeaderInspection;
+}
+
+/** A member as `createRaft`, `createPaxos` and `createZab` return it. Only the library creates a handle, and a release may add to it. */
+export interface ConsensusHandle<Command, Result, Query, Answer>
+  extends Consensus<Command, Result, Query, Answer> {
+  /**
+   * Adds a running node, waits while it catches up, and makes it a voter. Also brings back a voter that has lost its disk or has a
+   * new address. Call it on any member. It can be repeated, several calls can run at once, and it continues under a new leader.
+   * Without `timeoutMs`, it waits as long as the node makes progress. Throws `TimeoutError`, `MembersChangeError`, `OptionError`,
+   * `StoppedError`, the transport's error for an invalid address, or the signal's reason.
+   */
+  addVoter(id: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
 }

@@ -118,7 +118,7 @@ test("nodes that were given more voters than the group with the data has do not 
   world.start("n1");
   await world.until(() => world.failures.length === 2, 20_000);
   t.deepEqual(Object.keys(group.stopped).sort(), ["n2", "n3"]);
-  t.regex(String(group.stopped.n2), /voters: \[\], and call addLearner/);
+  t.regex(String(group.stopped.n2), /voters: \[\], and call addVoter/);
   t.is(await group.ask("n1", (member) => member.read("k3")), 3);
 
   // This is what the error advises.

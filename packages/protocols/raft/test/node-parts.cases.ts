@@ -19,7 +19,15 @@ const idsOf = (members) => members.map(({ id }) => id).join("");
 function leader(voters = named("abc")) {
   const [clock, changes, connected] = [new ManualClock(1_000_000), [], []];
   const members = new Members(4, { voters, outgoing: [], learners: named("l") });
-  const inspection = { id: "a", role: "leader", leader: "a", term: 3, commitIndex: 4, members };
+  const inspection = {
+    id: "a",
+    role: "leader",
+    leader: "a",
+    term: 3,
+    commitIndex: 4,
+    members,
+    matchIndex: () => 0,
+  };
   const state = { lag: 0, isEnough: true, never: [] };
   const append = ({ voters, learners, outgoing = [], explicitLeave }) => {
     inspection.members = new Members(inspection.members.index + 1, {
@@ -31,7 +39,7 @@ function leader(voters = named("abc")) {
     return inspection.members.index;
   };
   const core = {
-    ...{ inspection, probe() {}, lag: () => state.lag },
+    ...{ inspection, probe() {}, lag: () => state.lag, follower: () => ({}) },
     reach: (checked) => ({ ...Object.assign(state, { checked }), answer: [], silent: [] }),
     changeMembers(wanted) {
       if (inspection.role !== "leader") return "not-leader";

@@ -1,12 +1,15 @@
 import test from "ava";
 import {
+  createRaft,
   GroupStateError,
   MembersChangeError,
   NotLeaderError,
   StoppedError,
   TimeoutError,
 } from "../src/index.ts";
-import { Group } from "./group.ts";
+import { Counter, Group } from "./group.ts";
+import { hostOnLoopback } from "./loopback.ts";
+import { smallJournal } from "./small-journal.ts";
 // In the same process, because it only waits.
 import "./leaderless.cases.ts";
 
@@ -137,3 +140,25 @@ test("a folder of a group with other voters is refused", async (t) => {
   await group.startOne("a");
   t.is(await group.get("a").propose({ add: 2 }), 2);
 });
+
+test.serial(
+  "addVoter on a follower brings back a voter with a new disk and a new address [slow]",
+  async (t) => {
+    await using group = await Group.start(3);
+    await group.get("a").propose({ add: 1 });
+    const [lost, caller] = group.voters.filter((id) => id !== group.get("a").status().leader);
+    await group.stopOne(lost);
+    // No node knows the new address, and the new node knows no address.
+    await using host = await hostOnLoopback(lost, `${group.directory}/new`);
+    await using member = await createRaft(host, {
+      ...smallJournal,
+      group: "counter",
+      voters: [],
+      stateMachine: new Counter(),
+    });
+    member.on("lost-disk", () => {});
+    await group.get(caller).addVoter(lost, host.transport.address);
+    await group.stopOne(member.status().leader);
+    t.is(await member.propose({ add: 1 }), 2);
+  },
+);

@@ -21,6 +21,7 @@ import "./operations.simulation.cases.ts";
 import "./placement/placement.simulation.cases.ts";
 import "./raft.simulation.cases.ts";
 import "./removed.simulation.cases.ts";
+import "./add-voter.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
 import "./restored-folder.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";

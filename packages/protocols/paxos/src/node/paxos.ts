@@ -1,7 +1,14 @@
 import type { Host } from "@coterie/host";
-import type { Consensus, ConsensusEvents, ConsensusStatus, GroupsStatus } from "@coterie/log-engine";
+import type {
+  Consensus,
+  ConsensusEvents,
+  ConsensusHandle,
+  ConsensusStatus,
+  GroupsStatus,
+} from "@coterie/log-engine";
 import {
   type ConsensusGroups,
+  type ConsensusGroupsHandle,
   type ConsensusProtocol,
   type GroupsRecovery,
   type GroupsRecoveryReport as GroupsReport,
@@ -31,6 +38,10 @@ const protocol: ConsensusProtocol<Body> = {
 /** One member of a Paxos group. */
 export interface Paxos<Command, Result, Query, Answer> extends Consensus<Command, Result, Query, Answer> {}
 
+/** What `createPaxos` resolves with. Only the library creates a handle, and a release may add members to it. */
+export interface PaxosHandle<Command, Result, Query, Answer>
+  extends ConsensusHandle<Command, Result, Query, Answer> {}
+
 /** The state of a member. */
 export interface PaxosStatus extends ConsensusStatus {}
 
@@ -43,12 +54,15 @@ export interface PaxosEvents extends ConsensusEvents {}
 export function createPaxos<Command, Result, Query = never, Answer = never>(
   host: Host,
   options: PaxosOptions<Command, Result, Query, Answer>,
-): Promise<Paxos<Command, Result, Query, Answer>> {
+): Promise<PaxosHandle<Command, Result, Query, Answer>> {
   return openConsensus(host, protocol, options);
 }
 
 /** Many Paxos groups on one host. */
 export interface PaxosGroups extends ConsensusGroups {}
+
+/** What `createPaxosGroups` resolves with. Only the library creates a handle, and a release may add members to it. */
+export interface PaxosGroupsHandle extends ConsensusGroupsHandle {}
 
 /** The state of the groups of a host. */
 export interface PaxosGroupsStatus extends GroupsStatus {}
@@ -57,7 +71,10 @@ export interface PaxosGroupsStatus extends GroupsStatus {}
  * Runs many groups on this host. They share a journal, a timer, and one channel for each transport lane. Throws `OptionError`,
  * the disk's errors, and the transport's `ChannelInUseError` if the host has opened its groups already.
  */
-export async function createPaxosGroups(host: Host, options: PaxosGroupsOptions = {}): Promise<PaxosGroups> {
+export async function createPaxosGroups(
+  host: Host,
+  options: PaxosGroupsOptions = {},
+): Promise<PaxosGroupsHandle> {
   return openConsensusGroups(host, protocol, options);
 }
 

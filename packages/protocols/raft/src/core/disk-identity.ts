@@ -46,6 +46,8 @@ interface Asked {
   answer: "welcome" | "stranger" | undefined;
   /** Whether the voter had seen an election when it replied. */
   hasBegun?: boolean;
+  /** The index of the last configuration that the voter had applied when it refused. Earlier releases do not send it. */
+  refusedAt?: number | undefined;
 }
 
 /** For this many election timeouts, the member waits for all voters, because the last voter to reply may have the data. */

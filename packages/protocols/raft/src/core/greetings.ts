@@ -106,7 +106,7 @@ function onGreeting(s: ReplicationState, from: NodeId, greeting: Greeting): void
   if (known === undefined) storeMark(s, from, mark);
   const own = identity.isConfirmed ? { own: identity.mark } : {};
   const stranger = known !== undefined && known !== mark;
-  const report = stranger ? {} : reportFor(s, from, greeting);
+  const report = stranger ? { refusedAt: identity.compared } : reportFor(s, from, greeting);
   s.send(from, { $case: "greetingAnswer", value: { mark, stranger, ...own, ...report } });
   // A voter that has just opened the group has dropped the earlier greetings, so the next one is due at once.
   const asked = identity.asked.get(from);
@@ -129,8 +129,27 @@ function onGreetingAnswer(
   if (asked === undefined || asked.answer === "welcome") return;
   asked.refusals = stranger ? asked.refusals + 1 : 0;
   if (asked.refusals === refusalsToReport && !identity.isConfirmed) s.ask({ type: "stranger", to: from });
+  asked.refusedAt = answer.refusedAt;
   asked.answer = stranger ? "stranger" : "welcome";
   asked.hasBegun = message.term > 0;
+}
+
+/**
+ * A founder that has lost its disk receives the part of the log in which it was the only voter. It must not act on that. So an
+ * only voter confirms itself only if it begins the group, or if the current leader has just removed all other voters.
+ */
+function mayConfirmItself({ isFounding, leader, log, members, term }: ReplicationState): boolean {
+  return isFounding === true || term === 0 || (leader !== null && log.term(members.index) === term);
+}
+
+/**
+ * Whether a voter knows an earlier folder of this member. A voter forgets that folder once it applies a later configuration in which
+ * this member does not vote. If this member has applied one, it need not wait for that voter, which may have failed.
+ */
+function isRefused({ id, identity, members }: ReplicationState): boolean {
+  const { asked, compared } = identity!;
+  const learnerAt = members.index === compared && !members.isVoter(id) ? compared : 0;
+  return lostDiskSeenBy(identity!).some((voter) => (asked.get(voter)!.refusedAt ?? learnerAt) >= learnerAt);
 }
 
 /** Confirms this member once enough voters have accepted it and no voter knows a different mark for it. */
@@ -139,11 +158,12 @@ export function tryToConfirm(s: ReplicationState): void {
   if (identity?.copies?.restored) return tryToConfirmRestored(s);
   if (identity === null || identity.isIntroduced) return;
   const voters = votersExcept(s.members, s.id);
+  if (!identity.isConfirmed && voters.length === 0 && !mayConfirmItself(s)) return;
   const welcomes = voters.filter((id) => identity.asked.get(id)?.answer === "welcome");
   const isKnownToAll = welcomes.length === voters.length && s.members.voters.length > 0;
   // A distant voter replies only once a connection has opened in each direction.
   const patientUntil = identity.patientUntil + 2 * (longestTimeout(s) - s.options.electionTimeoutMs);
-  const mayConfirm = isKnownToAll || (s.now >= patientUntil && lostDiskSeenBy(identity).length === 0);
+  const mayConfirm = isKnownToAll || (s.now >= patientUntil && !isRefused(s));
   const votes = new Map([s.id, ...welcomes].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
   const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);

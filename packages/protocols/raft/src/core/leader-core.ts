@@ -14,6 +14,7 @@ import { applyCommitted } from "./applying.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
 import { restartElectionTimer, waitsForLeader } from "./election-timeout.ts";
 import { hasOtherFirstMembers, mustStop } from "./first-members.ts";
+import { type FollowerStatus, followerStatus } from "./follower-status.ts";
 import { askForMarks, greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
 import { advanceTransfer, beginTransfer, onTransferRefused } from "./leadership-transfer.ts";
@@ -388,6 +389,11 @@ export abstract class LeaderCore<
     return follows && isHeard && !progress.isUnconfirmed
       ? Math.max(0, s.commit - progress.match)
       : Number.POSITIVE_INFINITY;
+  }
+
+  follower(id: NodeId, now: number): FollowerStatus {
+    this.s.now = now;
+    return followerStatus(this.s, id);
   }
 
   stored({ ticket, last }: StoredEffect, now: number): void {

@@ -47,6 +47,8 @@ export class Progress {
    * of what it has acknowledged.
    */
   snapshotIndex = 0;
+  /** How many snapshot transfers have been asked for. */
+  transfers?: number = 0;
   /** Reads the entries to send. */
   readonly reader: LogReader;
   #inFlight: InFlight[] = [];
@@ -109,6 +111,7 @@ export class Progress {
   becomeSnapshot(baseIndex: number): void {
     this.state = "snapshot";
     this.snapshotIndex = baseIndex;
+    this.transfers = (this.transfers ?? 0) + 1;
     this.probing = false;
     this.#clear();
   }

@@ -249,6 +249,8 @@ export abstract class ReplicationState {
   readonly freshness: Freshness;
   readonly quiescence: Quiescence = new Quiescence();
   readonly identity: DiskIdentity | null;
+  /** Whether this process has begun the folder as one of the first voters. */
+  readonly isFounding?: boolean;
 
   constructor(options: LeaderOptions, random: Random, recovered: RecoveredLog, now: number) {
     const { term, vote, born } = storedVoteIn(recovered);
@@ -272,6 +274,7 @@ export abstract class ReplicationState {
     this.now = now;
     // A snapshot alone gives a term too, but a member whose journal is gone has forgotten its votes and acknowledgements.
     const hasLived = term > 0 && recovered.state !== null;
+    this.isFounding = born === undefined && this.members.isVoter(options.id);
     this.identity = options.marksFolder
       ? new DiskIdentity(born ?? newIdentity(random, hasLived, options), now, options, random)
       : null;

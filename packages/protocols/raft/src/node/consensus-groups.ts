@@ -8,6 +8,7 @@ import {
 } from "@coterie/host";
 import {
   type Consensus,
+  type ConsensusHandle,
   type GroupMember,
   type Groups,
   LogFiller,
@@ -35,6 +36,14 @@ export interface ConsensusGroups
     group: string,
     options: GroupOptions<Command, Result, Query, Answer>,
   ): Promise<Consensus<Command, Result, Query, Answer>>;
+}
+
+/** Many groups on one host, as the library returns them. A release may add to a handle. */
+export interface ConsensusGroupsHandle extends ConsensusGroups {
+  open<Command, Result, Query = never, Answer = never>(
+    group: string,
+    options: GroupOptions<Command, Result, Query, Answer>,
+  ): Promise<ConsensusHandle<Command, Result, Query, Answer>>;
 }
 
 /** The calls for backups of groups. */
@@ -85,6 +94,8 @@ export interface ConsensusGroupsOptions {
    * consumers then react sooner, but an isolated write costs one extra message per follower. Default: false.
    */
   readonly announcesCommits?: boolean;
+  /** Whether leaders hand over to clearly better voters, in groups that do not set this option themselves. Default: true. */
+  readonly leaderPlacement?: boolean;
   /** Maximum size of an encoded command in any group. Default: 1 MiB. */
   readonly commandBytesMax?: number;
   /** The size of a journal segment file. Disk space is freed in whole segments. Default: 16 MiB. */
@@ -104,6 +115,7 @@ const groupsTable: OptionTable<ConsensusGroupsOptions> = {
   clockDriftMax: { default: 0.1 },
   quiesceAfterMs: { default: 200, max: Number.POSITIVE_INFINITY },
   announcesCommits: { default: false },
+  leaderPlacement: { default: true },
   commandBytesMax: { default: 1_048_576 },
   journalSegmentBytes: { default: 16_777_216 },
   journalBytesMax: { default: 268_435_456 },
@@ -143,7 +155,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
   host: Host,
   protocol: ConsensusProtocol<Body>,
   options: ConsensusGroupsOptions = {},
-): Promise<ConsensusGroups & GroupCopies> {
+): Promise<ConsensusGroupsHandle & GroupCopies> {
   const settings = groupsSettings(options, protocol);
   const { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax, quiesceAfterMs } = settings;
   // Settings that all groups of a host share.
@@ -169,12 +181,18 @@ export async function openConsensusGroups<Body extends MessageBody>(
       if (!groups.stored.includes(group)) await refuseOwnJournal(host, protocol, group);
       const quiescence = { afterMs: quiesceAfterMs, group, announcesCommits: settings.announcesCommits };
       const shared = { open, placement, destroy: (): Promise<void> => groups.destroy(group) };
-      return openConsensus(groupHost, protocol, { ...groupOptions, ...common, quiescence, group }, shared);
+      const { leaderPlacement = settings.leaderPlacement } = groupOptions;
+      return openConsensus(
+        groupHost,
+        protocol,
+        { ...groupOptions, ...common, leaderPlacement, quiescence, group },
+        shared,
+      );
     },
   });
   placements.set(groups, placement);
   // Each group has its own command type, which its caller knows.
-  return groups as unknown as ConsensusGroups & GroupCopies;
+  return groups as unknown as ConsensusGroupsHandle & GroupCopies;
 }
 
 /** Throws `GroupStateError` if the group has its own journal here: with the shared journal, it would start without data. */

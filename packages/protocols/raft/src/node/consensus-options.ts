@@ -41,6 +41,8 @@ export interface ConsensusOptions<Command, Result, Query, Answer>
    * lost its disks while the other voters are down. Default: false.
    */
   readonly needsAllFounders?: boolean | undefined;
+  /** Whether a leader hands over to a voter with clearly better links or a faster disk. Priorities apply either way. Default: true. */
+  readonly leaderPlacement?: boolean | undefined;
 }
 
 /** Checks the options of a group that elects a leader. Throws the protocol's `OptionError`. */
@@ -82,6 +84,11 @@ export class ConsensusChecks extends Checks {
       this.refuse("At least one voter must have a weight above 0.");
   }
 
+  leaderPlacement(value: unknown): void {
+    if (value !== undefined && typeof value !== "boolean")
+      this.refuse(`leaderPlacement must be true or false, not the ${typeof value} ${String(value)}.`);
+  }
+
   commitQuorum(commitQuorum: number | undefined): void {
     if (commitQuorum !== undefined && (!Number.isSafeInteger(commitQuorum) || commitQuorum < 1))
       this.refuse(`commitQuorum must be an integer of at least 1, not ${commitQuorum}.`);
@@ -121,6 +128,7 @@ export const consensusOptionNames: Readonly<
   group: true,
   voters: true,
   needsAllFounders: true,
+  leaderPlacement: true,
   witness: true,
   priorities: true,
   commitQuorum: true,

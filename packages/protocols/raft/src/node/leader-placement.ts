@@ -178,6 +178,17 @@ export class LeaderPlacement {
   }
 }
 
+/** What a member needs from a placement. */
+export type MemberPlacement = Pick<LeaderPlacement, "update" | "remove" | "hintsFor" | "drained">;
+
+/** For `leaderPlacement: false`. It measures nothing, and never hands over. */
+export const noPlacement: MemberPlacement = {
+  update() {},
+  remove() {},
+  drained() {},
+  hintsFor: () => ({ isPoorLeader: () => false, roundTripMs: () => 0 }),
+};
+
 function handoverText(id: NodeId, groups: readonly string[], choice: Choice): string {
   const { to, kind, stranded, leaderMs, otherMs } = choice;
   const names = groups.map((group) => `"${group}"`).join(", ");

@@ -13,17 +13,15 @@ import {
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 import type { ChangeRefusal, Reach, WantedMembers } from "../core/membership-changes.ts";
+import { CatchUp } from "./catch-up.ts";
 import { ConsensusChecks } from "./consensus-options.ts";
-
-/** A learner may become a voter once it lacks at most this many entries. */
-const lagMax = 64;
 
 export interface MembershipParts {
   readonly errors: ConsensusErrors;
   readonly clock: Clock;
   readonly core: Pick<
     LeaderCore<MessageBody, never>,
-    "inspection" | "changeMembers" | "leaveJoint" | "reach" | "probe" | "lag"
+    "inspection" | "changeMembers" | "leaveJoint" | "reach" | "probe" | "lag" | "follower"
   >;
   readonly touch: () => void;
   /** Connects to a member's address. Throws if the address is invalid. */
@@ -200,9 +198,9 @@ export class Membership {
     id: NodeId,
     leaving: NodeId | undefined,
     wait: ChangeOptions,
-    deadline: number,
+    firstDeadline: number,
   ): Promise<void> {
-    await this.#caughtUp(id, wait.signal, deadline);
+    const deadline = await this.#caughtUp(id, wait, firstDeadline);
     const { configuration, index } = this.current;
     const learner = configuration.learners.find((member) => member.id === id);
     if (learner === undefined) throw this.#refusal("no-learner", id);
@@ -258,25 +256,20 @@ export class Membership {
     return new this.#parts.errors.MembersChangeError(...parts);
   }
 
-  /**
-   * In a busy group, more than `lagMax` entries may always be on their way to the learner. So it is also enough that the learner
-   * gets, within one election timeout, all that was committed before (thesis §4.2.1).
-   */
-  async #caughtUp(id: NodeId, signal: AbortSignal | undefined, deadline: number): Promise<void> {
+  /** Resolves with the deadline for the rest of the call. Without a timeout from the caller, progress moves the deadline. */
+  async #caughtUp(id: NodeId, wait: Wait, firstDeadline: number): Promise<number> {
     const { clock, core, heartbeatIntervalMs, timeoutFor } = this.#parts;
-    let round: { readonly index: number; readonly endsAt: number } | undefined;
-    for (;;) {
-      signal?.throwIfAborted();
+    const catchUp = new CatchUp(core, id);
+    for (let deadline = firstDeadline; ; ) {
+      wait.signal?.throwIfAborted();
       if (this.#stopped) throw this.#stopped();
-      const { role, leader, commitIndex } = core.inspection;
+      const { role, leader } = core.inspection;
       if (role !== "leader") throw new this.#parts.errors.NotLeaderError("change members", leader);
-      const lag = core.lag(id);
-      if (lag === undefined) throw this.#refusal("no-learner", id);
-      if (round === undefined || clock.now() > round.endsAt)
-        round = { index: commitIndex, endsAt: clock.now() + timeoutFor(id) };
-      if (lag <= lagMax || commitIndex - lag >= round.index) return;
+      if (core.lag(id) === undefined) throw this.#refusal("no-learner", id);
+      if (wait.timeoutMs === undefined && catchUp.hasAdvanced(clock.now())) deadline = this.#deadline(wait);
+      if (catchUp.isDone(clock.now(), timeoutFor(id))) return deadline;
       if (clock.now() >= deadline) throw this.#refusal("behind", id);
-      await sleepUntil(clock, Math.min(deadline, clock.now() + heartbeatIntervalMs), signal);
+      await sleepUntil(clock, Math.min(deadline, clock.now() + heartbeatIntervalMs), wait.signal);
     }
   }
 
@@ -309,7 +302,7 @@ export class Membership {
   }
 }
 
-function describeReach({ answer, silent, never, unconfirmed = [] }: Reach): string {
+export function describeReach({ answer, silent, never, unconfirmed = [] }: Reach): string {
   const parts = [
     `Voters that answer: ${answer.join(", ") || "none"}.`,
     silent.length > 0 ? `${silent.join(", ")} answered before, but not lately.` : "",
@@ -322,6 +315,6 @@ function describeReach({ answer, silent, never, unconfirmed = [] }: Reach): stri
   return parts.filter(Boolean).join(" ");
 }
 
-function without(members: readonly Member[], id: NodeId | undefined): Member[] {
+export function without(members: readonly Member[], id: NodeId | undefined): Member[] {
   return members.filter((member) => member.id !== id);
 }

@@ -4,8 +4,8 @@ import {
   type ChangeOptions,
   CommittedLog,
   type Configuration,
-  type Consensus,
   type ConsensusEvents,
+  type ConsensusHandle,
   type ConsensusStatus,
   destroyLog,
   type LeaderInspection,
@@ -27,10 +27,11 @@ import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensu
 import type { LeaderCore } from "../core/leader-core.ts";
 import { defaultLeaderOptions, type LeaderOptions } from "../core/leader-options.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
+import { AddVoterCalls } from "./add-voter.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
-import { LeaderPlacement, type PlacedMember } from "./leader-placement.ts";
+import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
-import { Membership } from "./member-changes.ts";
+import { Membership, type MembershipParts } from "./member-changes.ts";
 import { MemberHealth } from "./member-health.ts";
 import {
   ElectionsWarning,
@@ -45,7 +46,7 @@ import { withUrgentMessages } from "./urgent-messages.ts";
 export interface SharedParts {
   readonly open: typeof openJournal;
   readonly destroy: () => Promise<void>;
-  readonly placement?: Pick<LeaderPlacement, keyof LeaderPlacement>;
+  readonly placement?: MemberPlacement;
 }
 
 /**
@@ -60,7 +61,9 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
 ): Promise<ConsensusNode<Body, Command, Result, Query, Answer>> {
   // For groups that share a host, the option names were already checked.
   if (shared === undefined) warnOfUnknown(creatorOf(protocol), options, consensusOptionNames);
-  new ConsensusChecks(protocol.errors).firstMembers(host.id, options);
+  const checks = new ConsensusChecks(protocol.errors);
+  checks.firstMembers(host.id, options);
+  checks.leaderPlacement(options.leaderPlacement);
   const { name, errors, termStep = 1, messages } = protocol;
   return openLog(
     host,
@@ -90,7 +93,7 @@ export const holdProposals = (member: object): (() => void) => holders.get(membe
 
 /** One member of a group: the log, which runs the protocol's core, and the features of protocols with a leader. */
 export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Answer>
-  implements Consensus<Command, Result, Query, Answer>
+  implements ConsensusHandle<Command, Result, Query, Answer>
 {
   readonly #host: Omit<Host, "epoch">;
   readonly #protocol: ConsensusProtocol<Body>;
@@ -101,10 +104,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #log: LogNode<LeaderMessage<Body>, LeaderEffect, Command, Result, Query, Answer>;
   readonly #events: Events<ConsensusEvents> = new Events();
   readonly #membership: Membership;
+  readonly #addVoter: AddVoterCalls;
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
   readonly #electionsWarning: ElectionsWarning;
-  readonly #placement: NonNullable<SharedParts["placement"]>;
+  readonly #placement: MemberPlacement;
   readonly #placed: PlacedMember;
   readonly #health: MemberHealth;
   readonly #removal: RemovalNotice;
@@ -126,7 +130,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     const { id, clock, restoredAt } = host;
     const { group, needsAllFounders } = options;
     const ownOptions = { id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders };
-    this.#placement = shared?.placement ?? new LeaderPlacement(host, name, group);
+    this.#placement =
+      options.leaderPlacement === false
+        ? noPlacement
+        : (shared?.placement ?? new LeaderPlacement(host, name, group));
     this.#placed = {
       group,
       inspect: () => this.inspect(),
@@ -166,7 +173,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       };
     });
     this.#transfers = new LeadershipTransfers(clock, this.#core, errors);
-    this.#membership = new Membership({
+    const membership: MembershipParts = {
       errors,
       clock,
       core: this.#core,
@@ -175,7 +182,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       heartbeatIntervalMs,
       timeoutFor: (peer) => coreOptions.links.timeoutMs(peer, electionTimeoutMs, clock.now()),
       timeoutMs: limits.timeoutMs,
-    });
+    };
+    this.#membership = new Membership(membership);
+    this.#addVoter = new AddVoterCalls(membership, random.fork(`add-voter/${epoch}`));
     this.#health = new MemberHealth({
       host,
       group,
@@ -199,7 +208,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       if (this.#core.suspect(peer, clock.now())) this.#log.touch();
     });
     this.#log = new LogNode(
-      { ...opened, channel: withUrgentMessages(channel) },
+      { ...opened, channel: withUrgentMessages(this.#addVoter.overhear(channel)) },
       {
         core: this.#core,
         events: this.#events,
@@ -213,6 +222,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
           stopHints?.();
           this.#transfers.refuseAll(() => error(false));
           this.#membership.refuseAll(() => error(true));
+          this.#addVoter.refuseAll(() => error(true));
         },
       },
     );
@@ -251,6 +261,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return this.#membership.leave(wait);
   }
 
+  async addVoter(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
+    this.#log.demandOpen();
+    await this.#addVoter.add(id, address, wait).catch(this.#removal.explain);
+  }
+
   addLearner(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
     return this.#membership.addLearner(id, address, wait);
   }
@@ -263,8 +278,14 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return this.#membership.promote(id, wait);
   }
 
-  remove(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.remove(id, wait);
+  async remove(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
+    const { all } = this.inspect().members;
+    await this.#membership.remove(id, wait);
+    // It is no error, because programs repeat a removal whose outcome they do not know.
+    if (!all.includes(id))
+      this.#host.warn?.(
+        `Nothing was removed from group "${this.#group}": "${id}" is not a member. The members are ${all.join(", ")}.`,
+      );
   }
 
   replace(leaving: NodeId, joining: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {

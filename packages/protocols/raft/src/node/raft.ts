@@ -1,5 +1,11 @@
 import type { Host } from "@coterie/host";
-import type { Consensus, ConsensusEvents, ConsensusStatus, GroupsStatus } from "@coterie/log-engine";
+import type {
+  Consensus,
+  ConsensusEvents,
+  ConsensusHandle,
+  ConsensusStatus,
+  GroupsStatus,
+} from "@coterie/log-engine";
 import type { Disk } from "@coterie/storage";
 import type { ConsensusProtocol } from "../consensus-protocol.ts";
 import type { Body } from "../core/election.ts";
@@ -7,7 +13,12 @@ import { RaftCore } from "../core/raft-core.ts";
 import * as errors from "../errors.ts";
 import { Message } from "../gen/raft.ts";
 import type { RaftGroupsOptions, RaftOptions } from "../options.ts";
-import { type ConsensusGroups, type GroupCopies, openConsensusGroups } from "./consensus-groups.ts";
+import {
+  type ConsensusGroups,
+  type ConsensusGroupsHandle,
+  type GroupCopies,
+  openConsensusGroups,
+} from "./consensus-groups.ts";
 import { openConsensus } from "./member.ts";
 import {
   type GroupsRecovery,
@@ -30,6 +41,10 @@ const protocol: ConsensusProtocol<Body> = {
 /** One member of a Raft group. */
 export interface Raft<Command, Result, Query, Answer> extends Consensus<Command, Result, Query, Answer> {}
 
+/** What `createRaft` resolves with. Only the library creates a handle, and a release may add members to it. */
+export interface RaftHandle<Command, Result, Query, Answer>
+  extends ConsensusHandle<Command, Result, Query, Answer> {}
+
 /** The state of a member. */
 export interface RaftStatus extends ConsensusStatus {}
 
@@ -42,7 +57,7 @@ export interface RaftEvents extends ConsensusEvents {}
 export function createRaft<Command, Result, Query = never, Answer = never>(
   host: Host,
   options: RaftOptions<Command, Result, Query, Answer>,
-): Promise<Raft<Command, Result, Query, Answer>> {
+): Promise<RaftHandle<Command, Result, Query, Answer>> {
   return openConsensus(host, protocol, options);
 }
 
@@ -50,7 +65,7 @@ export function createRaft<Command, Result, Query = never, Answer = never>(
 export interface RaftGroups extends ConsensusGroups {}
 
 /** What `createRaftGroups` resolves with. Only the library creates a handle, and a release may add members to it. */
-export interface RaftGroupsHandle extends RaftGroups, GroupCopies {}
+export interface RaftGroupsHandle extends ConsensusGroupsHandle, GroupCopies {}
 
 /** The state of the groups of a host. */
 export interface RaftGroupsStatus extends GroupsStatus {}

@@ -59,7 +59,7 @@ export class RemovalNotice {
   get text(): string | undefined {
     if (this.#from === undefined) return undefined;
     const { id } = this.#inspect();
-    return `${id} is not a member of group "${this.#group}": the leader ${this.#from} reports that it was removed. Use another member, or call addLearner and promote for ${id} at the leader.`;
+    return `${id} is not a member of group "${this.#group}": the leader ${this.#from} reports that it was removed. Use another member, or call addVoter("${id}") there.`;
   }
 
   /** Throws the error of a call. If the call has timed out because this node was removed, the error says so. */

@@ -36,3 +36,15 @@ test.serial("placement: a quiet group can be transferred over links of 1,500 ms"
   await s.world.call("n1", ([member]) => member.transferLeadership("n3"));
   t.deepEqual(s.leaders, ["n3"]);
 });
+
+const off = { leaderPlacement: false };
+for (const [where, settings] of Object.entries({
+  "a group": { options: off },
+  "one of many groups": { groups: 1, options: off },
+  "all groups of a host": { groups: 1, timing: off },
+}))
+  test.serial(`placement: can be switched off for ${where} [slow]`, async (t) => {
+    const s = await scene(raft, settings);
+    s.links("n1", { rttMs: 800 });
+    t.false(await s.isReplaced());
+  });

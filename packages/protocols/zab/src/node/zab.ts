@@ -1,7 +1,14 @@
 import type { Host } from "@coterie/host";
-import type { Consensus, ConsensusEvents, ConsensusStatus, GroupsStatus } from "@coterie/log-engine";
+import type {
+  Consensus,
+  ConsensusEvents,
+  ConsensusHandle,
+  ConsensusStatus,
+  GroupsStatus,
+} from "@coterie/log-engine";
 import {
   type ConsensusGroups,
+  type ConsensusGroupsHandle,
   type ConsensusProtocol,
   type GroupsRecovery,
   type GroupsRecoveryReport as GroupsReport,
@@ -29,6 +36,10 @@ const protocol: ConsensusProtocol<Body> = {
 /** One member of a Zab group. */
 export interface Zab<Command, Result, Query, Answer> extends Consensus<Command, Result, Query, Answer> {}
 
+/** What `createZab` resolves with. Only the library creates a handle, and a release may add members to it. */
+export interface ZabHandle<Command, Result, Query, Answer>
+  extends ConsensusHandle<Command, Result, Query, Answer> {}
+
 /** The state of a member. */
 export interface ZabStatus extends ConsensusStatus {}
 
@@ -41,12 +52,15 @@ export interface ZabEvents extends ConsensusEvents {}
 export function createZab<Command, Result, Query = never, Answer = never>(
   host: Host,
   options: ZabOptions<Command, Result, Query, Answer>,
-): Promise<Zab<Command, Result, Query, Answer>> {
+): Promise<ZabHandle<Command, Result, Query, Answer>> {
   return openConsensus(host, protocol, options);
 }
 
 /** Many Zab groups on one host. */
 export interface ZabGroups extends ConsensusGroups {}
+
+/** What `createZabGroups` resolves with. Only the library creates a handle, and a release may add members to it. */
+export interface ZabGroupsHandle extends ConsensusGroupsHandle {}
 
 /** The state of the groups of a host. */
 export interface ZabGroupsStatus extends GroupsStatus {}
@@ -55,7 +69,7 @@ export interface ZabGroupsStatus extends GroupsStatus {}
  * Runs many groups on this host. They share a journal, a timer, and one channel for each transport lane. Throws `OptionError`,
  * the disk's errors, and the transport's `ChannelInUseError` if the host has opened its groups already.
  */
-export async function createZabGroups(host: Host, options: ZabGroupsOptions = {}): Promise<ZabGroups> {
+export async function createZabGroups(host: Host, options: ZabGroupsOptions = {}): Promise<ZabGroupsHandle> {
   return openConsensusGroups(host, protocol, options);
 }
 
