@@ -22,7 +22,7 @@ test("each README begins with JavaScript and has no `using`, which the oldest No
   for (const page of [...readmes, "tools/plugin/src/package/files/README.md__tmpl__"]) {
     const blocks = blocksOf(page).filter(isCode);
     if (firstExampleOf(blocks)?.language !== "js") faults.push(`${page}: write the first example in \`js\``);
-    for (const { code, line } of blocks.filter(({ fixture }) => fixture !== "outbox-types"))
+    for (const { code, line } of blocks)
       if (/\busing [\w$]+\s*(=|:|of\b)/.test(code.replaceAll(/(^|\s)\/\/.*/g, "")))
         faults.push(`${page}:${line}: replace \`using\` with \`const\`, and close the resource`);
   }

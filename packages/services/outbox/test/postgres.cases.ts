@@ -56,7 +56,10 @@ onPostgres("PostgreSQL: the example of the README pays an order and adds its tas
   await using _ = await services.tasks.work("send receipt", ({ input }) => receipt.resolve(input));
   const scope = { openPostgresOutbox, pool, cluster: { host }, ...services, id: 7, receipt };
   const AsyncFunction = (async () => {}).constructor;
-  const example = AsyncFunction(...Object.keys(scope), `${code}return await receipt.promise;`);
+  const example = AsyncFunction(
+    ...Object.keys(scope),
+    `${code}await using _ = relay; return await receipt.promise;`,
+  );
   t.deepEqual(await example(...Object.values(scope)), { id: 7 });
   t.deepEqual((await pool.query("SELECT paid FROM orders")).rows, [{ paid: true }]);
 });
