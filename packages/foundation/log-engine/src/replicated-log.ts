@@ -38,6 +38,7 @@ export interface LogEvents {
   /**
    * Members that have applied the same entries have different states, according to their state machines' digests. A member that
    * differs from most repairs its state. If that is not possible or does not help, the member stops with `DivergedError`.
+   * The default digests of `stateMachine()` only cause this event and a warning.
    */
   diverged: { readonly index: number; readonly members: readonly NodeId[] };
   /** A snapshot of this member's state is durable, or its state machine on disk was synced. */

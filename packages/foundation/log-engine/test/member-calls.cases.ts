@@ -312,13 +312,14 @@ test("a member ignores nodes that isMember refuses, and warns once", async (t) =
 });
 
 for (const when of ["begins", "is read"])
-  test(`a member stops if its snapshot throws when it ${when}, and keeps its log`, async (t) => {
+  test(`a member warns if its snapshot throws when it ${when}, and keeps its log`, async (t) => {
     const group = await Group.of("a", { snapshotEntries: 2 });
     const { machine, node, host } = group.a;
     if (when === "begins") machine.snapshot = () => null.bug;
     else machine.faults.snapshot = new RangeError("bug");
     await group.write("xy");
-    t.like(node.failure, { name: "StateMachineError", index: 2 });
+    t.is(node.failure, null);
+    t.regex(host.said.join(), /failed to make a snapshot.*bug/);
     t.deepEqual(await host.disk.list("raft/g/snapshots"), []);
     delete machine.snapshot;
     await group.restart(group.a);

@@ -1,4 +1,4 @@
-import { shareOldClass } from "./share-class.ts";
+import { shareClass, shareOldClass } from "./share-class.ts";
 
 /**
  * A log entry cannot be decoded as a command.
@@ -174,5 +174,28 @@ export class ValueFormatError extends Error {
     ValueFormatError,
     "state-machine.ValueFormatError",
     "STATE_MACHINE_VALUE_FORMAT",
+  );
+}
+
+/**
+ * The command was applied, but its result cannot be copied or encoded. The group keeps running.
+ * - May have happened: yes
+ * - What to do: Do not repeat the command. Make `apply` return plain data, such as an error's `message` instead of the error.
+ */
+export class ResultNotKeptError extends Error {
+  readonly code = "STATE_MACHINE_RESULT_NOT_KEPT";
+  override readonly name = "ResultNotKeptError";
+  readonly mayCommit = true;
+  constructor(options?: ErrorOptions) {
+    const why = (options?.cause as Error | undefined)?.message ?? "";
+    super(
+      `The command was applied, but its result cannot be copied or encoded. Do not repeat the command. Make apply return plain data, such as an error's message instead of the error. ${why}`.trimEnd(),
+      options,
+    );
+  }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ResultNotKeptError,
+    "state-machine.ResultNotKeptError",
   );
 }

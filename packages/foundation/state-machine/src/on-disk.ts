@@ -1,4 +1,4 @@
-import type { ByteCodec, LogPosition, Urgency } from "./state-machine.ts";
+import type { ByteCodec, LogPosition, MachineCalls, Urgency } from "./state-machine.ts";
 
 /** The last applied entry of a replicated log. All earlier entries are applied, and no later entries. */
 export interface AppliedPosition extends LogPosition {
@@ -70,20 +70,21 @@ export interface FullDiskSteps {
 
 /**
  * A state machine that stores its own state on disk, for example in a database. After a restart, it continues after the last
- * entry that it has durably applied. As in a `StateMachine`, `apply` must be synchronous and deterministic, and an error in
- * `apply` stops the node.
+ * entry that it has durably applied. As in a `StateMachine`, `apply` must be deterministic, and an error in
+ * `apply` stops the node. `query` and the next `apply` must see its changes, which are durable only after `store` and `sync`.
  *
  * The log keeps all entries that are not durable here, and applies them again after a crash. So only `sync` needs to sync the
  * disk. But the state and the records must always match. After a crash, both must be as of the same call to `store`: the state
  * with everything applied before this call and nothing after it, and the records of this call.
  *
  * Calls do not overlap, except that `query` and `apply` may be called during a `sync` and while the chunks of a `snapshot` are
- * read.
+ * read. `query` may also be called during a `store` or another `query`.
  *
  * A method that finds damaged data throws an error whose `code` ends with `_CORRUPT`, and whose message names the file. The member
  * then stops using the state and replaces it with a good copy.
  */
-export interface OnDiskStateMachine<Command, Result, Query = never, Answer = never> {
+export interface OnDiskStateMachine<Command, Result, Query = never, Answer = never>
+  extends MachineCalls<Command, Result, Query, Answer> {
   /** Distinguishes this interface from a state machine in memory. */
   readonly isOnDisk: true;
   readonly commands: ByteCodec<Command>;
@@ -111,8 +112,6 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
    * exists, then `clear`, `restore` and `close` must also work after `open` has found damage.
    */
   clear?(): Promise<void>;
-  /** Changes the state, which `query` and the next `apply` see at once. Durable only after `store` and `sync`. */
-  apply(command: Command, at: LogPosition): Result;
   /** As for a state machine in memory. */
   prepareApply?(command: Command, at: LogPosition): boolean;
   /** As in a `StateMachine`. */
@@ -124,7 +123,6 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   versionOf?(command: Command): number;
   urgencyOf?(command: Command): Urgency | undefined;
   digest?(): string | number;
-  query(query: Query): Answer;
   /**
    * Atomically stores everything applied since the last call, together with these changes to the records: a database commits
    * its transaction. The changes need not be durable yet. No command is applied until `store` has resolved.

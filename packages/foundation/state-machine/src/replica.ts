@@ -1,11 +1,12 @@
 import { decodeCommand } from "./command.ts";
-import { NoJsonError, RecordFormatError, SnapshotFormatError } from "./errors.ts";
+import { RecordFormatError, ResultNotKeptError, SnapshotFormatError } from "./errors.ts";
 import type { AppliedPosition, FileTransfer, OnDiskStateMachine, ReplicaRecords } from "./on-disk.ts";
+import { encodeResult, isLostResult, isResultFailure, isThenable, lostResult } from "./results.ts";
 import { encodeNumbers } from "./session-table.ts";
 import { type SessionOptions, Sessions } from "./sessions.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
-import { withHead } from "./snapshot-records.ts";
-import type { ByteCodec, LogPosition, StateMachine, Urgency } from "./state-machine.ts";
+import { beginSnapshot, withHead } from "./snapshot-records.ts";
+import type { DefaultDigest, LogPosition, StateMachine, Urgency } from "./state-machine.ts";
 import { joined } from "./values.ts";
 
 /** A state machine in memory or on disk. */
@@ -18,7 +19,7 @@ export type Outcome<Result> =
   | { readonly type: "result"; readonly result: Result }
   | { readonly type: "session"; readonly session: number }
   | { readonly type: "closed" }
-  /** The session has ended or the result is no longer stored. Every replica has the same outcome. */
+  /** The session has ended, or the result is no longer stored or cannot be stored. Every replica has the same outcome. */
   | { readonly type: "refused"; readonly error: Error };
 
 /** Leaves the sessions before they store a result. */
@@ -39,6 +40,8 @@ export class Replica<Command, Result, Query, Answer> {
   #mayPause = false;
   /** The command that `step` has left unfinished. */
   #begun: { readonly at: LogPosition; readonly command: Command } | undefined;
+  /** The command whose `apply` has returned a promise. Once that has settled, `take` returns its result or throws its error. */
+  #awaited: { readonly settled: Promise<void>; take?: () => Result } | undefined;
   /** Called when a state machine on disk has found damage by itself. */
   onDamage: (error: Error) => void = () => {};
 
@@ -62,6 +65,7 @@ export class Replica<Command, Result, Query, Answer> {
     // A member rebuilds such a state machine after a failed `open`, so the state machine must be closed in any case.
     this.#isOpen ||= this.canClear;
     const records = await (reopen?.() ?? this.#machine.open((error) => this.onDamage(error)));
+    this.#awaited = undefined;
     if (reopen) this.#sessions = new Sessions(this.#sessionOptions, true);
     this.#isOpen = true;
     const position = records.get(positionKey);
@@ -88,6 +92,7 @@ export class Replica<Command, Result, Query, Answer> {
   /** Returns a state on disk to its initial state, without sessions. */
   async clear(): Promise<void> {
     if (!this.#machine.isOnDisk) return;
+    this.#awaited = undefined;
     await this.#machine.clear?.();
     this.#sessions = new Sessions(this.#sessionOptions, true);
   }
@@ -132,6 +137,12 @@ export class Replica<Command, Result, Query, Answer> {
     return digest === undefined ? undefined : String(digest);
   }
 
+  /** @internal */
+  get defaultDigest(): ((sampleAt?: number) => Iterator<void, DefaultDigest | undefined>) | undefined {
+    const machine = this.#machine;
+    return machine.isOnDisk || machine.digest ? undefined : machine.defaultDigest?.bind(machine);
+  }
+
   get sessions(): number {
     return this.#sessions.size;
   }
@@ -151,7 +162,7 @@ export class Replica<Command, Result, Query, Answer> {
     const logged = decodeCommand(entry);
     switch (logged.kind) {
       case "plain":
-        return { type: "result", result: this.#run(logged.command, at) };
+        return this.#plain(logged.command, at);
       case "open":
         this.#sessions.open(at);
         return { type: "session", session: at.index };
@@ -163,7 +174,15 @@ export class Replica<Command, Result, Query, Answer> {
     }
   }
 
-  /** Like `apply`, but returns undefined after one step of a long command. Then call it again with the same arguments. */
+  /** Set while `step` waits for an asynchronous command. Never rejects. Do not use or replace the state until it has resolved. */
+  get pending(): Promise<void> | undefined {
+    return this.#awaited?.settled;
+  }
+
+  /**
+   * Like `apply`, but also for long and asynchronous commands. If it returns undefined, await `pending` and call it again with the
+   * same arguments.
+   */
   step(entry: Uint8Array, at: LogPosition): Outcome<Result> | undefined {
     this.#mayPause = true;
     try {
@@ -176,7 +195,22 @@ export class Replica<Command, Result, Query, Answer> {
     }
   }
 
+  #plain(command: Uint8Array, at: LogPosition): Outcome<Result> {
+    try {
+      return { type: "result", result: this.#run(command, at) };
+    } catch (cause) {
+      if (isResultFailure(cause)) return notKept({ cause });
+      throw cause;
+    }
+  }
+
   #run(command: Uint8Array, at: LogPosition): Result {
+    if (this.#awaited) {
+      const { take } = this.#awaited;
+      if (!take) throw unfinished;
+      this.#awaited = undefined;
+      return take();
+    }
     const decoded = this.#begun?.at === at ? this.#begun.command : this.#machine.commands.decode(command);
     this.#begun = undefined;
     const required = this.#machine.versionOf?.(decoded) ?? 0;
@@ -190,7 +224,21 @@ export class Replica<Command, Result, Query, Answer> {
       this.#begun = { at, command: decoded };
       throw unfinished;
     }
-    return this.#machine.apply(decoded, at);
+    const result = this.#machine.apply(decoded, at);
+    if (!isThenable(result) || !this.#mayPause) return result;
+    this.#await(result);
+    throw unfinished;
+  }
+
+  #await(result: PromiseLike<unknown>): void {
+    const settled: Promise<void> = Promise.allSettled([result]).then(([end]) => {
+      if (this.#awaited?.settled !== settled) return;
+      this.#awaited.take = () => {
+        if (end.status === "rejected") throw end.reason;
+        return end.value as Result;
+      };
+    });
+    this.#awaited = { settled };
   }
 
   #once(
@@ -202,20 +250,27 @@ export class Replica<Command, Result, Query, Answer> {
   ): Outcome<Result> {
     const { results } = this.#machine;
     let failure: { readonly error: unknown } | undefined;
+    let answer: Uint8Array;
     try {
-      const answer = this.#sessions.once(session, sequence, answered, at, () => {
+      answer = this.#sessions.once(session, sequence, answered, at, () => {
         try {
           // Copy the bytes, because they may belong to the state machine.
           return new Uint8Array(encodeResult(results, this.#run(command, at)));
         } catch (error) {
           failure = { error };
+          if (isResultFailure(error)) return lostResult;
           throw error;
         }
       });
-      return { type: "result", result: results.decode(answer) };
     } catch (error) {
       if (failure) throw failure.error;
       return { type: "refused", error: error as Error };
+    }
+    if (isLostResult(answer)) return notKept(failure && { cause: failure.error });
+    try {
+      return { type: "result", result: results.decode(answer) };
+    } catch (cause) {
+      return notKept({ cause });
     }
   }
 
@@ -257,7 +312,7 @@ export class Replica<Command, Result, Query, Answer> {
     const header = new Uint8Array(4 + sessions.length);
     new DataView(header.buffer).setUint32(0, sessions.length, true);
     header.set(sessions, 4);
-    return withHead(header, this.#machine.snapshot());
+    return withHead(header, beginSnapshot(this.#machine));
   }
 
   get #files(): FileTransfer | undefined {
@@ -281,6 +336,7 @@ export class Replica<Command, Result, Query, Answer> {
 
   /** Replaces the state with a snapshot or a copy of files taken at `at`. Throws `SnapshotFormatError` and errors of the state machine. */
   async restore(chunks: AsyncIterable<Uint8Array>, at: AppliedPosition, signal?: AbortSignal): Promise<void> {
+    this.#awaited = undefined;
     const reader = new SnapshotReader(chunks);
     try {
       const head = await reader.take(4);
@@ -326,17 +382,8 @@ export class Replica<Command, Result, Query, Answer> {
   }
 }
 
-/**
- * If JSON cannot represent a result, stores `null` instead. The command is already applied on every replica, and an error would
- * stop all replicas because of an `undefined` result.
- */
-function encodeResult<Result>(results: ByteCodec<Result>, result: Result): Uint8Array {
-  try {
-    return results.encode(result);
-  } catch (error) {
-    if (error instanceof NoJsonError) return results.encode(null as Result);
-    throw error;
-  }
+function notKept(options: ErrorOptions | undefined): Outcome<never> {
+  return { type: "refused", error: new ResultNotKeptError(options) };
 }
 
 /** More bytes than this might not fit into a string. */

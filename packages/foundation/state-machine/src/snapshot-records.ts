@@ -83,3 +83,26 @@ export function* batches<Item>(
   }
   if (batch.length > 0) yield batch;
 }
+
+/**
+ * Calls `snapshot`. If that is a generator function, also runs it up to its first `await` or `yield`. Otherwise it would first
+ * look at the state during a later command.
+ * @internal
+ */
+export function beginSnapshot(machine: {
+  snapshot(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+}): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
+  if (!Object.prototype.toString.call(machine.snapshot).endsWith("GeneratorFunction]"))
+    return machine.snapshot();
+  const chunks = machine.snapshot() as Generator<Uint8Array, void> | AsyncGenerator<Uint8Array, void>;
+  const first = Promise.resolve(chunks.next());
+  // The reader gets the error.
+  first.catch(() => {});
+  return (async function* () {
+    try {
+      for (let next = await first; !next.done; next = await chunks.next()) yield next.value;
+    } finally {
+      await chunks.return();
+    }
+  })();
+}

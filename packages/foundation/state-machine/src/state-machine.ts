@@ -26,11 +26,37 @@ export interface LogPosition {
 export type Urgency = "first" | "in-order";
 
 /**
+ * `apply` and `query` may return promises. TypeScript checks an implementation's result only against the second signature of each.
+ * The other two keep the plain result for code that calls a synchronous state machine directly, or uses `ReturnType`.
+ * All have the same type parameter, because TypeScript otherwise infers no parameter types in an object literal.
+ */
+export interface MachineCalls<Command, Result, Query, Answer> {
+  /**
+   * Changes the state deterministically. If it returns a promise, the member begins no command, query or snapshot until the
+   * promise has settled. If you call an asynchronous state machine directly, await the result.
+   */
+  apply<Value extends Result = Result>(command: Command, at: LogPosition): Value;
+  apply<_ extends Result = Result>(command: Command, at: LogPosition): Result | PromiseLike<Result>;
+  apply<Value extends Result = Result>(command: Command, at: LogPosition): Value;
+  /** Reads the state without changing it. If it returns a promise, commands wait until the read has ended. Queries may overlap. */
+  query<Value extends Answer = Answer>(query: Query): Value;
+  query<_ extends Answer = Answer>(query: Query): Answer | PromiseLike<Answer>;
+  query<Value extends Answer = Answer>(query: Query): Value;
+}
+
+/** States differ if their digests have the same scheme and no hash in common. */
+export interface DefaultDigest {
+  readonly scheme: string;
+  readonly hashes: number[];
+}
+
+/**
  * Applies the commands of a replicated log. Every replica applies the same commands in the same order, so `apply` must depend
- * only on the state, the command and its position: no clock, no randomness, no input or output. Return expected failures ("no
+ * only on the state, the command and its position: no clock, no randomness, no outside data. Return expected failures ("no
  * such account") as results, because an error that `apply` throws stops the node.
  */
-export interface StateMachine<Command, Result, Query = never, Answer = never> {
+export interface StateMachine<Command, Result, Query = never, Answer = never>
+  extends MachineCalls<Command, Result, Query, Answer> {
   /** A state machine that stores its own state on disk is an `OnDiskStateMachine`. */
   readonly isOnDisk?: false;
   /** Returns a new state machine in its initial state, so that several members can share one definition. */
@@ -38,8 +64,6 @@ export interface StateMachine<Command, Result, Query = never, Answer = never> {
   readonly commands: ByteCodec<Command>;
   /** Encodes results, which are stored with client sessions and in snapshots. */
   readonly results: ByteCodec<Result>;
-  /** Changes the state. Synchronous and deterministic. */
-  apply(command: Command, at: LogPosition): Result;
   /**
    * Does the next short step of a long command, and returns whether only `apply` is left. A member calls this before `apply`,
    * once in each turn of the event loop. Between the calls, `query` must not see half of the command. `restore` may interrupt
@@ -68,8 +92,11 @@ export interface StateMachine<Command, Result, Query = never, Answer = never> {
    * another member. `digest` is called often, so update the digest with each command instead of reading the whole state.
    */
   digest?(): string | number;
-  /** Reads the state without changing it. */
-  query(query: Query): Answer;
+  /**
+   * Hashes the state in short steps, between which it must not change. With the index of the last command, hashes only a sample.
+   * @internal
+   */
+  defaultDigest?(sampleAt?: number): Iterator<void, DefaultDigest | undefined>;
   /**
    * Returns the state at the time of the call, in chunks of any size (64 KiB to 1 MiB works well). Further commands are applied
    * while the chunks are read, and must not change the chunks' content.

@@ -76,6 +76,16 @@ export class ValueReader {
     }
   }
 
+  /** Reads the beginning of an object, and returns the note of `writeWithNote` if there is one. */
+  readNote(): string | undefined {
+    this.#byte();
+    if (this.#count() < 2) return undefined;
+    const key = this.#key();
+    if (this.nextKind !== kinds.text) return undefined;
+    const note = this.read() as string;
+    return this.#key() === key ? note : undefined;
+  }
+
   #object(kind: number): unknown {
     switch (kind) {
       case kinds.date:

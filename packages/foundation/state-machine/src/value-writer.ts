@@ -68,6 +68,7 @@ export class ValueWriter {
   /** The numbers of the objects written so far. An object that occurs twice is decoded as a single object. */
   readonly #seen: Map<object, number> = new Map();
   readonly #path: Step[] = [];
+  #note: string | undefined;
 
   constructor() {
     sparePiece = undefined;
@@ -92,6 +93,13 @@ export class ValueWriter {
       default:
         throw this.#refusal(`a ${typeof value}`);
     }
+  }
+
+  /** Like `write` for a plain object, whose first key also gets `note` as an earlier value. Returns false if there is no key. */
+  writeWithNote(value: object, note: string): boolean {
+    this.#note = note;
+    this.write(value);
+    return this.#note === undefined;
   }
 
   #number(value: number): void {
@@ -165,7 +173,12 @@ export class ValueWriter {
       throw this.#refusal("an object with symbols for keys");
     const keys = Object.keys(value);
     this.#byte(kind);
-    this.#varint(keys.length);
+    if (this.#note !== undefined && keys.length > 0) {
+      this.#varint(keys.length + 1);
+      this.#string(keys[0]!);
+      this.#string(this.#note);
+      this.#note = undefined;
+    } else this.#varint(keys.length);
     for (const key of keys) {
       this.#string(key);
       this.#inside(key, (value as Record<string, unknown>)[key]);

@@ -2,6 +2,7 @@
 import "./bounds.cases.ts";
 import "./formats.cases.ts";
 import "./on-disk.cases.ts";
+import "./releases.cases.ts";
 import "./repairs.cases.ts";
 import "./replica.cases.ts";
 import "./simple.cases.ts";

@@ -100,8 +100,10 @@ test("a snapshot with a cut session table is refused before the state is touched
   await t.throwsAsync(replica.restore(chunks, at(1)), { name: "SnapshotFormatError" });
 });
 
-test("a result that its codec refuses stops the replica, instead of leaving a command that can be repeated", (t) => {
-  const { replica } = onDisk({ results: { encode: () => null.bug } });
+test("a result that its codec refuses fails the call, and the command is not repeated", (t) => {
+  let applied = 0;
+  const { replica } = onDisk({ apply: () => ++applied, results: { encode: () => null.bug } });
   replica.apply(open, at(1));
-  t.throws(() => replica.apply(once(1, 0), at(2)), { name: "TypeError" });
+  for (const index of [2, 3]) t.is(replica.apply(once(1, 0), at(index)).error.name, "ResultNotKeptError");
+  t.is(applied, 1);
 });

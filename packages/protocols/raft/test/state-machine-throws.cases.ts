@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -142,26 +141,4 @@ test.serial("a state that was written as a single chunk is restored as one", asy
   await first[Symbol.asyncDispose]();
   await using again = await start();
   t.is(await again.read(null), 25);
-});
-
-test.serial("an error while taking a snapshot stops the group, too", async (t) => {
-  const host = await hostOf(t);
-  class NoSnapshot extends Store {
-    override snapshot(): Uint8Array[] {
-      throw new Error("too large");
-    }
-  }
-  await using raft = await createRaft(host, {
-    ...smallJournal,
-    group: "g",
-    voters: ["a"],
-    stateMachine: new NoSnapshot(),
-    snapshotEntries: 5,
-  });
-  const failed = once(host.failed, "abort");
-  const lines = await printed(async () => {
-    for (let i = 0; i < 10; i++) await raft.propose({ text: "x" }).catch(() => {});
-    await failed;
-  });
-  t.regex(lines[0]!, /group g threw while it made a snapshot up to entry \d+ of term 1: Error: too large/);
 });

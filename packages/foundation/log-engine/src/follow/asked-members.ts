@@ -1,4 +1,5 @@
 import { allowingForLinks, type Host, type NodeId, Patience, sleepUntil, type Wait } from "@coterie/host";
+import { ResultNotKeptError } from "@coterie/state-machine";
 import {
   type CallOptions,
   CallTimeoutError,
@@ -216,6 +217,8 @@ export class AskedMembers implements Disposable {
         if (!isProved) continue;
         const { refusal } = response;
         if (refusal === undefined) return response;
+        if (refusal.code === "STATE_MACHINE_RESULT_NOT_KEPT")
+          throw Object.assign(new ResultNotKeptError(), { message: refusal.message });
         if (refusal.mayCommit) throw timedOut(true);
         // All members share the overloaded log. The general code means that only this member cannot serve.
         if (!errand.isQuestion && refusal.code.endsWith("_BUSY") && refusal.code !== "COTERIE_BUSY")
@@ -224,7 +227,12 @@ export class AskedMembers implements Disposable {
         this.moveOn(member, false);
       } catch (error) {
         signal?.throwIfAborted();
-        if ([TimeoutError, BusyError, MemberRefusedError].some((kind) => error instanceof kind)) throw error;
+        if (
+          [TimeoutError, BusyError, MemberRefusedError, ResultNotKeptError].some(
+            (kind) => error instanceof kind,
+          )
+        )
+          throw error;
         const refused = refusalIn(error, member);
         if (refused !== undefined) throw refused;
         tooOld = refusalOfVersion(error, member);

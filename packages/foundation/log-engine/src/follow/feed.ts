@@ -1,6 +1,9 @@
 import {
   type AnyStateMachine,
+  beginSnapshot,
   firstWhere,
+  isResultFailure,
+  isThenable,
   type LogPosition,
   type OnDiskStateMachine,
   type StateMachine,
@@ -56,8 +59,11 @@ export class Feed<Command, Result, Query, Answer> {
   #keptFrom = Number.POSITIVE_INFINITY;
   /** The log's position when a snapshot began to replace the state. Once this position changes, the new state is complete. */
   #replacedAt: number | undefined;
-  /** Whether a command is being applied in steps. */
+  /** Whether a command is being applied in steps, or asynchronously. */
   #isWithin = false;
+  /** The last asynchronous command that has begun, and the last that has ended. The log's position follows a moment later. */
+  #begun = 0;
+  #ended = 0;
   readonly #waiting: Set<() => void> = new Set();
   /** Whether a state machine on disk has stored all applied commands. Only then can its state be copied. */
   #isStored = true;
@@ -72,10 +78,11 @@ export class Feed<Command, Result, Query, Answer> {
     const common: Common<Command, Result, Query, Answer> = {
       commands: inner.commands,
       results: inner.results,
-      apply: (command, at) => {
+      apply: (command: Command, at: LogPosition) => {
         this.#keep(command, at);
-        this.#isStored = false;
-        return inner.apply(command, at);
+        this.#isStored = !inner.isOnDisk;
+        const result = inner.apply(command, at);
+        return isThenable(result) ? this.#await(result as PromiseLike<Result>, at.index) : result;
       },
       ...(inner.prepareApply && {
         prepareApply: (command, at) => {
@@ -88,13 +95,14 @@ export class Feed<Command, Result, Query, Answer> {
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
       ...(inner.urgencyOf && { urgencyOf: (command) => inner.urgencyOf!(command) }),
       ...(inner.digest && { digest: () => inner.digest!() }),
-      query: (query) => inner.query(query),
-      snapshot: () => inner.snapshot(),
+      query: (query: Query) => inner.query(query),
+      snapshot: () => beginSnapshot(inner),
     };
     this.machine = inner.isOnDisk
       ? { ...common, ...this.#diskMethods(inner) }
       : {
           ...common,
+          ...(inner.defaultDigest && { defaultDigest: inner.defaultDigest.bind(inner) }),
           ...(inner.restoresInPieces && { restoresInPieces: true }),
           restore: (chunks: AsyncIterable<Uint8Array>) => this.#replace(() => inner.restore(chunks)),
         };
@@ -104,6 +112,22 @@ export class Feed<Command, Result, Query, Answer> {
         enumerable: true,
         get: () => Math.min(version, followersVersion()),
       });
+  }
+
+  async #await(result: PromiseLike<Result>, index: number): Promise<Result> {
+    [this.#isWithin, this.#begun] = [true, index];
+    const [end] = await Promise.allSettled([result]);
+    if (end.status === "fulfilled" || isResultFailure(end.reason))
+      [this.#isWithin, this.#ended] = [false, index];
+    if (!this.#inner.isOnDisk) this.#answerCopies();
+    this.wake();
+    if (end.status === "rejected") throw end.reason;
+    return end.value;
+  }
+
+  /** Whether an asynchronous command is running. */
+  get #isAwaiting(): boolean {
+    return this.#begun > this.#ended;
   }
 
   #diskMethods(
@@ -179,7 +203,7 @@ export class Feed<Command, Result, Query, Answer> {
     const { appliedIndex: position, isRepairing } = this.#log?.status() ?? {};
     if (isRepairing || position === this.#replacedAt) return undefined;
     this.#replacedAt = undefined;
-    return position;
+    return position === undefined ? undefined : Math.max(position, this.#ended);
   }
 
   #keep(command: Command, { index, time, term }: LogPosition): void {
@@ -211,6 +235,7 @@ export class Feed<Command, Result, Query, Answer> {
 
   #forget(): void {
     this.#isWithin = false;
+    [this.#begun, this.#ended] = [0, 0];
     this.#commands = [];
     this.#bytes = 0;
     this.#keptFrom = Number.POSITIVE_INFINITY;
@@ -221,12 +246,12 @@ export class Feed<Command, Result, Query, Answer> {
     const index = this.#position;
     if (index === undefined || this.#isWithin) return undefined;
     if (this.#keptFrom > index) this.#keptFrom = index;
-    return { index, chunks: this.#inner.snapshot() };
+    return { index, chunks: beginSnapshot(this.#inner) };
   }
 
-  /** Like `copy`, but waits until a state machine on disk has stored the commands that it is applying. */
+  /** Like `copy`, but waits for an asynchronous command, and until a state machine on disk has stored its commands. */
   async storedCopy(): Promise<Copy | undefined> {
-    if (this.#isStored || this.#position === undefined) return this.copy();
+    if ((this.#isStored && !this.#isAwaiting) || this.#position === undefined) return this.copy();
     return new Promise((resolve, reject) =>
       this.#whenStored.push(() => {
         try {
@@ -244,13 +269,14 @@ export class Feed<Command, Result, Query, Answer> {
     if (position === undefined || position <= index) return undefined;
     if (index < this.#keptFrom) {
       // A follower that wants to move here asks again later, and then needs no copy.
-      this.#keptFrom = Math.min(this.#keptFrom, position);
+      this.#keptFrom = Math.min(this.#keptFrom, Math.max(position, this.#begun));
       return { commands: [], upTo: index, forgotten: true };
     }
     const commands: FollowedCommand[] = [];
     let bytes = 0;
     for (let at = this.#firstAfter(index); at < this.#commands.length; at++) {
       const command = this.#commands[at]!;
+      if (this.#isAwaiting && command.index > position) break;
       if (bytes > 0 && bytes + command.command.length > pageBytes)
         return { commands, upTo: commands.at(-1)!.index, forgotten: false };
       bytes += command.command.length;

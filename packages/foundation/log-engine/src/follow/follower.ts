@@ -9,11 +9,12 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
-import type { StateMachine } from "@coterie/state-machine";
+import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import type { FollowedCommand, FollowResponse, ForwardResponse } from "../gen/follow.ts";
 import { inTurns } from "../node/pauses.ts";
+import { StateGate } from "../node/state-gate.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
@@ -94,6 +95,9 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   readonly #behind: Waiting<void>;
   readonly #wanted: Map<number, number> = new Map();
   #waits = 0;
+  readonly #gate: StateGate;
+  /** The asynchronous command that is running. */
+  #applying: Promise<unknown> | undefined;
   readonly #leaderFinder: LeaderFinder = new LeaderFinder((leader) => this.#canFollow(leader));
 
   constructor(host: Host, options: FollowOptions<Command, Result, Query, Answer>, channels?: FollowChannels) {
@@ -112,6 +116,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
       learnsMembers ? group : undefined,
     );
     this.#behind = new Waiting(host.clock);
+    const timedOut = (ms: number): Error => new TimeoutError("A read", ms, this.#members.leader, false);
+    this.#gate = new StateGate({ host, group, timeoutMs, timedOut });
     void this.#follow();
   }
 
@@ -165,8 +171,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
       yield head.subarray(indexBytes);
       yield* pieces;
     };
+    await this.#gate.lock();
     await this.#machine.restore(inTurns(this.#host.clock, chunks()));
     this.#counts.copies++;
+    this.#gate.unlock();
     this.#reach(index);
   }
 
@@ -176,7 +184,19 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#members.heardOf(news.leader, news.members);
     if (news.forgotten) this.#applied = undefined;
     else {
-      for (const command of news.commands) this.#apply(command);
+      for (const command of news.commands) {
+        const queries = this.#gate.lock();
+        if (queries) await queries;
+        if (this.#members.closed.aborted) return;
+        this.#applying = this.#apply(command);
+        if (!this.#applying) continue;
+        this.#gate.watch(this.#applying, command.index);
+        await this.#applying;
+        this.#applying = undefined;
+        this.#reach(command.index);
+        this.#gate.share();
+      }
+      this.#gate.unlock();
       this.#reach(Math.max(after, news.upTo));
     }
     // Moves between two requests, so that no command waits for news from the previous member.
@@ -206,16 +226,21 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     }
   }
 
-  #apply({ command, index, time, term }: FollowedCommand): void {
+  #apply({ command, index, time, term }: FollowedCommand): Promise<unknown> | undefined {
     try {
-      this.#machine.apply(this.#machine.commands.decode(command), {
-        index,
-        time,
-        ...(term !== undefined && { term }),
-      });
+      const at = { index, time, ...(term !== undefined && { term }) };
+      const result: unknown = this.#machine.apply(this.#machine.commands.decode(command), at);
+      if (isThenable(result)) return Promise.resolve(result).catch((cause) => this.#threw(index, cause));
     } catch (cause) {
-      throw new StateError(`The state machine of group ${this.#group} threw at entry ${index}`, { cause });
+      this.#threw(index, cause);
     }
+    return undefined;
+  }
+
+  #threw(index: number, cause: unknown): void {
+    if (isResultFailure(cause)) return;
+    this.#gate.stop(() => new StoppedError(false, { cause }));
+    throw new StateError(`The state machine of group ${this.#group} threw at entry ${index}`, { cause });
   }
 
   #reach(index: number): void {
@@ -257,10 +282,11 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   async read(query: Query, options: ReadOptions = {}): Promise<Answer> {
     const { consistency = "linearizable", maxStalenessMs, ...wait } = options;
     this.#counts.reads++;
+    const began = this.#host.clock.now();
     if (consistency === "stale" && maxStalenessMs === undefined)
       await this.#applies(0, wait, wait.timeoutMs ?? this.#timeoutMs);
     else await this.barrier(wait);
-    return this.#machine.query(query);
+    return this.#gate.read<Answer>(() => this.#machine.query(query), wait, began);
   }
 
   async barrier(wait: Wait = {}): Promise<void> {
@@ -308,6 +334,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#members[Symbol.dispose]();
     this.#behind.refuseAll(() => new StoppedError(false));
     if (this.#ownsChannels) this.#channels[Symbol.dispose]();
+    this.#gate.stop(() => new StoppedError(false));
+    if (this.#applying) await this.#gate.finish(this.#applying);
     await this.#members.stored();
   }
 }

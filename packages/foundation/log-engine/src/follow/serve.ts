@@ -1,5 +1,5 @@
 import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
-import { withHead } from "@coterie/state-machine";
+import { ResultNotKeptError, withHead } from "@coterie/state-machine";
 import type { IncomingCall } from "@coterie/transport";
 import type { ConsensusStatus } from "../consensus.ts";
 import type { Members } from "../core/members.ts";
@@ -16,6 +16,7 @@ import { linksOf } from "../links.ts";
 import type { LogOptions } from "../options.ts";
 import { OutsiderError } from "../outsiders.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
+import { SnapshotFailures } from "../snapshots/failures.ts";
 import {
   copyStream,
   type FollowChannels,
@@ -163,6 +164,26 @@ function serveFollowers<Command, Result, Query, Answer>(
     return nothing;
   };
 
+  const encoded = (result: Result): Uint8Array => {
+    try {
+      return feed.machine.results.encode(result);
+    } catch (cause) {
+      throw new ResultNotKeptError({ cause });
+    }
+  };
+
+  const failures = new SnapshotFailures(host, group);
+  let copiesAt = Number.NEGATIVE_INFINITY;
+  async function* send(take: () => Promise<Copy | undefined>): AsyncIterable<Uint8Array> {
+    try {
+      yield* failures.watch(withIndex(feed, take));
+    } catch (error) {
+      if (!(error instanceof BusyError))
+        copiesAt = clock.now() + (failures.report(error, "it serves no new follower") ?? 0);
+      throw error;
+    }
+  }
+
   const forward = ({ command }: ForwardRequest, call: IncomingCall): Promise<ForwardResponse> =>
     answer(call, async ({ timeoutMs }) => {
       demandMember(call.from);
@@ -172,7 +193,7 @@ function serveFollowers<Command, Result, Query, Answer>(
       const result =
         command === undefined
           ? await barrier(wait)
-          : feed.machine.results.encode(await log.propose(feed.machine.commands.decode(command), wait));
+          : encoded(await log.propose(feed.machine.commands.decode(command), wait));
       // The caller waits until its copy has reached this index. Wake the feed, in case no command follows.
       feed.wake();
       return result;
@@ -203,11 +224,12 @@ function serveFollowers<Command, Result, Query, Answer>(
     copies.offer(copyStream, (offset, { from }) => {
       demandMember(from);
       // The state has changed since, so a new copy cannot continue an interrupted transfer.
-      if (offset > 0) throw changed();
-      if (feed.machine.isOnDisk) return withIndex(feed, () => feed.storedCopy());
-      const copy = feed.copy();
-      if (copy === undefined) throw changed();
-      return withIndex(feed, async () => copy);
+      if (offset > 0 || clock.now() < copiesAt) throw changed();
+      if (feed.machine.isOnDisk) return send(() => feed.storedCopy());
+      const copy = feed.storedCopy();
+      // The stream reports the error.
+      copy.catch(() => {});
+      return send(() => copy);
     }),
   ];
   if (clientHandler !== undefined) {

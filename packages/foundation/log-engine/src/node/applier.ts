@@ -5,6 +5,7 @@ import { StoppedError } from "../errors.ts";
 import { type Entry, EntryKind } from "../gen/log.ts";
 import type { LogErrors } from "../protocol.ts";
 import { inPieces, withPauses } from "./pauses.ts";
+import type { StateGate } from "./state-gate.ts";
 
 type AnyReplica = Replica<never, unknown, never, unknown>;
 
@@ -17,8 +18,12 @@ export interface ApplierParts {
   readonly errors: LogErrors;
   readonly clock: Clock;
   readonly replica: AnyReplica;
+  /** Keeps queries away while the state changes. */
+  readonly gate?: StateGate;
   /** Whether a caller on this member waits for the result of a command. Default: true. */
   readonly isAwaited?: () => boolean;
+  /** Called before a command that raises the version of the log. Throws if the state machine is too old for it. */
+  readonly raise?: (version: number) => void;
   /** Called when an entry is applied. Commands have an outcome. */
   readonly applied: (entry: Entry, outcome?: ReturnType<AnyReplica["apply"]>) => void;
   /** Called when everything up to this index is applied, and stored if the state machine is on disk. */
@@ -84,14 +89,16 @@ export class Applier {
   }
 
   #goOn(): void {
-    const { clock, replica, failed } = this.#parts;
+    const { clock, replica, failed, gate } = this.#parts;
+    const queries = gate?.lock();
+    if (queries) return this.#goOnAfter(queries);
     const began = clock.now();
     let storing: void | Promise<void>;
     this.#applying = undefined;
     try {
       while (this.#count < this.#slice.length) {
-        if (this.#spentMs + clock.now() - began >= turnMs) return this.#yield();
-        if (!this.#one(this.#slice[this.#count++]!)) return this.#yieldWithin();
+        if (this.#spentMs + clock.now() - began >= turnMs && !replica.pending) return this.#yield();
+        if (!this.#one(this.#slice[this.#count++]!)) return this.#yieldWithin(began);
       }
       // The state machine has reported damage.
       if (this.#restoring) return;
@@ -109,7 +116,27 @@ export class Applier {
     else this.#sliceDone();
   }
 
+  /** The time since `began` counts as work, because promises may settle without a turn of the event loop. */
+  #goOnAfter(promise: Promise<void>, began?: number): void {
+    const { clock, failed } = this.#parts;
+    let isDropped = false;
+    this.#cancel = () => {
+      isDropped = true;
+    };
+    const goOn = (): void => {
+      if (began !== undefined) this.#spentMs += clock.now() - began;
+      if (!isDropped) this.#goOn();
+    };
+    promise.then(goOn).catch(failed);
+  }
+
+  #unlock(): void {
+    if (!this.isRestoring) this.#parts.gate?.unlock();
+  }
+
   #await(storing: Promise<void>): void {
+    // An asynchronous query could miss changes that are on their way from memory to the database.
+    if (!this.#parts.gate?.isAsync) this.#unlock();
     const awaited = storing.then(() => {
       if (this.#storing === awaited) this.#storing = null;
       // If a snapshot is waiting, it will replace this state.
@@ -120,6 +147,7 @@ export class Applier {
   }
 
   #sliceDone(): void {
+    this.#unlock();
     if (this.#whenStored.length > 0) for (const take of this.#whenStored.splice(0)) take();
     this.#parts.done(this.#position.index);
   }
@@ -140,6 +168,7 @@ export class Applier {
    */
   suspend(): void {
     this.#isSuspended = true;
+    void this.#parts.gate?.lock();
     this.#dropSlice();
     this.#restores++;
     this.#restoring = Promise.allSettled([this.#restoring, this.#storing]);
@@ -149,6 +178,7 @@ export class Applier {
 
   resume(): void {
     this.#isSuspended = false;
+    this.#unlock();
     this.#answerReads();
   }
 
@@ -157,16 +187,22 @@ export class Applier {
   }
 
   #yield(): void {
-    const { clock } = this.#parts;
+    const { clock, gate } = this.#parts;
     this.#spentMs = 0;
     this.#cancel = clock.wake(clock.now(), () => this.#goOn());
+    if (this.isRestoring) return;
+    if (gate?.isAsync) this.#answerReads();
+    gate?.share();
   }
 
-  /** Lets the event loop turn within a long command, unless the command has found damage. */
-  #yieldWithin(): void {
-    if (this.#restoring) return;
+  /** Continues a long or asynchronous command later, unless the command has found damage. */
+  #yieldWithin(began: number): void {
+    const { pending } = this.#parts.replica;
+    if (pending) this.#parts.gate?.watch(pending, this.#position.index + 1);
+    if (this.#restoring || this.#closed) return;
     this.#count--;
-    this.#yield();
+    if (pending) this.#goOnAfter(pending, began);
+    else this.#yield();
   }
 
   /** Returns false if the entry needs another step. */
@@ -176,6 +212,7 @@ export class Applier {
       throw new this.#parts.errors.InvariantError(
         `entry ${entry.index} is applied after ${this.#position.index}`,
       );
+    if (entry.version !== undefined) this.#parts.raise?.(entry.version);
     const [before, isCommand] = [this.#position, entry.kind === EntryKind.COMMAND];
     this.#position = entry;
     this.#applying = isCommand ? entry : undefined;
@@ -207,10 +244,13 @@ export class Applier {
   /** Like `restore`, with a function that replaces the state and resolves with its position. */
   replace(replace: () => Promise<Position>): Promise<boolean> {
     this.#dropSlice();
+    const { gate, replica } = this.#parts;
+    const queries = gate?.lock();
     const before = this.#restoring ?? this.#storing ?? Promise.resolve();
     const turn = ++this.#restores;
     const isLast = (): boolean => turn === this.#restores && !this.#closed;
     const restore = async (): Promise<boolean> => {
+      if (queries || replica.pending) await Promise.all([queries, replica.pending]);
       // The file of a superseded snapshot may have been deleted.
       if (!isLast()) return false;
       const position = await replace();
@@ -263,6 +303,8 @@ export class Applier {
     this.#closed = true;
     if (this.#restoring) this.#closing.abort(new StoppedError(false));
     this.#dropSlice();
+    const { gate, replica } = this.#parts;
+    if (replica.pending && (await gate?.finish(replica.pending)) === false) return;
     await this.#restoring?.catch(() => {});
     await this.#storing?.catch(() => {});
   }

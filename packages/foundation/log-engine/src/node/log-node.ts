@@ -1,5 +1,5 @@
 import { type Driver, drive, type Events, isError, type NodeId, type Wait } from "@coterie/host";
-import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-machine";
+import { encodeCommand, isThenable, type LoggedCommand, type Outcome } from "@coterie/state-machine";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";
@@ -9,11 +9,13 @@ import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "../replicated-log.ts";
 import { Snapshots } from "../snapshots/exchange.ts";
 import { SnapshotPolicy } from "../snapshots/policy.ts";
+import { SnapshotRequests } from "../snapshots/requests.ts";
 import { Agreement } from "./agreement.ts";
 import { Applier } from "./applier.ts";
 import { ApplyPause, type Pause } from "./apply-pause.ts";
 import { BackPressure } from "./back-pressure.ts";
 import { Commands } from "./commands.ts";
+import { DefaultDigests } from "./default-digests.ts";
 import type { Opened } from "./open.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
@@ -22,6 +24,7 @@ import { Rewriter } from "./rewriter.ts";
 import type { Session } from "./session.ts";
 import { StateChecks } from "./state-checks.ts";
 import { StateFeed } from "./state-feed.ts";
+import { StateGate } from "./state-gate.ts";
 
 /** The parts that a protocol adds to the log. */
 export interface Ordering<Message, Own extends { readonly type: string }> {
@@ -45,7 +48,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #ordering: Ordering<Message, Own>;
   readonly #checks: Checks;
   readonly #commands: Commands<Command, Result>;
+  readonly #gate: StateGate;
   readonly #applier: Applier;
+  readonly #digests: DefaultDigests | undefined;
   readonly #pausing: ApplyPause;
   readonly #proposer: Proposer<Result>;
   readonly #readers: Readers;
@@ -77,12 +82,20 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#opened = opened;
     this.#ordering = ordering;
     this.#checks = new Checks(errors);
+    this.#gate = new StateGate({
+      host,
+      group: options.group,
+      timeoutMs: opened.limits.timeoutMs,
+      timedOut: (timeoutMs) => new errors.TimeoutError("A read", timeoutMs, core.inspection.leader, false),
+    });
     this.#applier = new Applier(
       {
         errors,
         clock,
         replica,
+        gate: this.#gate,
         isAwaited: () => this.#proposer.metrics.waiting > 0,
+        raise: (version) => this.#feed.raise(version),
         applied: (entry, outcome) => this.#feed.onApplied(entry, outcome),
         done: (index) => this.#feed.onDone(index),
         failed: (error, entry) => {
@@ -121,7 +134,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#snapshots = new Snapshots(opened, {
       core,
       touch,
-      reported: (from, report) => this.#agreement.reported(from, report),
+      reported: (from, report) =>
+        report.defaultDigest
+          ? this.#digests?.reported(from, report.defaultDigest)
+          : this.#agreement.reported(from, report),
       latest: () => this.#policy.latest,
       served: () => this.#policy.release(),
       capture: (fileFormat) => this.#policy.capture(fileFormat),
@@ -152,6 +168,24 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
       split: (index) => this.#stateChecks.split(index),
     });
+    this.#digests =
+      replica.defaultDigest &&
+      new DefaultDigests({
+        host,
+        group: options.group,
+        applier: this.#applier,
+        digest: replica.defaultDigest,
+        others: () => this.#others(core.inspection.log.lastIndex),
+        send: (to, defaultDigest) =>
+          this.#snapshots.report(to, {
+            version: replica.version,
+            asks: false,
+            index: 0,
+            digest: "",
+            defaultDigest,
+          }),
+        differs: (index, member) => events.emit("diverged", { index, members: [member] }),
+      });
     this.#commands = new Commands<Command, Result>(opened, {
       agreement: this.#agreement,
       submit: (command, given) => this.#submit(command, given),
@@ -177,6 +211,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       proposer: this.#proposer,
       snapshots: this.#snapshots,
       agreement: this.#agreement,
+      digests: this.#digests,
       pressure: this.#pressure,
       applied: (entry) => ordering.applied?.(entry),
       isClosed: () => this.#isClosed,
@@ -332,7 +367,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       if (this.#repair.isActive) continue;
       try {
         this.#reads++;
-        return this.#readers.measure(() => this.#opened.replica.query(query));
+        const ask = (): Answer => this.#readers.measure(() => this.#opened.replica.query(query));
+        const answer = this.#gate.read(ask, options, began);
+        return isThenable(answer) ? await answer : answer;
       } catch (error) {
         if (!this.#stateChecks.repairs(error)) throw error;
       }
@@ -359,6 +396,19 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   pause(): Pause {
     this.#demandState("copy its state");
     return this.#pausing.pause();
+  }
+
+  /**
+   * Throws `StoppedError` and `WitnessError`.
+   * @internal
+   */
+  snapshotRequests(): SnapshotRequests {
+    this.#demandState("copy its state");
+    return new SnapshotRequests(this.#opened, {
+      policy: this.#policy,
+      catchUp: (wait) => this.barrier(wait).then(() => this.#applier.position.index),
+      demandOpen: () => this.demandOpen(),
+    });
   }
 
   status(): LogStatus {
@@ -407,6 +457,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#pressure.stop();
     this.#pausing.stop();
     this.#stateChecks.stop();
+    this.#digests?.stop();
+    this.#gate.stop(() => this.#stopped(false));
     this.#repair.stop(() => this.#stopped(false));
     void this.#policy.close();
     this.#proposer.refuseAll(() => this.#stopped(true));

@@ -1,5 +1,5 @@
 import { type Cancel, type Clock, type WaitFailures, Waiting } from "@coterie/host";
-import type { LoggedCommand, Outcome, Urgency } from "@coterie/state-machine";
+import { type LoggedCommand, type Outcome, ResultNotKeptError, type Urgency } from "@coterie/state-machine";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { linksOf } from "../links.ts";
 import { Checks, type ProposeOptions } from "../options.ts";
@@ -16,6 +16,7 @@ interface Proposal extends BacklogCall {
   readonly data: Uint8Array;
   readonly caller: ProposeOptions["caller"];
   readonly hasSession: boolean;
+  readonly version: number | undefined;
   /** Whether an earlier attempt may have taken effect. */
   isRepeated: boolean;
   /** The core's id, once the core has the command. */
@@ -99,6 +100,7 @@ export class Proposer<Result> {
       caller: urgency ? undefined : options.caller,
       client: options.caller?.caller,
       hasSession: command?.kind === "once",
+      version: options.raisesTo,
       isRepeated: false,
       cost,
       since: this.#clock.now(),
@@ -172,7 +174,7 @@ export class Proposer<Result> {
   }
 
   #propose(proposal: Proposal, now: number): void {
-    proposal.id = this.#core.propose(proposal.data, now, proposal.hasSession);
+    proposal.id = this.#core.propose(proposal.data, now, proposal.hasSession, proposal.version);
     this.#sent.set(proposal.id, proposal);
   }
 
@@ -230,7 +232,8 @@ export class Proposer<Result> {
     const proposal = this.#sent.get(id);
     if (proposal === undefined) return;
     // With the session, the log has forgotten whether the earlier attempt took effect.
-    if (proposal.isRepeated && outcome.type === "refused") return this.unknown([id]);
+    if (proposal.isRepeated && outcome.type === "refused" && !(outcome.error instanceof ResultNotKeptError))
+      return this.unknown([id]);
     const now = this.#clock.now();
     this.#sent.delete(id);
     if (proposal.flight) {

@@ -1,5 +1,5 @@
 import { BusyError, type Clock, Waiting } from "@coterie/host";
-import { SessionExpiredError, type Urgency } from "@coterie/state-machine";
+import { ResultNotKeptError, SessionExpiredError, type Urgency } from "@coterie/state-machine";
 import { OutcomeUnknownError } from "../errors.ts";
 import type { Limits, ProposeOptions } from "../options.ts";
 import { Backlog, type BacklogCall, costOfCall } from "../overload/backlog.ts";
@@ -197,6 +197,7 @@ export class Session<Command, Result> {
           unknown = error;
           continue;
         }
+        if (error instanceof ResultNotKeptError) this.#settle(sequence);
         // With the session, the log has forgotten whether the earlier attempt took effect.
         if (unknown && error instanceof SessionExpiredError) throw unknown;
         if ((error as { mayCommit?: boolean }).mayCommit !== false) throw error;

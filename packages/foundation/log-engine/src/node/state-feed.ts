@@ -4,6 +4,7 @@ import { isDamage } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import { GroupError } from "../errors.ts";
 import type { Entry } from "../gen/log.ts";
+import { lacksFirstState } from "../journal/first-state.ts";
 import { tooOld } from "../journal/required-version.ts";
 import type { LogEvents } from "../replicated-log.ts";
 import type { Snapshots } from "../snapshots/exchange.ts";
@@ -12,6 +13,7 @@ import type { Agreement } from "./agreement.ts";
 import type { Applier } from "./applier.ts";
 import type { ApplyPause } from "./apply-pause.ts";
 import type { BackPressure } from "./back-pressure.ts";
+import type { DefaultDigests } from "./default-digests.ts";
 import type { Opened } from "./open.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Repair } from "./repair.ts";
@@ -24,6 +26,7 @@ export interface FeedParts<Result> {
   readonly proposer: Proposer<Result>;
   readonly snapshots: Snapshots;
   readonly agreement: Agreement;
+  readonly digests: DefaultDigests | undefined;
   readonly policy: SnapshotPolicy;
   readonly repair: Repair;
   readonly pressure: BackPressure;
@@ -57,7 +60,31 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     this.#passedIndex = entries.at(-1)?.index ?? this.#passedIndex;
     if (repair.isActive) return repair.take(entries);
     this.#slice = entries;
-    pausing.apply(entries);
+    if (entries[0]?.index === 1) this.#begin(entries[0], entries);
+    else pausing.apply(entries);
+  }
+
+  /** Applies the slice with the first entry, which has the state that the group began with. */
+  #begin(first: Entry, entries: readonly Entry[]): void {
+    const { pausing, applier, policy, repair, fail } = this.#parts;
+    const { durable, replica, protocol, options } = this.#opened;
+    const { firstState } = durable;
+    // Otherwise each restart would take the first state from the program of that day.
+    if (firstState && !replica.isOnDisk && lacksFirstState(first)) policy.hurry(1);
+    if (!firstState?.mayDiffer(first)) return pausing.apply(entries);
+    const { GroupStateError, StateMachineError } = protocol.errors;
+    pausing.restoring();
+    pausing.apply(entries.slice(1));
+    applier
+      .replace(() => firstState.adopt(first))
+      .then(
+        (isDone) => isDone && this.onApplied(first),
+        (error: Error) => {
+          if (isDamage(error) || repair.outlasts(error)) this.beginRepair(error);
+          else if (error instanceof GroupStateError || isDiskFull(error)) fail(error);
+          else fail(new StateMachineError(options.group, "restored a snapshot up to", first, error));
+        },
+      );
   }
 
   beginRepair(error: Error, majority?: readonly NodeId[]): void {
@@ -68,6 +95,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     this.#slice = none;
     if (!repair.isActive) {
       this.#opened.replica.suspend();
+      this.#opened.durable.firstState?.forget();
       pausing.stop();
       pausing.restoring();
       agreement.forgetOwn();
@@ -129,6 +157,15 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     );
   }
 
+  /** A state machine cannot recognize the commands of its later versions, so the log names them. Throws `NewerDataError`. */
+  raise(version: number): void {
+    const { durable, options, replica } = this.#opened;
+    durable.required.raise(version);
+    const refusal = tooOld(options.group, replica.readsVersion, version);
+    if (refusal) throw refusal;
+    replica.raise(version);
+  }
+
   onApplied(entry: Entry, outcome?: Outcome<unknown>): void {
     const { repair, applied, agreement, proposer } = this.#parts;
     // A repair applies entries that the protocol has already seen.
@@ -139,12 +176,14 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
       agreement.askEarly();
     } else if (entry.origin === this.#opened.host.id) proposer.answer(entry.id, outcome as Outcome<Result>);
     else proposer.passed(entry.data.length);
+    if (outcome && !isRepeated) this.#parts.digests?.applied(entry);
     if (!isRepeated && entry.index % this.#opened.limits.digestEntries === 0) agreement.applied(entry.index);
   }
 
   onDone(index: number): void {
     const { repair, core, proposer, touch, policy, pausing } = this.#parts;
     this.#opened.durable.required.raise(this.#opened.replica.level);
+    this.#parts.digests?.changed();
     if (repair.isActive) return repair.applied();
     if (index >= this.#passedIndex) this.#slice = none;
     core.applied(index);

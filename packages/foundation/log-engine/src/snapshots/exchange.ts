@@ -9,6 +9,7 @@ import type { OpenedLog } from "../node/open.ts";
 import { inTurns } from "../node/pauses.ts";
 import type { Repair } from "../node/repair.ts";
 import { ofMembers } from "../outsiders.ts";
+import { SnapshotFailures } from "./failures.ts";
 import { FileFormats, type Report } from "./file-formats.ts";
 import { GroupSnapshots } from "./group-snapshots.ts";
 import { LiveCopy } from "./live-copy.ts";
@@ -75,6 +76,7 @@ export class Snapshots {
   readonly #asked: Set<NodeId> = new Set();
   readonly #rateLimit: RateLimit;
   readonly #formats: FileFormats;
+  readonly #failures: SnapshotFailures;
   #fileAttempts = 0;
   #liveCopies = 0;
   /** The members whose live copy has not arrived. Their next copy is stored, so that its transfer can be continued. */
@@ -107,6 +109,7 @@ export class Snapshots {
     this.#host = host;
     this.#store = store;
     this.#parts = parts;
+    this.#failures = new SnapshotFailures(host, options.group);
     this.#rateLimit = new RateLimit(limits.snapshotBytesPerSecond);
     this.#formats = new FileFormats(host.clock, (to) =>
       this.report(to, { version: opened.replica.version, asks: true, index: 0, digest: "" }),
@@ -287,8 +290,13 @@ export class Snapshots {
   /** Reports why the state could not be read or stored, and returns the pause before the next attempt. */
   #notCopied(error: unknown): number {
     if (!isDiskFull(error)) {
-      if (!this.#closed && !(error instanceof BusyError)) this.#parts.failed(error as Error);
-      return soonMs;
+      if (this.#closed || error instanceof BusyError) return soonMs;
+      const needsRepair = this.#opened.replica.isOnDisk && isDamage(error);
+      const pauseMs = needsRepair
+        ? undefined
+        : this.#failures.report(error, "another member cannot catch up");
+      if (pauseMs === undefined) this.#parts.failed(error as Error);
+      return pauseMs ?? soonMs;
     }
     // If this error stopped the node, one follower would stop each leader in turn.
     this.#host.warn?.(
@@ -304,15 +312,19 @@ export class Snapshots {
     const mayBeFiles =
       (this.#liveCopies > 0 || this.#fileAttempts++ < fileAttemptsMax) &&
       this.#unserved().every((to) => this.#formats.accepts(to, { fileFormat }));
-    const state = await this.#parts.capture(mayBeFiles ? fileFormat : undefined);
+    const format = mayBeFiles ? fileFormat : undefined;
+    const state = await this.#parts.capture(format).catch((error: unknown) => {
+      throw format === undefined ? this.#failures.note(error) : error;
+    });
     if (state === null) return false;
     this.#fileAttempts = 0;
+    const chunks = format === undefined ? this.#failures.watch(state.chunks) : state.chunks;
     if (this.#store.isWriting || this.#closed) {
       // A state machine on disk keeps its old state until a loop over the chunks has ended.
-      for await (const _ of state.chunks) break;
+      for await (const _ of chunks) break;
       return false;
     }
-    if (!this.#sendLive(state)) await this.take(state.meta, state.chunks);
+    if (!this.#sendLive(state)) await this.take(state.meta, chunks);
     return true;
   }
 

@@ -1,3 +1,4 @@
+import type { Cancel } from "@coterie/host";
 import { diskRoomOf } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
@@ -5,6 +6,7 @@ import type { SnapshotMeta } from "../gen/log.ts";
 import type { Applier } from "../node/applier.ts";
 import type { OpenedLog } from "../node/open.ts";
 import type { CapturedState, Snapshots } from "./exchange.ts";
+import { SnapshotFailures } from "./failures.ts";
 
 export interface SnapshotPolicyParts {
   readonly core: AnyOrderingCore;
@@ -32,6 +34,9 @@ const fullDiskMs = 2_000;
 export class SnapshotPolicy {
   readonly #opened: OpenedLog;
   readonly #parts: SnapshotPolicyParts;
+  readonly #failures: SnapshotFailures;
+  /** Set during the pause after the state machine has failed to make a snapshot. */
+  #cancelRetry: Cancel | undefined;
   #closed = false;
   /** A snapshot is due as soon as it can include this index. */
   #hurried = 0;
@@ -47,6 +52,7 @@ export class SnapshotPolicy {
   constructor(opened: OpenedLog, parts: SnapshotPolicyParts) {
     this.#opened = opened;
     this.#parts = parts;
+    this.#failures = new SnapshotFailures(opened.host, opened.options.group);
   }
 
   /** The position up to which this member's state is durable, in a snapshot or on disk. */
@@ -100,7 +106,7 @@ export class SnapshotPolicy {
     const from = Math.max(this.index, log.base.index);
     if (this.#isShedding || index <= from || log.bytesBetween(from, index) <= this.#stateBytes) return;
     this.#isShedding = true;
-    this.hurry(Math.max(index, this.#hurried));
+    this.hurry(index);
   }
 
   /** Called after entries were applied. If the log has become long, takes a snapshot while more entries are applied. */
@@ -115,13 +121,26 @@ export class SnapshotPolicy {
     if (replica.isOnDisk) return this.#beginMark();
     if (durable.snapshots.isWriting) return snapshots.abandonStale();
     if (this.#noRoom && this.#opened.host.clock.now() < this.#noRoom.retryAt) return;
+    if (this.#cancelRetry) return;
     const meta = this.#meta();
-    const chunks = this.#state(meta);
-    if (chunks !== null) snapshots.take(meta, chunks).then(() => this.#taken(meta.index), this.#notTaken);
+    try {
+      const chunks = this.#failures.watch(replica.snapshot());
+      snapshots.take(meta, chunks).then(() => this.#taken(meta.index), this.#notTaken);
+    } catch (error) {
+      this.#notTaken(this.#failures.note(error) as Error);
+    }
   }
 
   readonly #notTaken = (error: Error): void => {
     const { host } = this.#opened;
+    const pauseMs = this.#closed ? undefined : this.#failures.report(error, "the log grows");
+    if (pauseMs !== undefined) {
+      this.#cancelRetry = host.clock.wake(host.clock.now() + pauseMs, () => {
+        this.#cancelRetry = undefined;
+        this.hurry(this.#hurried);
+      });
+      return;
+    }
     if (!isDiskFull(error) || !diskRoomOf(host)) return this.#parts.failed(error);
     if (!this.#noRoom)
       host.warn?.(`A snapshot of group ${this.#opened.options.group} has to wait for room: ${error.message}`);
@@ -130,7 +149,7 @@ export class SnapshotPolicy {
 
   /** Takes a snapshot that includes `index`, however short the log is, unless there is one. */
   hurry(index: number): void {
-    this.#hurried = index;
+    this.#hurried = Math.max(this.#hurried, index);
     this.#parts.applier.whenStored(() => this.#parts.applier.isSuspended || this.applied());
   }
 
@@ -138,26 +157,6 @@ export class SnapshotPolicy {
   replaceLatest(): void {
     this.#damaged = this.#opened.durable.snapshots.latest ?? undefined;
     this.hurry(this.#hurried);
-  }
-
-  /** Returns the state machine's chunks for a snapshot, or null if it throws. Reading the chunks may also throw its errors. */
-  #state(meta: SnapshotMeta): AsyncIterable<Uint8Array> | null {
-    const { options, protocol, replica } = this.#opened;
-    const error = (cause: unknown): Error =>
-      new protocol.errors.StateMachineError(options.group, "made a snapshot up to", meta, cause);
-    try {
-      const chunks = replica.snapshot();
-      return (async function* () {
-        try {
-          yield* chunks;
-        } catch (cause) {
-          throw error(cause);
-        }
-      })();
-    } catch (cause) {
-      this.#parts.failed(error(cause));
-      return null;
-    }
   }
 
   /** Called when the copy of a state machine on disk is no longer needed. Marks the state, after which the copy is deleted. */
@@ -278,6 +277,7 @@ export class SnapshotPolicy {
   /** Resolves once the state machine and the journal are no longer used here. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.#cancelRetry?.();
     await (diskRoomOf(this.#opened.host)?.unlessStuck(this.#marking) ?? this.#marking);
   }
 }

@@ -210,14 +210,17 @@ async function play<Machine extends Checked<Command, Result>, Command, Result, S
   for (let step = next(machine); step !== undefined; step = next(machine)) {
     const { command, at, isSnapshot, seed } = step;
     const random = run.reseed(seed);
-    const { result, emitted } = group.apply(command, at);
-    if (model) same("the result differs from the model's", result, model.apply(command, at));
+    const { result, emitted } = await group.apply(command, at);
+    if (model) same("the result differs from the model's", result, await model.apply(command, at));
     if (check.isRefused?.(result, machine)) {
       const before = await stored(machine);
-      same("a repeated command is no longer refused", group.apply(command, at), { result, emitted: [] });
+      same("a repeated command is no longer refused", await group.apply(command, at), {
+        result,
+        emitted: [],
+      });
       same("a refused command changes the state", await stored(machine), before);
     }
-    check.inspect?.(machine, command, result, run, { at, emitted });
+    await check.inspect?.(machine, command, result, run, { at, emitted });
     await (isSnapshot ? group.snapshot(random) : group.readOn(random));
   }
 }

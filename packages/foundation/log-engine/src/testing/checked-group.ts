@@ -45,10 +45,10 @@ export class CheckedGroup<Machine extends Checked<Command, Result>, Command, Res
     return this.#original.machine;
   }
 
-  apply(command: Command, at: LogPosition): Outcome<Result> {
-    const outcome = applyTo(this.#original, command, at);
+  async apply(command: Command, at: LogPosition): Promise<Outcome<Result>> {
+    const outcome = await applyTo(this.#original, command, at);
     for (const copy of this.#copies)
-      same("a restored copy gives another result", applyTo(copy, command, at), outcome);
+      same("a restored copy gives another result", await applyTo(copy, command, at), outcome);
     this.#sinceSnapshot.push({ command, at, result: outcome.result });
     return outcome;
   }
@@ -80,7 +80,7 @@ export class CheckedGroup<Machine extends Checked<Command, Result>, Command, Res
       for (const { command, at, result } of this.#sinceSnapshot)
         same(
           "a copy that went back to a snapshot gives another result",
-          applyTo(copy, command, at).result,
+          (await applyTo(copy, command, at)).result,
           result,
         );
     } else {
@@ -98,18 +98,23 @@ export class CheckedGroup<Machine extends Checked<Command, Result>, Command, Res
   async #compare({ machine }: Member<Machine>, snapshot: Buffer): Promise<void> {
     same("a restored copy writes another snapshot", await stored(machine), snapshot);
     same("a restored copy has another digest", machine.digest?.(), this.machine.digest?.());
-    same("a restored copy shows another state", this.#observe?.(machine), this.#observe?.(this.machine));
+    same(
+      "a restored copy shows another state",
+      await this.#observe?.(machine),
+      await this.#observe?.(this.machine),
+    );
   }
 }
 
-function applyTo<Command, Result>(
+async function applyTo<Command, Result>(
   { machine, emitted }: Member<Checked<Command, Result>>,
   command: Command,
   at: LogPosition,
-): Outcome<Result> {
+): Promise<Outcome<Result>> {
   emitted.length = 0;
   const { commands, results } = machine;
-  const result = results.decode(results.encode(machine.apply(commands.decode(commands.encode(command)), at)));
+  const applied = await machine.apply(commands.decode(commands.encode(command)), at);
+  const result = results.decode(results.encode(applied));
   return { result, emitted: emitted.splice(0) };
 }
 

@@ -96,7 +96,8 @@ export class RestoredState implements AsyncDisposable {
       if (entry.index <= this.index) continue;
       this.demandIndex(entry.index - 1);
       const { version } = this;
-      while (entry.kind === EntryKind.COMMAND && !replica.step(entry.data, entry)) await sleep(clock, 0);
+      while (entry.kind === EntryKind.COMMAND && !replica.step(entry.data, entry))
+        await (replica.pending ?? sleep(clock, 0));
       this.#position = positionOf(entry);
       if (this.version > version) await onVersion();
       const isLate = clock.now() - began >= turnMs;

@@ -1,6 +1,6 @@
 import type { Host } from "@coterie/host";
 import { bootstrap, openLog } from "@coterie/log-engine";
-import { type ByteCodec, decodeCommand } from "@coterie/state-machine";
+import { type ByteCodec, decodeCommand, isThenable } from "@coterie/state-machine";
 import { BftCore } from "../core/bft-core.ts";
 import type { Signatures } from "../core/signatures.ts";
 import * as errors from "../errors.ts";
@@ -91,6 +91,10 @@ export async function openBft<Command, Result, Query, Answer>(
 
 /** Throws `OptionError` for an invalid list. The error stops this member, which could not follow the other members. */
 function elected(answer: unknown): Validator[] {
+  if (isThenable(answer))
+    throw new errors.OptionError(
+      "The query `elect` has returned a promise. Answer this query synchronously.",
+    );
   if (Array.isArray(answer) && answer.length === 0) return [];
   if (!areValidators(answer))
     throw new errors.OptionError("The query `elect` has returned an invalid list of validators.");

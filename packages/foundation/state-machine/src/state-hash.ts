@@ -1,0 +1,181 @@
+import { type Fields, isPlain } from "./fields.ts";
+
+// Members compare these hashes, so any change to them needs a new `hashFormat`.
+export const hashFormat = 1;
+
+/** Work is counted in values. A step takes about a millisecond. */
+const stepWork = 4_096;
+const sampleWork = 4_096;
+/** A sample takes about this many items from a larger collection. */
+const picksMax = 32;
+/** To skip this many entries of a map counts as one value, and so does to list this many keys of an object. */
+const [skipsPerValue, keysPerValue] = [64, 4];
+/** The keys of an object can only be listed at once, which would block the event loop for an object with more keys. */
+const keysMax = 50_000;
+const small = 64;
+const depthMax = 200;
+const all = Number.POSITIVE_INFINITY;
+
+/** How many keys the larger objects had when they were last listed. */
+const keyCounts: WeakMap<object, number> = new WeakMap();
+const float = new DataView(new ArrayBuffer(8));
+
+/** Selects a part of the state. */
+export interface Sample {
+  /** The position of the last command. Each position selects other items. */
+  readonly index: number;
+  /** Its strings and numbers are the keys that have most likely changed. */
+  readonly command: unknown;
+}
+
+type Entry = readonly [unknown, unknown];
+
+/** The entries of a collection that are hashed. `count` is about their number. */
+interface Picked {
+  readonly size: number;
+  readonly count: number;
+  readonly entries: Iterable<Entry>;
+}
+
+/**
+ * Hashes a whole state in short steps, or a sample with bounded work. The hash depends neither on the order of an object's keys
+ * nor on which objects are shared, because a restore can change both.
+ */
+export class StateHash {
+  /** The number of objects whose keys were not listed. It depends on a member's past, and hashes are comparable only if it is equal. */
+  unlisted = 0;
+  readonly #budget: number;
+  readonly #seed: number;
+  readonly #keys: Set<string | number> = new Set();
+  readonly #path: unknown[] = [];
+  /** Without these hashes, shared objects could take exponential time. */
+  readonly #costly: Map<unknown, number> = new Map();
+  #work = 0;
+  #pauseAt = stepWork;
+
+  constructor(sample?: Sample) {
+    this.#budget = sample ? sampleWork : all;
+    this.#seed = mix(1, sample?.index ?? 0) >>> 0;
+    const found: unknown[] = sample ? [sample.index, sample.command] : [];
+    for (const value of found)
+      if (typeof value === "string" || typeof value === "number") this.#keys.add(value);
+      else if (Array.isArray(value) || isPlain(value))
+        found.push(
+          ...(Array.isArray(value) ? value : Object.values(value)).slice(0, picksMax - found.length),
+        );
+  }
+
+  /** Leaves out the leaves of `ignored`. */
+  *of(value: unknown, ignored?: Fields, budget: number = this.#budget): Generator<void, number> {
+    if (typeof value === "string" || ArrayBuffer.isView(value))
+      return yield* this.#sequence(value as string | Uint8Array, budget);
+    const tag = Object.prototype.toString.call(value);
+    if (tag === "[object Date]") return mix(2, shortHash(Number(value))!);
+    if (budget < 1 || this.#path.length >= depthMax || this.#path.includes(value)) return 0;
+    const known = this.#costly.get(value);
+    if (known !== undefined) return known;
+    const began = this.#work;
+    const isObject = isPlain(value);
+    const { size, count, entries } = isObject
+      ? this.#fields(value, budget, ignored)
+      : this.#items(value, tag, budget);
+    const share = (budget - 1) / count;
+    let hash = mix(textHash(tag), size);
+    this.#path.push(value);
+    for (const [key, item] of entries) {
+      const one = mix(
+        shortHash(key) ?? (yield* this.of(key, undefined, share / 2)),
+        shortHash(item) ?? (yield* this.of(item, ignored?.get(key as string), share)),
+      );
+      hash = isObject ? (hash + one) | 0 : mix(hash, one);
+      if (this.#isStepOver()) yield;
+    }
+    this.#path.pop();
+    if (budget === all && this.#work - began > small) this.#costly.set(value, hash);
+    return hash;
+  }
+
+  #isStepOver(): boolean {
+    if (++this.#work < this.#pauseAt) return false;
+    this.#pauseAt += stepWork;
+    return true;
+  }
+
+  *#sequence(value: string | Uint8Array, budget: number): Generator<void, number> {
+    let hash = mix(3, value.length);
+    const stride = Math.max(1, Math.ceil(value.length / (small * Math.max(1, budget))));
+    for (let at = this.#seed % stride, count = 1; at < value.length; at += stride, count++) {
+      hash = mix(hash, typeof value === "string" ? value.charCodeAt(at) : Number(value[at]));
+      if (count % small === 0 && this.#isStepOver()) yield;
+    }
+    return hash;
+  }
+
+  #fields(object: Record<string, unknown>, budget: number, ignored: Fields | undefined): Picked {
+    const limit = Math.min(keysMax, small + keysPerValue * budget);
+    const listed = (keyCounts.get(object) ?? 0) > limit ? undefined : Object.keys(object);
+    if (listed && (listed.length > small || keyCounts.has(object))) keyCounts.set(object, listed.length);
+    const isListed = listed !== undefined && listed.length <= limit;
+    const counts = (key: string): boolean => ignored?.get(key)?.size !== 0;
+    let keys = isListed ? listed.filter(counts) : [];
+    const size = keys.length;
+    if (!isListed) this.unlisted++;
+    if (!isListed || (budget !== all && size > picksMax)) {
+      const stride = Math.ceil(size / picksMax);
+      keys = [
+        ...keys.filter((key) => mix(this.#seed, shortHash(key) ?? key.length) % stride === 0),
+        ...Array.from(this.#keys, String).filter((key) => Object.hasOwn(object, key) && counts(key)),
+      ];
+    }
+    return { size, count: keys.length, entries: keys.map((key) => [key, object[key]]) };
+  }
+
+  /** A sample has the newest items, a run of items at a changing place, and those that the command names. */
+  #items(value: unknown, tag: string, budget: number): Picked {
+    const isArray = Array.isArray(value);
+    // The next snapshot reports a value that cannot be stored.
+    if (!isArray && tag !== "[object Map]" && tag !== "[object Set]")
+      return { size: 0, count: 0, entries: [] };
+    const items = value as Map<unknown, unknown>;
+    const size = isArray ? value.length : items.size;
+    const run = Math.ceil(Math.min(picksMax, budget) / 2);
+    if (budget === all || size <= 2 * run) return { size, count: size, entries: items.entries() };
+    const end = isArray ? size : Math.min(size, Math.floor(skipsPerValue * budget));
+    const from = this.#seed % (end - run);
+    const keys: unknown[] = [...this.#keys].filter((key) =>
+      isArray ? typeof key === "number" : items.has(key),
+    );
+    if (isArray) for (let i = 0; i < run; i++) keys.push(from + i, end - run + i);
+    else {
+      let at = 0;
+      for (const key of items.keys()) {
+        if (at >= end - run || (at >= from && at < from + run)) keys.push(key);
+        if (++at === end) break;
+      }
+    }
+    const entries = keys.map((key): Entry => [key, isArray ? value[key as number] : items.get?.(key)]);
+    return { size, count: keys.length, entries };
+  }
+}
+
+/** Undefined for an object or a long string. */
+function shortHash(value: unknown): number | undefined {
+  if (typeof value === "string") return value.length > small ? undefined : textHash(value);
+  if (typeof value === "object" && value !== null) return undefined;
+  // NaN has many encodings.
+  if (typeof value !== "number" || Number.isNaN(value))
+    return typeof value === "function" ? 0 : mix(4, textHash(String(value)));
+  float.setFloat64(0, value);
+  return mix(mix(5, float.getInt32(0)), float.getInt32(4));
+}
+
+export function textHash(text: string): number {
+  let hash = 6;
+  for (let i = 0; i < text.length; i++) hash = mix(hash, text.charCodeAt(i));
+  return hash;
+}
+
+function mix(hash: number, value: number): number {
+  const product = Math.imul((Math.imul(hash, 31) + 1) ^ value, 0x9e3779b1);
+  return product ^ (product >>> 15);
+}
