@@ -2,6 +2,7 @@ import type { PlantedBug } from "@coterie/simulation";
 import { bug } from "./bug.ts";
 import { firstMembers } from "./planted-first-members.ts";
 import { groups } from "./planted-groups.ts";
+import { lifecycle } from "./planted-lifecycle.ts";
 import { newDisk } from "./planted-new-disk.ts";
 import { onDisk } from "./planted-on-disk.ts";
 import { quorums } from "./planted-quorums.ts";
@@ -362,6 +363,7 @@ const all: readonly PlantedBug[] = [
   ...quorums,
   ...firstMembers,
   ...newDisk,
+  ...lifecycle,
   ...restoredFolder,
 ];
 

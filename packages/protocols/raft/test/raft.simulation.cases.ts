@@ -6,6 +6,7 @@ import { suite as contract } from "../simulation/raft-contract.suite.ts";
 import { suite as firstMembers } from "../simulation/raft-first-members.suite.ts";
 import { suite as groups } from "../simulation/raft-groups.suite.ts";
 import { suite as lease } from "../simulation/raft-lease.suite.ts";
+import { suite as lifecycle } from "../simulation/raft-lifecycle.suite.ts";
 import { suite as members } from "../simulation/raft-members.suite.ts";
 import { suite as onDisk } from "../simulation/raft-on-disk.suite.ts";
 import { suite as stale } from "../simulation/raft-stale.suite.ts";
@@ -25,6 +26,7 @@ function worlds<Node, Call>(tried: Suite<Node, Call>, count: number): void {
 
 worlds(suite, 2);
 worlds(members, 2);
+worlds(lifecycle, 10);
 worlds(lease, 1);
 worlds(onDisk, 1);
 worlds(firstMembers, 1);

@@ -1,8 +1,14 @@
-import { type Call, everythingSuite, type RegistersMember, type Tried } from "@coterie/raft/contract";
+import {
+  type Call,
+  everythingSuite,
+  type RegistersHandle,
+  type RegistersMember,
+  type Tried,
+} from "@coterie/raft/contract";
 import type { Suite } from "@coterie/simulation";
 import { createZab } from "../src/index.ts";
 
-export const tried: Tried = { name: "zab", create: createZab };
+export const tried: Tried<RegistersHandle> = { name: "zab", create: createZab };
 
 /** Zab with all faults. */
 export const suite: Suite<RegistersMember, Call> = everythingSuite(tried);

@@ -1,10 +1,13 @@
 import type { Random, Wait } from "@coterie/host";
-import type { Consensus } from "@coterie/log-engine";
+import type { Consensus, ConsensusHandle } from "@coterie/log-engine";
 import type { Command } from "@coterie/log-engine/contract";
 import type { Operation, RegisterCall, Workload } from "@coterie/simulation";
 
 /** A member of a group that elects a leader and keeps registers. */
 export type RegistersMember = Consensus<Command, boolean, string, number | null>;
+
+/** Such a member with the calls for operators. */
+export type RegistersHandle = ConsensusHandle<Command, boolean, string, number | null>;
 
 /** How a register is read. Stale reads may have a staleness bound in milliseconds. */
 export type Reading =

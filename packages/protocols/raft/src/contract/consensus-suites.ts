@@ -28,10 +28,10 @@ export const small = {
 type Options = ConsensusOptions<Command, boolean, string, number | null>;
 
 /** The function under test: `createRaft` or `createPaxos`. */
-export interface Tried {
+export interface Tried<Member extends RegistersMember = RegistersMember> {
   /** The prefix for the names of this function's suites. */
   readonly name: string;
-  readonly create: (host: Host, options: Options) => Promise<RegistersMember>;
+  readonly create: (host: Host, options: Options) => Promise<Member>;
 }
 
 /** Starts members that keep registers, with options made from a world's settings. */

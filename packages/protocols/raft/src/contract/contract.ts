@@ -8,12 +8,14 @@ export {
   Registers,
   type RegistersLog,
 } from "@coterie/log-engine/contract";
-export { type Call, meddled, type RegistersMember } from "./calls.ts";
+export { type Call, meddled, type RegistersHandle, type RegistersMember } from "./calls.ts";
 export * from "./consensus-suites.ts";
 export { coreCases } from "./cores/core-cases.ts";
 export { Losses, type TriedCore } from "./cores/table.ts";
 export { type CreateGroups, type GroupsCall, GroupsNode, groupsSuite } from "./groups-suite.ts";
 export { lastingInvariants, leaderInvariants } from "./invariants.ts";
+export type { LifecycleCall } from "./lifecycle/run.ts";
+export { lifecycleSuite } from "./lifecycle/suite.ts";
 export * from "./members-suites.ts";
 export { networksSuite } from "./networks-suite.ts";
 export type { Inspectable } from "./watch.ts";

@@ -1,0 +1,41 @@
+import type { PlantedBug } from "@coterie/simulation";
+import { bug } from "./bug.ts";
+
+const suite = "raft-lifecycle";
+const engine = "../../../foundation/log-engine/src";
+
+/** Bugs that let a member take from its own program what it must take from the log. */
+export const lifecycle: readonly PlantedBug[] = [
+  bug(
+    "histories-merged",
+    "lets a founder with a new disk join its old group with its own history",
+    "core/leader-core.ts",
+    { find: "if (!isForeign) return false;", replace: "return false;" },
+    60,
+    suite,
+  ),
+  bug(
+    "first-state-ignored",
+    "begins with its own initial state instead of the group's",
+    `${engine}/journal/first-state.ts`,
+    { find: "if (index !== 1 || kind !== EntryKind.NOOP) return false;", replace: "return false;" },
+    30,
+    suite,
+  ),
+  bug(
+    "first-state-not-sent",
+    "sends no snapshot of a first state that is too large for the log",
+    "core/replication.ts",
+    { find: "prevLogIndex === 0 && needsFirstState(s, peer)", replace: "false" },
+    60,
+    suite,
+  ),
+  bug(
+    "version-not-logged",
+    "applies a newer command in the way of its own release",
+    `${engine}/node/commands.ts`,
+    { find: "raisesTo: version,", replace: "" },
+    40,
+    suite,
+  ),
+];

@@ -1,0 +1,6 @@
+import { type LifecycleCall, lifecycleSuite, type RegistersHandle } from "@coterie/raft/contract";
+import type { Suite } from "@coterie/simulation";
+import { tried } from "./zab.suite.ts";
+
+/** Zab with growth from one node, upgrades, rollbacks and new disks. */
+export const suite: Suite<RegistersHandle, LifecycleCall> = lifecycleSuite(tried);
