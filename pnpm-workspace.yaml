@@ -112,6 +112,7 @@ overrides:
 nodeVersion: 24.21.0
 allowBuilds:
   "@bufbuild/buf": false
+  classic-level: false
   esbuild: false
   nx: false
   zeromq: false

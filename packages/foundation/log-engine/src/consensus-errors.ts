@@ -5,7 +5,8 @@ import { GroupError } from "./errors.ts";
 
 /**
  * Members of one group were bootstrapped with different `voters`, `witness`, `commitQuorum` or `weights`, so they would
- * count votes differently. The node has stopped; if several groups share the host, only this group has stopped.
+ * count votes differently. Or a founder has lost its disk and has begun the group a second time.
+ * The node has stopped; if several groups share the host, only this group has stopped.
  * - May have happened: not applicable
  * - What to do: Keep the data folder of the node that holds your data. Start the other nodes with empty data folders and `voters: []`,
  *   then add them with `addVoter`.
@@ -21,7 +22,9 @@ export class FirstMembersError extends GroupError {
   readonly there: string;
   constructor(member: string, here: string, there: string) {
     super(
-      `This node's group began with ${here}, but that of ${member} began with ${there}. So they are two groups with the same name. Changing voters does not add a node to a group. Find out which node has the data to keep, and do not change its folder. Start each other node with an empty folder and voters: [], and call addVoter for it on the node that you keep. If there is no data yet, give all nodes the same voters, witness and commitQuorum, and empty folders.`,
+      here === there
+        ? `This node's group and that of ${member} both began with ${here}, but have different histories. Probably a founder has lost its disk and has begun again. Keep the folders that have your data. Start each other node with an empty folder and voters: [], and call addVoter for it on a node that you keep. The commands that such a node has acknowledged are only in its old folder.`
+        : `This node's group began with ${here}, but that of ${member} began with ${there}. So they are two groups with the same name. Changing voters does not add a node to a group. Find out which node has the data to keep, and do not change its folder. Start each other node with an empty folder and voters: [], and call addVoter for it on the node that you keep. If there is no data yet, give all nodes the same voters, witness and commitQuorum, and empty folders.`,
     );
     this.member = member;
     this.here = here;

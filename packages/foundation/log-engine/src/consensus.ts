@@ -205,4 +205,14 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
    * `StoppedError`, the transport's error for an invalid address, or the signal's reason.
    */
   addVoter(id: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
+  /**
+   * Takes a snapshot on this member, with all that the group has acknowledged. A state machine on disk is synced instead. Resolves
+   * once that is durable. Throws `TimeoutError`, `WitnessError`, `StoppedError`, or the signal's reason.
+   */
+  takeSnapshot(wait?: Wait): Promise<{ readonly index: number }>;
+  /**
+   * Streams the state for `beginFrom`, with all that the group has acknowledged. Commands go on in the meantime. The timeout ends
+   * with the first chunk. The stream fails with the errors of `takeSnapshot` and those of the state machine.
+   */
+  exportSnapshot(wait?: Wait): AsyncIterable<Uint8Array>;
 }

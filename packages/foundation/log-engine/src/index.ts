@@ -1,7 +1,16 @@
 export { sleepUntil } from "@coterie/host";
 export type * from "./consensus.ts";
 export * from "./consensus-errors.ts";
-export { bootstrap, type FirstMembers, firstMembersOf, weightOf } from "./core/bootstrap.ts";
+export {
+  bootstrap,
+  drawGroupId,
+  type FirstMembers,
+  firstEntryHeadBytes,
+  firstMembersOf,
+  groupIdIn,
+  weightOf,
+  withoutGroupId,
+} from "./core/bootstrap.ts";
 export { Log, logStart, type Position, sizeOf } from "./core/log.ts";
 export { LogReader } from "./core/log-reader.ts";
 export { Members, MembersHistory, votersExcept } from "./core/members.ts";
@@ -42,6 +51,8 @@ export {
   Configuration,
   Entry,
   EntryKind,
+  /** @internal */
+  FirstEntry,
   JournalRecord,
   type LogPosition,
   type Member,
@@ -76,4 +87,6 @@ export { type Flight, SendWindow } from "./overload/send-window.ts";
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";
+export { beginGroup } from "./snapshots/begin-group.ts";
 export { CommittedLog } from "./snapshots/committed-log.ts";
+export type { ExportedSnapshot } from "./snapshots/exported.ts";

@@ -63,6 +63,11 @@ export interface ProposeOptions extends Wait {
    * this before or after the command, this member ends the largest sessions. Default: no limit.
    */
   readonly answerBytesMax?: number | undefined;
+  /**
+   * The version that the command raises the log to.
+   * @internal
+   */
+  readonly raisesTo?: number | undefined;
   /** For servers, where a signal for each command would cost too much. A command that has waited is dropped if `isAborted` is set. */
   readonly caller?:
     | {

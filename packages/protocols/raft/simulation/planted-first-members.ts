@@ -8,9 +8,8 @@ export const firstMembers: readonly PlantedBug[] = [
     "votes for candidates with other first members",
     "core/leader-core.ts",
     {
-      find: "if (!hasOtherFirstMembers(s, there)) return false;",
-      replace:
-        "if (/^(voteRequest|greeting)/.test(body.$case) || !hasOtherFirstMembers(s, there)) return false;",
+      find: "if (!isForeign) return false;",
+      replace: "if (/^(voteRequest|greeting)/.test(body.$case) || !isForeign) return false;",
     },
     20,
     "raft-first-members",
@@ -20,8 +19,8 @@ export const firstMembers: readonly PlantedBug[] = [
     "follows leaders with other first members",
     "core/leader-core.ts",
     {
-      find: "if (!hasOtherFirstMembers(s, there)) return false;",
-      replace: 'if (!body.$case.startsWith("vote") || !hasOtherFirstMembers(s, there)) return false;',
+      find: "if (!isForeign) return false;",
+      replace: 'if (!body.$case.startsWith("vote") || !isForeign) return false;',
     },
     20,
     "raft-first-members",

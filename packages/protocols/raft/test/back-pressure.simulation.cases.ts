@@ -12,7 +12,7 @@ for (const [role, slow] of [
   ["follower", "n2"],
 ])
   test(`a ${role} takes no commands while its snapshot lags, and goes on afterwards [slow]`, async (t) => {
-    let isSlow = true;
+    let isSlow = false;
     using world = new World({
       seed: 1,
       nodes: 2,
@@ -34,6 +34,7 @@ for (const [role, slow] of [
       },
     });
     t.true(await world.until(() => world.node("n2")?.status().leader === "n1", 100_000));
+    isSlow = true;
     let count = 0;
     await world.call("n2", (member) => {
       void (async () => {

@@ -281,6 +281,7 @@ test("a member that is closed while it makes a copy stops making it", async (t) 
   scene.machineOf = (host) => {
     const machine = new Counted(host.disk, "registers");
     machine.snapshot = function* () {
+      if (machine.firstApplied === 0) return;
       try {
         for (let made = 1; ; made++) {
           chunks.set(host.id, made);

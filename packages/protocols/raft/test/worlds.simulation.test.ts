@@ -25,3 +25,4 @@ import "./add-voter.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
 import "./restored-folder.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";
+import "./beginning.simulation.cases.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import type { Bootstrap, Configuration, Member } from "../gen/log.ts";
 
 /** The members at the first start of a group. */
@@ -30,7 +30,39 @@ export function firstMembersOf({ voters, commitQuorum }: Configuration): string 
   return commitQuorum ? `${names}; ${commitQuorum} commit` : names;
 }
 
-/** The first record in a group's journal, which is written when this node starts for the first time. */
+/**
+ * The size of a `FirstEntry` without a state.
+ * @internal
+ */
+export const firstEntryHeadBytes = 30;
+
+const idSeparator = "; group ";
+
+/**
+ * A random id for a new history, from 2 up. One process may begin a group twice, so the time is part of the seed.
+ * @internal
+ */
+export function drawGroupId({ random, clock }: Pick<Host, "random" | "clock">, group: string): number {
+  return random.fork(`group-id/${group}/${clock.now()}`).between(2, 2 ** 31 - 1);
+}
+
+/**
+ * The id in the list of first members of a group with a single founder.
+ * @internal
+ */
+export function groupIdIn(firstMembers: string): number | undefined {
+  return Number(firstMembers.split(idSeparator)[1]) || undefined;
+}
+
+/** @internal */
+export function withoutGroupId(firstMembers: string): string {
+  return firstMembers.replace(new RegExp(`${idSeparator}\\d+`), "");
+}
+
+/**
+ * The first record in a group's journal, which is written when this node starts for the first time. A single founder adds
+ * `groupId` to the list of first members.
+ */
 export function bootstrap(
   id: NodeId,
   {
@@ -41,6 +73,7 @@ export function bootstrap(
     commitQuorum,
     weights,
   }: FirstMembers & { readonly group: string },
+  groupId?: number,
 ): Bootstrap {
   const members: Member[] = [...voters].sort().map((voter) => ({
     id: voter,
@@ -51,7 +84,9 @@ export function bootstrap(
   }));
   const quorum = commitQuorum === undefined || voters.length === 0 ? {} : { commitQuorum };
   const begins: Configuration = { voters: members, outgoing: [], learners: [], ...quorum };
+  const suffix = voters.length === 1 && groupId !== undefined ? `${idSeparator}${groupId}` : "";
   // A node that will be added learns the initial members from its first configuration.
-  const configuration = voters.length === 0 ? begins : { ...begins, firstMembers: firstMembersOf(begins) };
+  const configuration =
+    voters.length === 0 ? begins : { ...begins, firstMembers: firstMembersOf(begins) + suffix };
   return { group, configuration, ...(id === witness ? { witness: true } : {}) };
 }

@@ -14,9 +14,9 @@ export interface OrderingCore<Message, Own extends { readonly type: string } = n
   readonly inspection: LogInspection;
   /**
    * Proposes a command. The command is pending until an entry with the returned id and this node as its origin is applied.
-   * `isRepeatable`: the command has a session, so the core may append it twice.
+   * `isRepeatable`: the command has a session, so the core may append it twice. `version` belongs into the entry.
    */
-  propose(data: Uint8Array, now: number, isRepeatable?: boolean): number;
+  propose(data: Uint8Array, now: number, isRepeatable?: boolean, version?: number): number;
   /** Called when the caller has stopped waiting for a proposal. Returns whether the proposal may still be committed. */
   forgetProposal(id: number): boolean;
   /**

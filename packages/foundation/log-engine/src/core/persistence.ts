@@ -14,6 +14,7 @@ export class Persistence<Message, Own> {
   #stored = 0;
   #stateTicket = 0;
   #stateIsDirty = false;
+  #hasNote = false;
   /** The ticket of the first write after the last truncation. Earlier writes do not prove that an entry is durable. */
   #entriesFrom = 0;
   /** The first index that is not persisted yet. */
@@ -35,6 +36,11 @@ export class Persistence<Message, Own> {
     this.#stateIsDirty = true;
   }
 
+  /** Like `stateChanged`, for a fact about the log that no message waits for. It is written once the log has a second entry. */
+  stateNoted?(): void {
+    this.#hasNote = true;
+  }
+
   /** Called when the log was truncated before `index`. */
   truncated(index: number): void {
     this.stable = Math.min(this.stable, index - 1);
@@ -54,7 +60,10 @@ export class Persistence<Message, Own> {
   /** Returns everything to persist now as one effect; undefined if there is nothing to write and no waiting effect. */
   take(log: Log, state: () => Uint8Array): LogCoreEffect<Message, Own> | undefined {
     const records: Written[] = [];
-    if (this.#stateIsDirty) records.push(record({ $case: "state", value: state() }));
+    if (this.#stateIsDirty || (this.#hasNote && log.lastIndex > 1)) {
+      records.push(record({ $case: "state", value: state() }));
+      this.#hasNote = false;
+    }
     if (this.installed) records.push(record({ $case: "installed", value: positionOf(this.installed) }));
     if (this.compacted) records.push(record({ $case: "compacted", value: positionOf(this.compacted) }));
     if (this.#unsaved <= log.lastIndex) records.push({ entries: log.from(this.#unsaved) });

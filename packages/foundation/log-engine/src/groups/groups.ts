@@ -1,7 +1,6 @@
 import { type Channel, type Driver, drive, type Host, type NodeId } from "@coterie/host";
 import type { openJournal } from "@coterie/storage";
 import type { Codec } from "@coterie/transport";
-import { bootstrap } from "../core/bootstrap.ts";
 import { StateMachineError } from "../errors.ts";
 import { SnapshotMessage } from "../gen/log.ts";
 import { emptyFolder } from "../journal/empty-folder.ts";
@@ -10,7 +9,8 @@ import { removeRequiredVersion } from "../journal/required-version.ts";
 import { linksOf } from "../links.ts";
 import type { Pause, StateCopy } from "../node/apply-pause.ts";
 import type { Protocol } from "../protocol.ts";
-import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
+import { groupExists, storeFirstSnapshot } from "../snapshots/begin-group.ts";
+import { type ExportedSnapshot, isExported, readExport } from "../snapshots/exported.ts";
 import { type Batch, batchesOf, weighSnapshot } from "./batch.ts";
 import { FailureDetector } from "./failure-detector.ts";
 import { GroupDisk, groupsFolder } from "./group-disk.ts";
@@ -254,36 +254,11 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
    * Stores a copy as the first state of a new group, whose only voter is this host. Then open the group with this voter, and
    * add other members. Throws `GroupStateError` if this host has opened the group before, and the disk's errors.
    */
-  async beginFrom(group: string, { index, term, time, version, chunks }: StateCopy): Promise<void> {
+  async beginFrom(group: string, copy: StateCopy | ExportedSnapshot): Promise<void> {
+    if (isExported(copy)) return readExport(copy, (read) => this.beginFrom(group, read));
     const { protocol } = this.#parts;
-    const { id } = this.#host;
-    if (this.#open.has(group) || this.stored.includes(group))
-      throw new protocol.errors.GroupStateError(
-        `Group ${group} exists on this host, so it cannot begin from a copy. Use an empty folder.`,
-      );
-    const { configuration } = bootstrap(id, { group, voters: [id] });
-    const snapshots = await GroupSnapshots.open(
-      groupHost(this.#shared(), group).host,
-      protocol,
-      group,
-      false,
-    );
-    await snapshots.clear();
-    const writer = await snapshots.begin({
-      index,
-      term,
-      time,
-      version,
-      configuration,
-      configurationIndex: 0,
-    });
-    try {
-      for await (const chunk of chunks) await writer.write(chunk);
-    } catch (error) {
-      await writer.abort();
-      throw error;
-    }
-    await writer.commit();
+    if (this.#open.has(group) || this.stored.includes(group)) throw groupExists(protocol, group);
+    await storeFirstSnapshot(groupHost(this.#shared(), group).host, protocol, group, copy);
   }
 
   /** The groups that this host's journal has data for, open or not, in no particular order. */

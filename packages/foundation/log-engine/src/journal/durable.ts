@@ -10,6 +10,7 @@ import type { LogErrors, Protocol } from "../protocol.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import type { FileInbox } from "../snapshots/receipts.ts";
 import { epochBefore, removeEpoch } from "./destroyed.ts";
+import { FirstState } from "./first-state.ts";
 import { GroupJournal } from "./group-journal.ts";
 import { refuseOtherProtocols } from "./other-protocols.ts";
 import { RequiredVersion, tooOld } from "./required-version.ts";
@@ -22,6 +23,8 @@ export interface Durable {
   readonly snapshots: GroupSnapshots;
   readonly recovered: RecoveredLog;
   readonly required: RequiredVersion;
+  /** Undefined on a witness, and if the members do not trust each other. */
+  readonly firstState?: FirstState | undefined;
   /** Why the state on disk cannot be used. The member must fetch a good copy before it applies entries. */
   readonly unusable?: Error | undefined;
 }
@@ -67,7 +70,14 @@ export async function openDurable<Command, Result, Query, Answer>(
     const { applied, unusable } = replica.isOnDisk
       ? await openOnDisk(host, protocol, bootstrap.group, replica, { journal, snapshots, recovered })
       : { applied: await restoreInMemory(host, replica, recovered, snapshots, protocol.errors) };
-    return { journal, snapshots, required, recovered: { ...recovered, applied }, unusable };
+    const [{ clock }, { errors, trustsMembers }, { group, witness }] = [host, protocol, bootstrap];
+    const isCofounder = configuration.voters.length > 1;
+    const firstState =
+      trustsMembers && !witness
+        ? new FirstState({ clock, errors, group, commandBytesMax, isCofounder, replica })
+        : undefined;
+    if (applied.index === 0 && !unusable) await firstState?.open(snapshots);
+    return { journal, snapshots, required, firstState, recovered: { ...recovered, applied }, unusable };
   } catch (error) {
     await replica.close();
     await journal.close();
@@ -99,7 +109,7 @@ function otherVoters(
   const now = latest ? Configuration.decode(latest.data) : configuration;
   const wanted = names(given);
   if (wanted === "" || wanted === names(first) || wanted === names(now)) return undefined;
-  return `Group "${group}" has voters ${names(now) || names(first)}, and keeps them: the list ${wanted} counts only when a group begins. To add a node, start it with an empty folder and voters: [], and call addLearner and promote for it at the leader.`;
+  return `Group "${group}" has voters ${names(now) || names(first)}, and keeps them: the list ${wanted} counts only when a group begins. To add a node, start it with an empty folder and voters: [], and call addVoter for it.`;
 }
 
 type AnyReplica = Pick<Replica<never, unknown, never, unknown>, "open" | "restore">;

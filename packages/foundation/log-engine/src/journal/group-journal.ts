@@ -124,11 +124,12 @@ export class GroupJournal {
       ? undefined
       : Math.max(host.epoch, (found.bootstrap?.life ?? sizes.destroyedEpoch ?? 0) + 1);
     const isInUse = recovery.lastIndex > 0;
+    const firstMembers = found.bootstrap?.configuration?.firstMembers;
     // The caller's list of voters only counts at the first start. After that, the log contains the members.
     const configuration =
       isInUse && isOnlyNames(bootstrap) && found.bootstrap && isOnlyNames(found.bootstrap)
         ? found.bootstrap.configuration!
-        : bootstrap.configuration!;
+        : { ...bootstrap.configuration!, ...(isInUse && firstMembers && { firstMembers }) };
     const value = { ...bootstrap, configuration, life: epoch };
     const record: JournalRecord = { record: { $case: "bootstrap", value } };
     try {
@@ -334,7 +335,7 @@ function checkBootstrap(found: Bootstrap, wanted: Bootstrap, { GroupStateError }
     (configuration && firstMembersOf(configuration)) || "none (added later)";
   if (names(found) !== names(wanted))
     throw new GroupStateError(
-      `This folder belongs to group ${found.group} that began with voters ${names(found)}, not ${names(wanted)}. Pass the voters that the group began with, even after its members have changed. To add a node, start it with voters: [], then call addLearner and promote on the leader.`,
+      `This folder belongs to group ${found.group} that began with voters ${names(found)}, not ${names(wanted)}. Pass the voters that the group began with, even after its members have changed. To add a node, start it with voters: [], then call addVoter.`,
     );
   if (Boolean(found.witness) !== Boolean(wanted.witness))
     throw new GroupStateError(

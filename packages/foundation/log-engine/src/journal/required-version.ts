@@ -1,8 +1,8 @@
 import { errorText, type Host, NewerDataError } from "@coterie/host";
 import type { Disk } from "@coterie/storage";
 
-// A state machine cannot recognize the commands of its later versions, and may apply them wrongly without an error. So a member
-// notes which version its commands have required, in the name of an empty file in the group's folder.
+// A member notes which version its commands have required, in the name of an empty file in the group's folder. So a state machine
+// that is too old is refused at the start, before it opens a state on disk that has these commands already.
 
 const pattern = /^needs-version-(\d+)$/;
 

@@ -44,7 +44,11 @@ export class Commands<Command, Result> {
     const version = known ?? this.#opened.replica.versionOf(command);
     if (version > this.#opened.replica.level) {
       const { timeoutMs = this.#opened.limits.timeoutMs } = options;
-      options = { ...options, timeoutMs: await this.#parts.agreement.allCan(version, options, timeoutMs) };
+      options = {
+        ...options,
+        raisesTo: version,
+        timeoutMs: await this.#parts.agreement.allCan(version, options, timeoutMs),
+      };
     }
     const logged: LoggedCommand = once ? { kind: "once", ...once, command } : { kind: "plain", command };
     this.#limitAnswers(options);

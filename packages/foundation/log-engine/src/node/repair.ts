@@ -332,6 +332,10 @@ export class Repair {
         const entries = await durable.journal.read(applier.position.index + 1, fault.skipped, sliceBytes);
         if (!goesOn()) return;
         if (entries.length === 0) return this.#giveUpRebuild(fault);
+        if (durable.firstState?.mayDiffer(entries[0]!)) {
+          await applier.replace(() => durable.firstState!.adopt(entries[0]!));
+          continue;
+        }
         await new Promise<void>((resolve) => {
           rebuild.wake = resolve;
           applier.apply(entries);
@@ -341,6 +345,8 @@ export class Repair {
       }
     } catch (error) {
       if (!goesOn()) return;
+      // The log lacks the first state, so only another member can help.
+      if (error instanceof protocol.errors.GroupStateError) return this.#giveUpRebuild(fault);
       // A later snapshot may have replaced the file.
       if (isDamage(error) || this.outlasts(error) || (snapshot && snapshot !== durable.snapshots.latest))
         return this.#giveUpRebuild(fault, error as Error);

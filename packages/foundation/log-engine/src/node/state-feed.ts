@@ -81,6 +81,8 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
         (isDone) => isDone && this.onApplied(first),
         (error: Error) => {
           if (isDamage(error) || repair.outlasts(error)) this.beginRepair(error);
+          else if (error instanceof GroupStateError && !replica.isOnDisk)
+            this.beginRepair(new Error("The group began with another state than this program's."));
           else if (error instanceof GroupStateError || isDiskFull(error)) fail(error);
           else fail(new StateMachineError(options.group, "restored a snapshot up to", first, error));
         },

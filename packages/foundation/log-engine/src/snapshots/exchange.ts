@@ -210,23 +210,10 @@ export class Snapshots {
 
   /** Writes a snapshot of this member's own state. Resolves once the snapshot is durable. Only one call at a time. */
   take(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#taking = this.#write(meta, chunks);
+    this.#taking = GroupSnapshots.write(this.#store, meta, inTurns(this.#host.clock, chunks), () => {
+      if (this.#closed) throw new StoppedError(false);
+    });
     return this.#taking;
-  }
-
-  async #write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const writer = await this.#store.begin(meta);
-    try {
-      for await (const chunk of inTurns(this.#host.clock, chunks)) {
-        if (this.#closed) throw new StoppedError(false);
-        await writer.write(chunk);
-      }
-    } catch (error) {
-      // After a failed write, the writer has already discarded the snapshot.
-      await writer.abort().catch(() => {});
-      throw error;
-    }
-    await writer.commit();
   }
 
   /** Sends a follower the latest snapshot, unless a transfer is already in progress. `hasState` is false for a witness. */
@@ -245,7 +232,7 @@ export class Snapshots {
 
   #latestServes(to: NodeId): boolean {
     const { latest } = this.#store;
-    const floor = Math.max(this.#floors.get(to) ?? 0, this.#parts.core.inspection.log.base.index);
+    const floor = Math.max(this.#floors.get(to) ?? 1, this.#parts.core.inspection.log.base.index);
     if (latest === null || latest === this.#unusable) return false;
     return latest.meta.index >= floor && this.#formats.accepts(to, latest.meta);
   }

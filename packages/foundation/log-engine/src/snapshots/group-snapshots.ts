@@ -60,6 +60,27 @@ export class GroupSnapshots {
     snapshots.#bytes = bytes;
   }
 
+  /** Writes a whole snapshot, or nothing. `check` is called before each chunk, and may throw. */
+  static async write(
+    snapshots: GroupSnapshots,
+    meta: SnapshotMeta,
+    chunks: AsyncIterable<Uint8Array>,
+    check?: () => void,
+  ): Promise<void> {
+    const writer = await snapshots.begin(meta);
+    try {
+      for await (const chunk of chunks) {
+        check?.();
+        await writer.write(chunk);
+      }
+    } catch (error) {
+      // After a failed write, the writer has already discarded the snapshot.
+      await writer.abort().catch(() => {});
+      throw error;
+    }
+    await writer.commit();
+  }
+
   /** Like `begin`, for another member's snapshot. */
   static receive(snapshots: GroupSnapshots, meta: SnapshotMeta): Promise<SnapshotWriter> {
     if (meta.fileFormat === undefined || !snapshots.#inbox) return snapshots.begin(meta);

@@ -12,9 +12,12 @@ export function applyCommitted(s: ReplicationState): void {
   const from = s.lastApplied.index + 1;
   const to = Math.min(s.commit, s.persistence.stable);
   if (s.applying || to < from) return;
-  const entries = s.reader.read(s, from, to, Math.min(s.options.messageBytesMax, sliceBytesMax));
+  // The first entry is a slice of its own, so that a snapshot can keep the first state.
+  const last = from === 1 && s.group ? 1 : to;
+  const entries = s.reader.read(s, from, last, Math.min(s.options.messageBytesMax, sliceBytesMax));
   if (entries === undefined) return;
   s.applying = true;
+  if (from === 1 && s.group?.committed(entries[0]!, s.members)) s.persistence.stateNoted?.();
   s.isInUse ||= entries.some(({ kind }) => kind === EntryKind.COMMAND);
   const { index, term, time } = entries.at(-1)!;
   s.lastApplied = { index, term, time };

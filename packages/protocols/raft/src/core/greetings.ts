@@ -138,8 +138,9 @@ function onGreetingAnswer(
  * A founder that has lost its disk receives the part of the log in which it was the only voter. It must not act on that. So an
  * only voter confirms itself only if it begins the group, or if the current leader has just removed all other voters.
  */
-function mayConfirmItself({ isFounding, leader, log, members, term }: ReplicationState): boolean {
-  return isFounding === true || term === 0 || (leader !== null && log.term(members.index) === term);
+function mayConfirmItself({ group, leader, log, members, term, now }: ReplicationState): boolean {
+  if (members.index > 0) return leader !== null && log.term(members.index) === term;
+  return group === undefined || (!group.hasJoined && now >= group.listensUntil);
 }
 
 /**

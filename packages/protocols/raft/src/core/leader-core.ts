@@ -13,9 +13,17 @@ import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse } from "../
 import { applyCommitted } from "./applying.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
 import { restartElectionTimer, waitsForLeader } from "./election-timeout.ts";
-import { hasOtherFirstMembers, mustStop } from "./first-members.ts";
+import {
+  hasOtherFirstMembers,
+  hasOtherGroupId,
+  isOnlyVoter,
+  joinIfMember,
+  learnGroupId,
+  mustStop,
+} from "./first-members.ts";
 import { type FollowerStatus, followerStatus } from "./follower-status.ts";
 import { askForMarks, greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
+import { foundersIn } from "./group-identity.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
 import { advanceTransfer, beginTransfer, onTransferRefused } from "./leadership-transfer.ts";
 import type { MemberState } from "./member-state.ts";
@@ -72,7 +80,8 @@ export abstract class LeaderCore<
     restartElectionTimer(state);
     // A group with a single member does not wait for an election timeout.
     const { all } = state.members;
-    if (all.length === 1 && all[0] === state.id) state.electionDeadline = state.now;
+    if (all.length === 1 && all[0] === state.id)
+      state.electionDeadline = state.group?.listensUntil ?? state.now;
     const { identity } = state;
     if (identity !== null && (!identity.isIntroduced || identity.copies?.restored)) greet(state);
     state.membersChanged();
@@ -187,7 +196,7 @@ export abstract class LeaderCore<
     const { s } = this;
     s.now = now;
     const { body, term } = message;
-    if (body === undefined || this.#isFromAnotherGroup(from, body)) return;
+    if (body === undefined || this.#isFromAnotherGroup(from, message, body)) return;
     if (isFromBeforeRecovery(s, from, message)) return;
     if (onGreetingMessage(s, from, message) || onQuorumRead(s, from, body)) return;
     wakeOnMessage(s, from, message);
@@ -195,6 +204,7 @@ export abstract class LeaderCore<
     // A later term makes any member a follower.
     if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
     if (term < s.term) return this.#answerStale(from, body);
+    if (isLeaders(body)) learnGroupId(s, message.groupId);
     if (s.role === "leader") {
       if (isFromBeforeRestore(s, from, message)) return;
       noteWhetherItCounts(s, from, message);
@@ -203,23 +213,39 @@ export abstract class LeaderCore<
   }
 
   /**
-   * Handles a message from a member whose list of first members differs. Returns false if the lists are equal.
+   * Handles a message from a member with other first members or another history. Returns false for any other message.
    *
    * Requests are refused, and each refusal may stop the sender. A member that receives a message from a leader with a different
-   * list stops at once, because enough members have elected that leader.
+   * list stops at once, because enough members have elected that leader. But a founder that has lost its disk must not stop
+   * its former group. So a leader with the same founders stops only a node that decides alone.
    */
-  #isFromAnotherGroup(from: NodeId, body: Body): boolean {
+  #isFromAnotherGroup(from: NodeId, message: LeaderMessage<Body>, body: Body): boolean {
     const { s } = this;
     const { firstMembers: there } = body.value as { readonly firstMembers?: string };
-    if (!hasOtherFirstMembers(s, there)) return false;
-    const here = s.members.configuration.firstMembers!;
-    const refusal = this.#refusal(body, here);
+    joinIfMember(s, from, message, there);
+    // A copy of a founder's folder from before its group grew has the same id. But no one else can succeed the only voter.
+    const isFork =
+      s.role === "leader" &&
+      s.group &&
+      isLeaders(body) &&
+      message.term >= s.term &&
+      isOnlyVoter(s) &&
+      s.members.index <= s.commit;
+    const isForeign = isFork || hasOtherFirstMembers(s, there) || hasOtherGroupId(s, message.groupId);
+    if (!isForeign) return false;
+    const here = s.members.configuration.firstMembers;
+    const refusal = here === undefined ? undefined : this.#refusal(body, here);
     if (refusal !== undefined) s.send(from, refusal);
     const no = this.refused(body);
     const isRefused = body.$case === "greetingAnswer" || no !== undefined;
     const { inUse = false } = body.value as GreetingAnswer;
-    const stops = isRefused ? mustStop(s, from, inUse) : refusal === undefined;
-    s.ask({ type: "disagreement", with: from, here, there, stops });
+    const founders = { here: foundersIn(here ?? there) ?? "", there: foundersIn(there ?? here) ?? "" };
+    let stops: boolean;
+    if (founders.here !== founders.there)
+      stops = isRefused ? mustStop(s, from, inUse) : refusal === undefined;
+    else if (isRefused) stops = s.members.isVoter(s.id) && mustStop(s, from, false);
+    else stops = isLeaders(body) && isOnlyVoter(s);
+    s.ask({ type: "disagreement", with: from, ...founders, stops });
     if (no !== undefined) this.handleMessage(from, s.term, no);
     return true;
   }
@@ -272,9 +298,9 @@ export abstract class LeaderCore<
     }
   }
 
-  propose(data: Uint8Array, now: number, isRepeatable?: boolean): number {
+  propose(data: Uint8Array, now: number, isRepeatable?: boolean, version?: number): number {
     this.#wake(now);
-    return this.s.proposals.add(data, isRepeatable);
+    return this.s.proposals.add(data, isRepeatable, version);
   }
 
   forgetProposal(id: number): boolean {

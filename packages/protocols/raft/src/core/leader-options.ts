@@ -48,6 +48,15 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly restoredAt?: number | undefined;
   /** Whether a member with a new folder is confirmed only by all voters, unless it follows a leader. */
   readonly needsAllFounders?: boolean | undefined;
+  /** Without this, the group has no id, and its log does not say where it began. */
+  readonly founding?:
+    | {
+        /** The data of the first entry, in case this member becomes the first leader. */
+        readonly firstEntry: Uint8Array | undefined;
+        /** Whether a single founder with a new folder first listens for an earlier group of its own. */
+        readonly listens: boolean;
+      }
+    | undefined;
   /** Whether the size of the state replaces a smaller `catchUpBytesMax`. */
   readonly scalesCatchUp?: boolean;
   /** Whether a leader takes a lease only while it gets lease reads. Without a lease, followers can act on hints at once. */

@@ -84,7 +84,8 @@ export function becomeLeader(s: ReplicationState): void {
   s.electionDeadline = s.now + s.options.electionTimeoutMs;
   // A leader can only commit, and learn what is committed, through an entry of its own term (Raft, §5.4.2 and §8).
   s.termStart = s.log.lastIndex + 1;
-  appendOwn(s, EntryKind.NOOP, "", 0, new Uint8Array());
+  const first = s.termStart === 1 ? s.options.founding?.firstEntry : undefined;
+  appendOwn(s, EntryKind.NOOP, "", 0, first ?? new Uint8Array());
   if (s.options.quiescence === null) sendHeartbeats(s);
   else beginQuietly(s);
 }
@@ -96,11 +97,13 @@ export function appendOwn(
   origin: NodeId,
   id: number,
   data: Uint8Array,
+  version?: number,
 ): void {
   s.log.demand(s.role === "leader", "only a leader appends entries of its own");
   noteActivity(s);
   const time = s.logTimeBase + Math.max(0, Math.floor(s.now - s.leaderSince));
   const entry: Entry = { index: s.log.lastIndex + 1, term: s.term, kind, time, origin, id, data };
+  if (version !== undefined) entry.version = version;
   s.log.append(entry);
   s.commitNotices.appended(s.now);
   const proposer = s.progress.get(origin);

@@ -2,6 +2,7 @@ import type { NodeId, Random } from "@coterie/host";
 import { type LogCoreEffect, type LogEffect, Persistence, type RecoveredLog } from "@coterie/log-engine";
 import { HardState } from "../gen/leader.ts";
 import { isUnconfirmed } from "./disk-identity.ts";
+import { groupIdOf } from "./first-members.ts";
 import type { LeaderOptions } from "./leader-options.ts";
 import {
   type LeaderBody,
@@ -27,19 +28,25 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
   }
 
   send(to: NodeId, body: Body | LeaderBody, term: number = this.term): void {
-    const message = this.#message(term, body);
+    const message = this.#message(to, term, body);
     if (this.persistence.stateIsDurable) this.outbox.push({ type: "send", to, message });
     else this.persistence.whenDurable.push({ type: "send", to, message });
   }
 
   sendOnceDurable(to: NodeId, body: Body | LeaderBody, index: number): void {
     if (index <= this.persistence.stable) return this.send(to, body);
-    this.persistence.whenDurable.push({ type: "send", to, message: this.#message(this.term, body) });
+    this.persistence.whenDurable.push({ type: "send", to, message: this.#message(to, this.term, body) });
   }
 
-  #message(term: number, body: Body | LeaderBody): LeaderMessage<Body> {
-    const message = { term, body: body as Body };
-    return isUnconfirmed(this) ? { ...message, newborn: true } : message;
+  #message(to: NodeId, term: number, body: Body | LeaderBody): LeaderMessage<Body> {
+    const groupId = groupIdOf(this);
+    const message: LeaderMessage<Body> =
+      groupId === undefined ? { term, body: body as Body } : { term, body: body as Body, groupId };
+    if (isUnconfirmed(this)) message.newborn = true;
+    const { index, all } = this.members;
+    if (index > 0 && this.group && (body.value as { firstMembers?: string }).firstMembers && all.includes(to))
+      message.added = true;
+    return message;
   }
 
   ask(effect: LogEffect | LeaderEffect | Own): void {
@@ -48,7 +55,12 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
 
   /** The term, the vote and the folders' identities, in their stored form. */
   readonly hardState = (): Uint8Array =>
-    HardState.encode({ term: this.term, vote: this.vote ?? "", birth: this.identity?.written }).finish();
+    HardState.encode({
+      term: this.term,
+      vote: this.vote ?? "",
+      birth: this.identity?.written,
+      ...this.group?.written,
+    }).finish();
 
   setTerm(term: number, vote: NodeId | null): void {
     this.log.demand(term >= this.term, `term falls from ${this.term} to ${term}`);

@@ -83,8 +83,8 @@ export class Proposals {
     return repeated.map(({ id }) => id);
   }
 
-  add(data: Uint8Array, isRepeatable: boolean = false): number {
-    const proposal: Proposal = { id: this.#nextId++, data, request: 0, boundTerm: 0, isRepeatable };
+  add(data: Uint8Array, isRepeatable: boolean = false, version?: number): number {
+    const proposal: Proposal = { id: this.#nextId++, data, version, request: 0, boundTerm: 0, isRepeatable };
     this.#pending.set(proposal.id, proposal);
     this.#waiting.push(proposal);
     return proposal.id;

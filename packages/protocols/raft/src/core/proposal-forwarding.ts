@@ -7,6 +7,7 @@ import type { LeaderOptions } from "./leader-options.ts";
 export interface Forwarded {
   readonly id: number;
   readonly data: Uint8Array;
+  readonly version?: number | undefined;
   /** The number of the last request that contained the command; 0 if there is none. */
   request: number;
 }
@@ -140,7 +141,9 @@ export class Forwarding {
     for (const command of commands.slice(this.#sent - at)) this.#sentBytes += sizeOf(command);
     this.#sent = Math.max(this.#sent, at + commands.length);
     this.#timed ??= { request, at: s.now };
-    const proposals = commands.map(({ id, data }) => ({ id, data }));
+    const proposals = commands.map(({ id, data, version }) =>
+      version === undefined ? { id, data } : { id, data, version },
+    );
     const sequence = this.#sequence + at;
     const value = { epoch: s.options.epoch, sequence, proposals, request, process: this.#process };
     s.send(leader, { $case: "proposeRequest", value });

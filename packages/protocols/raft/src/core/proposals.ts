@@ -9,9 +9,9 @@ import type { ReplicationState } from "./replication-state.ts";
 export function flushProposals(s: ReplicationState): void {
   if (!s.mayPropose || Proposals.awaitsEarlierTerm(s.proposals, s.term)) return;
   if (s.role === "leader")
-    s.proposals.appendEach(s.term, ({ id, data }) => {
+    s.proposals.appendEach(s.term, ({ id, data, version }) => {
       if (!s.mayAppend || s.held) return false;
-      appendOwn(s, EntryKind.COMMAND, s.id, id, data);
+      appendOwn(s, EntryKind.COMMAND, s.id, id, data, version);
       return true;
     });
   else if (s.leader !== null && s.intake?.forwards !== false) s.proposals.forward(s, s.leader);
@@ -32,14 +32,14 @@ export function onProposeRequest(
   const { epoch, sequence, proposals, request, process } = message;
   const taken = s.proposals.takenFrom(from, epoch, isUnconfirmed, process);
   if (taken === undefined) return;
-  for (const [i, { id, data }] of proposals.entries()) {
+  for (const [i, { id, data, version }] of proposals.entries()) {
     if (sequence + i !== taken.next) continue;
     if (s.intake?.appends === false) {
       s.turnedAway ??= new Map();
       s.turnedAway.set(from, [s.term, from, message, isUnconfirmed]);
     }
     if (!s.mayAppend) break;
-    appendOwn(s, EntryKind.COMMAND, from, id, data);
+    appendOwn(s, EntryKind.COMMAND, from, id, data, version);
     taken.next++;
   }
   const value = { epoch, next: taken.next, request, process };

@@ -29,6 +29,7 @@ import {
 import { CommitNotices } from "./commit-notices.ts";
 import { DiskIdentity, type KnownIdentity, newIdentity } from "./disk-identity.ts";
 import { Freshness } from "./freshness.ts";
+import { GroupIdentity, noMembers } from "./group-identity.ts";
 import type { LeaderOptions } from "./leader-options.ts";
 import { Proposals } from "./pending-proposals.ts";
 import { Reads } from "./pending-reads.ts";
@@ -59,6 +60,10 @@ export interface LeaderMessage<Body> {
   body: Body | undefined;
   /** Set if the sender's folder is new or restored and not confirmed yet. The sender is then not part of any quorum. */
   newborn?: boolean | undefined;
+  /** The id of the history that the sender's log belongs to. */
+  groupId?: number | undefined;
+  /** With a list of first members: the members have changed since then, and the receiver is one of them. */
+  added?: boolean | undefined;
 }
 
 /** Effects of a core with a leader, in addition to those of every log. */
@@ -67,7 +72,7 @@ export type LeaderEffect =
   | { readonly type: "configuration"; readonly configuration: Configuration }
   /** The leadership was not transferred. This node continues to lead. */
   | { readonly type: "handover-failed"; readonly to: NodeId; readonly reason: HandoverFailure }
-  /** Another member has a different list of first members. `stops`: this node must stop. */
+  /** Another member has other first members, or the same ones and another history. `stops`: this node must stop. */
   | {
       readonly type: "disagreement";
       readonly with: NodeId;
@@ -85,6 +90,8 @@ export type LeaderEffect =
       readonly wentBack?: true;
       /** Set if `to` is the one that does not belong: it is no member, and its log is from before the group's recovery. */
       readonly isFromBeforeRecovery?: true;
+      /** Set if this member does not begin a group, because the group of `to` counts it as a member. */
+      readonly joins?: true;
     }
   /** Role, term or leader has changed. */
   | { readonly type: "role"; readonly role: Role; readonly term: number; readonly leader: NodeId | null };
@@ -127,6 +134,7 @@ interface Stored {
   readonly stable: number;
   compacted: Position | null;
   stateChanged(): void;
+  stateNoted?(): void;
   truncated(index: number): void;
   reset(meta: Position): void;
 }
@@ -249,8 +257,7 @@ export abstract class ReplicationState {
   readonly freshness: Freshness;
   readonly quiescence: Quiescence = new Quiescence();
   readonly identity: DiskIdentity | null;
-  /** Whether this process has begun the folder as one of the first voters. */
-  readonly isFounding?: boolean;
+  readonly group?: GroupIdentity | undefined;
 
   constructor(options: LeaderOptions, random: Random, recovered: RecoveredLog, now: number) {
     const { term, vote, born } = storedVoteIn(recovered);
@@ -258,6 +265,13 @@ export abstract class ReplicationState {
     this.random = random;
     this.log = recovered.log;
     this.history = new MembersHistory(new Members(recovered.configurationIndex, recovered.configuration));
+    if (options.founding) {
+      const isEmpty = this.log.lastIndex === 0;
+      const listensMs = isEmpty && options.founding.listens ? options.electionTimeoutMs : 0;
+      this.group = new GroupIdentity(recovered.state, now + listensMs);
+      this.group.hasJoined ||= isEmpty && this.members.all.length === 0;
+      if (this.group.hasJoined && recovered.snapshot.index === 0) this.history.reset(noMembers);
+    }
     this.term = term;
     this.vote = vote;
     // Entries are only applied once they are committed.
@@ -274,7 +288,6 @@ export abstract class ReplicationState {
     this.now = now;
     // A snapshot alone gives a term too, but a member whose journal is gone has forgotten its votes and acknowledgements.
     const hasLived = term > 0 && recovered.state !== null;
-    this.isFounding = born === undefined && this.members.isVoter(options.id);
     this.identity = options.marksFolder
       ? new DiskIdentity(born ?? newIdentity(random, hasLived, options), now, options, random)
       : null;

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { type Entry, EntryKind, reachedByQuorum } from "@coterie/log-engine";
+import { type Entry, EntryKind, firstEntryHeadBytes, reachedByQuorum, sizeOf } from "@coterie/log-engine";
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
 import { isUnconfirmed } from "./disk-identity.ts";
 import { firstMembersFor, sendHeartbeat } from "./heartbeats.ts";
@@ -74,7 +74,7 @@ function commitToTell({ commit, options }: ReplicationState, { match, awaited }:
 function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last: number): boolean {
   const prevLogIndex = progress.next - 1;
   const prevLogTerm = s.log.term(prevLogIndex);
-  if (prevLogTerm === undefined) {
+  if (prevLogTerm === undefined || (prevLogIndex === 0 && needsFirstState(s, peer))) {
     sendSnapshot(s, peer, progress);
     return false;
   }
@@ -97,6 +97,12 @@ function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last
     progress.sent(sentIndex, s.log.bytesBetween(prevLogIndex, sentIndex));
   }
   return true;
+}
+
+/** Whether a member with an empty log needs a snapshot, because the first entry lacks the state that the group began with. */
+function needsFirstState(s: ReplicationState, peer: NodeId): boolean {
+  if (s.group === undefined || s.lastApplied.index === 0 || s.members.isWitness(peer)) return false;
+  return s.log.bytesBetween(0, 1) <= sizeOf({ data: { length: firstEntryHeadBytes } });
 }
 
 /** The entries that a follower needs next. Undefined while they are being read from disk, which a probe does not wait for. */
@@ -146,7 +152,7 @@ export function onAppendResponse(s: ReplicationState, from: NodeId, response: Ap
   if (progress.state === "probe" && (isNew || response.index === progress.next - 1))
     progress.becomeReplicate();
   // The response has overtaken the end of the transfer. In an idle group, no probe would follow.
-  else if (progress.state === "snapshot" && s.log.term(progress.match) !== undefined)
+  else if (progress.state === "snapshot" && progress.match > 0 && s.log.term(progress.match) !== undefined)
     progress.becomeReplicate();
   if (isNew) advanceCommit(s);
 }
@@ -308,8 +314,10 @@ function areValid(s: ReplicationState, prevLogIndex: number, entries: readonly E
 
 /** The entry without its content, as a witness receives it. */
 function withheld(entry: Entry): Entry {
-  if (entry.kind !== EntryKind.COMMAND) return entry;
-  return { ...entry, kind: EntryKind.WITHHELD, origin: "", id: 0, data: new Uint8Array() };
+  const { index, term, time, kind, data } = entry;
+  const hasState = kind === EntryKind.NOOP && data.length > 0;
+  if (kind !== EntryKind.COMMAND && !hasState) return entry;
+  return { index, term, kind: EntryKind.WITHHELD, time, origin: "", id: 0, data: new Uint8Array() };
 }
 
 function accepted(index: number, round: number): AppendResponse {

@@ -8,6 +8,7 @@ import {
   type ConsensusHandle,
   type ConsensusStatus,
   destroyLog,
+  drawGroupId,
   type LeaderInspection,
   LogNode,
   linksOf,
@@ -35,8 +36,10 @@ import { Membership, type MembershipParts } from "./member-changes.ts";
 import { MemberHealth } from "./member-health.ts";
 import {
   ElectionsWarning,
+  joinWarning,
   NoLeaderWarning,
   oldNodeWarning,
+  otherHistoryWarning,
   restoredFolderWarning,
 } from "./operator-warnings.ts";
 import { RemovalNotice } from "./removal-notice.ts";
@@ -71,7 +74,7 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
       protocol: { name, errors, termStep, trustsMembers: true },
       options,
       messages,
-      bootstrap: bootstrap(host.id, options),
+      bootstrap: bootstrap(host.id, options, drawGroupId(host, options.group)),
       openJournal: shared?.open,
     },
     (opened) => new ConsensusNode(protocol, opened, options, shared),
@@ -114,7 +117,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #removal: RemovalNotice;
   readonly #removeMetrics: (() => void) | undefined;
   readonly #destroy: () => Promise<void>;
-  /** The nodes from before a recovery that the operator was warned of. */
+  /** The nodes from before a recovery or from another history that the operator was warned of. */
   readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
   #hasReportedLostDisk = false;
@@ -148,6 +151,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       leasesOnDemand: host.transport.onUnreachable !== undefined,
       links: linksOf(host.transport),
       successors: this.#placement.hintsFor(this.#placed),
+      founding: {
+        firstEntry: durable.firstState?.entryData(drawGroupId(host, group)),
+        // A host with many groups begins them while it runs, and its callers would wait each time.
+        listens: shared === undefined && (host.transport.metrics().peers ?? 0) > 0,
+      },
       ...ownOptions,
     };
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
@@ -243,6 +251,14 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   openSession(options?: ProposeOptions): Promise<Session<Command, Result>> {
     return this.#log.openSession(options);
+  }
+
+  async takeSnapshot(wait: Wait = {}): Promise<{ readonly index: number }> {
+    return this.#log.snapshotRequests().take(wait);
+  }
+
+  async *exportSnapshot(wait: Wait = {}): AsyncIterable<Uint8Array> {
+    yield* this.#log.snapshotRequests().export(wait);
   }
 
   async verifyLeader(wait: Wait = {}): Promise<void> {
@@ -388,10 +404,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         const { with: member, here, there, stops } = effect;
         this.#events.emit("disagreement", { member, here, there, stops });
         if (stops) this.#log.fail(new this.#protocol.errors.FirstMembersError(member, here, there));
+        else if (here === there) this.#warnOf(member, otherHistoryWarning);
         return;
       }
       case "stranger":
-        if (effect.isFromBeforeRecovery) return this.#warnOfOldNode(effect.to);
+        if (effect.isFromBeforeRecovery) return this.#warnOf(effect.to, oldNodeWarning);
+        if (effect.joins) return this.#host.warn?.(joinWarning(this.#group, this.#host.id, effect.to));
         if (effect.wentBack) return this.#health.wentBack(effect.to);
         if (effect.waits === undefined) return this.#reportLostDisk(effect.to);
         return this.#host.warn?.(restoredFolderWarning(this.#group, this.#host.id, effect.waits));
@@ -400,8 +418,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     }
   }
 
-  #warnOfOldNode(id: NodeId): void {
-    if (!this.#oldNodes.has(id)) this.#host.warn?.(oldNodeWarning(this.#group, this.#host.id, id));
+  #warnOf(id: NodeId, warning: typeof oldNodeWarning): void {
+    if (!this.#oldNodes.has(id)) this.#host.warn?.(warning(this.#group, this.#host.id, id));
     this.#oldNodes.add(id);
   }
 

@@ -121,3 +121,13 @@ export function restoredFolderWarning(
 export function oldNodeWarning(group: string, id: NodeId, old: NodeId): string {
   return `Group "${group}" was recovered, and ${id} refuses ${old}, whose folder is from before the recovery. The old nodes may serve outdated data as a group of their own. Stop ${old}, start it with an empty folder and voters: [], and add it to the group.`;
 }
+
+/** The warning when another node's log belongs to a second history with the same name. */
+export function otherHistoryWarning(group: string, id: NodeId, other: NodeId): string {
+  return `Group "${group}" was begun twice, probably after a disk was lost. ${id} and ${other} have different histories, so they ignore each other. Keep the folders that have your data. Start the other nodes with empty folders and voters: [], and call addVoter for them.`;
+}
+
+/** The warning when a node with a new folder finds that it is a member already. */
+export function joinWarning(group: string, id: NodeId, member: NodeId): string {
+  return `${id} has an empty folder, but does not begin group "${group}", because ${member} counts it as a member of that group already. Call addVoter for ${id} to let it vote. To begin again without the old data, empty the folders of all members.`;
+}

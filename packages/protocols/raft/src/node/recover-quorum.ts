@@ -137,8 +137,8 @@ function forced(
   const { index, time } = log.last;
   const kind = EntryKind.CONFIGURATION;
   // Mark this folder as confirmed, because the members that could know an earlier folder of this node have failed.
-  const { birth } = HardState.decode(state ?? new Uint8Array());
-  const hardState = HardState.encode({ term, vote: "", birth: birth && { ...birth, grown: true } });
+  const { birth, groupId } = HardState.decode(state ?? new Uint8Array());
+  const hardState = HardState.encode({ term, vote: "", groupId, birth: birth && { ...birth, grown: true } });
   return [
     { record: { $case: "state", value: hardState.finish() } },
     ...(replaced ? [{ record: { $case: "installed" as const, value: { ...snapshot } } }] : []),

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
 import type {
   Consensus,
   ConsensusEvents,
@@ -6,6 +6,7 @@ import type {
   ConsensusStatus,
   GroupsStatus,
 } from "@coterie/log-engine";
+import { beginGroup, type ExportedSnapshot } from "@coterie/log-engine";
 import {
   type ConsensusGroups,
   type ConsensusGroupsHandle,
@@ -93,4 +94,13 @@ export function recoverQuorum(disk: Disk, options: QuorumRecovery): Promise<Quor
  */
 export function recoverGroups(disk: Disk, options: GroupsRecovery): Promise<GroupsRecoveryReport> {
   return recoverGroupsOf(protocol, disk, options) as Promise<GroupsRecoveryReport>;
+}
+
+/**
+ * Stores the bytes of `exportSnapshot` as the first state of a new group. Then open the group with this host as its only voter,
+ * and add the others. There is no default timeout. Throws `GroupStateError` if the group exists on this host,
+ * `SnapshotFormatError`, `OptionError`, `TimeoutError`, the errors of the disk and the source, or the signal's reason.
+ */
+export function beginFrom(host: Host, group: string, snapshot: ExportedSnapshot, wait?: Wait): Promise<void> {
+  return beginGroup(protocol, host, group, snapshot, wait);
 }

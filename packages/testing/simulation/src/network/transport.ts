@@ -61,6 +61,8 @@ export class SimulatedTransport implements Transport {
   readonly #incarnation: number;
   readonly #channels = new Map<string, SimulatedChannel<unknown>>();
   readonly #forgotten = new Set<NodeId>();
+  /** The peers whose addresses the program has given. */
+  readonly #connected = new Set<NodeId>();
   readonly #writer = new FastWriter();
   isClosed = false;
   /** Functions that cancel the questions without an answer. */
@@ -96,6 +98,7 @@ export class SimulatedTransport implements Transport {
   connect(peer: NodeId, _address: string): void {
     if (!isNodeId(peer)) throw new InvalidNodeIdError(peer);
     this.#forgotten.delete(peer);
+    if (peer !== this.id) this.#connected.add(peer);
   }
 
   async discover(address: string, { signal, timeoutMs = 5_000 }: Wait = {}): Promise<NodeId> {
@@ -148,6 +151,7 @@ export class SimulatedTransport implements Transport {
   }
 
   disconnect(peer: NodeId): void {
+    this.#connected.delete(peer);
     this.#forgotten.add(peer);
     const target = this.#parts.machine(peer);
     if (target && this.#alive) this.#parts.network.disconnect(this.#machine, target);
@@ -172,7 +176,7 @@ export class SimulatedTransport implements Transport {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return { ...this.counts };
+    return { ...this.counts, peers: this.#connected.size };
   }
 
   send<Message>(

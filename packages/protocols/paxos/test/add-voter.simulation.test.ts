@@ -1,4 +1,0 @@
-import { testAddVoter } from "../../raft/test/add-voter.ts";
-import { createPaxos } from "../src/index.ts";
-
-testAddVoter("Paxos", createPaxos);

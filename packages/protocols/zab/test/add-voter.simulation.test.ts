@@ -1,4 +1,0 @@
-import { testAddVoter } from "../../raft/test/add-voter.ts";
-import { createZab } from "../src/index.ts";
-
-testAddVoter("Zab", createZab);
