@@ -10,7 +10,7 @@ const script = (name: string): Promise<Report> =>
   attempt(`tools/ci/${name}.ts`, ["node", "--conditions=@coterie/source", `tools/ci/${name}.ts`]);
 
 async function* lint(): AsyncGenerator<Report> {
-  yield attempt("biome", ["biome", "check", "--error-on-warnings", "."]);
+  yield attempt("biome", ["biome", "check", "--error-on-warnings", "--diagnostic-level=warn", "."]);
   for (const name of ["layers", "shape", "imports", "exports", "internal", "words", "links", "error-page"])
     yield script(name);
 }

@@ -1,8 +1,8 @@
 // Numbers and marks that are equal, or look current, although they belong to another node, process, term or disk.
 import test from "ava";
+import { withRecovery } from "../src/core/fingerprint.ts";
 import { Proposals } from "../src/core/pending-proposals.ts";
 import { Reads } from "../src/core/pending-reads.ts";
-import { withRecovery } from "../src/core/recovered-group.ts";
 import { RunningCores, voters } from "./running-cores.ts";
 import { append, configuration, entry, led, markOf, tell } from "./single-messages.ts";
 

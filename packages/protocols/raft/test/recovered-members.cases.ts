@@ -2,7 +2,8 @@
 import { Configuration, EntryKind, inStoredGroup, JournalRecord, SharedJournal } from "@coterie/log-engine";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import test from "ava";
-import { isFromBeforeRecovery, withoutRecovery, withRecovery } from "../src/core/recovered-group.ts";
+import { withoutRecovery, withRecovery } from "../src/core/fingerprint.ts";
+import { isFromBeforeRecovery } from "../src/core/recovered-group.ts";
 import { storedVoteIn } from "../src/core/replication-state.ts";
 import * as errors from "../src/errors.ts";
 import { HardState } from "../src/gen/leader.ts";

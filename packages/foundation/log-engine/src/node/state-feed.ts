@@ -69,8 +69,8 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     const { pausing, applier, policy, repair, fail } = this.#parts;
     const { durable, replica, protocol, options } = this.#opened;
     const { firstState } = durable;
-    // Otherwise each restart would take the first state from the program of that day.
-    if (firstState && !replica.isOnDisk && lacksFirstState(first)) policy.hurry(1);
+    // Otherwise each restart would take the first state from the program of that day. The snapshot must have no command.
+    if (firstState && !replica.isOnDisk && entries.length === 1 && lacksFirstState(first)) policy.hurry(1);
     if (!firstState?.mayDiffer(first)) return pausing.apply(entries);
     const { GroupStateError, StateMachineError } = protocol.errors;
     pausing.restoring();

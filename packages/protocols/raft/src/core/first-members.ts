@@ -1,8 +1,8 @@
 import type { NodeId } from "@coterie/host";
 import { tally } from "@coterie/log-engine";
 import { isUnconfirmed } from "./disk-identity.ts";
-import { foundersIn, noMembers } from "./group-identity.ts";
-import { withoutRecovery } from "./recovered-group.ts";
+import { foundersIn, withoutRecovery } from "./fingerprint.ts";
+import { noMembers } from "./group-identity.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
 
 // Members that were started with different lists of first members would count different votes, and two members could lead the

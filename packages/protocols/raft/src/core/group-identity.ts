@@ -1,6 +1,6 @@
-import { type Entry, EntryKind, FirstEntry, groupIdIn, Members, withoutGroupId } from "@coterie/log-engine";
+import { type Entry, EntryKind, FirstEntry, groupIdIn, Members } from "@coterie/log-engine";
 import { HardState } from "../gen/leader.ts";
-import { withoutRecovery } from "./recovered-group.ts";
+import { withoutRecovery } from "./fingerprint.ts";
 
 // An index and a term identify an entry only within one history. Founders that have lost their disks begin a second history with
 // the same indexes and terms. So each history has a random id, which all messages carry, and members ignore other histories.
@@ -13,12 +13,6 @@ const earlierId = 1;
 
 /** The members as a node sees them while it waits to be added. */
 export const noMembers: Members = new Members(0, { voters: [], outgoing: [], learners: [] });
-
-/** The founders in a list of first members. */
-export function foundersIn(firstMembers: string | undefined): string | undefined {
-  const first = withoutRecovery(firstMembers);
-  return first === undefined ? undefined : withoutGroupId(first);
-}
 
 /** What a member knows about the history that its log belongs to. */
 export class GroupIdentity {

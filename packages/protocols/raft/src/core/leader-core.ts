@@ -13,6 +13,7 @@ import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse } from "../
 import { applyCommitted } from "./applying.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
 import { restartElectionTimer, waitsForLeader } from "./election-timeout.ts";
+import { foundersIn, recoveredIn } from "./fingerprint.ts";
 import {
   hasOtherFirstMembers,
   hasOtherGroupId,
@@ -23,7 +24,6 @@ import {
 } from "./first-members.ts";
 import { type FollowerStatus, followerStatus } from "./follower-status.ts";
 import { askForMarks, greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
-import { foundersIn } from "./group-identity.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
 import { advanceTransfer, beginTransfer, onTransferRefused } from "./leadership-transfer.ts";
 import type { MemberState } from "./member-state.ts";
@@ -45,7 +45,7 @@ import {
 } from "./proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
 import { flushReads, freshAt, leaseIndex, onQuorumRead, onReadRequest, onReadResponse } from "./reads.ts";
-import { isFromBeforeRecovery, recoveredIn } from "./recovered-group.ts";
+import { isFromBeforeRecovery } from "./recovered-group.ts";
 import {
   advanceCommit,
   noteWhetherItCounts,

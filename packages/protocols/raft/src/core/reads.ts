@@ -98,6 +98,8 @@ function onLogEnd(s: ReplicationState, from: NodeId, { ticket, index }: ReadResp
   reads.quorum.note(members, from, { ticket, index });
   // This configuration is not committed and may still be truncated, so its quorums cannot confirm a read.
   if (members.index > s.commit) return;
+  // Until the first entry is committed, each member still has its own program's state.
+  if (s.commit === 0 && s.group) return;
   const own = { ticket: Number.MAX_SAFE_INTEGER, index: s.log.lastIndex };
   if (!isUnconfirmed(s)) reads.quorum.note(members, s.id, own);
   const confirmed = reads.quorum.confirmed(members, s.commit);

@@ -1,26 +1,10 @@
 import type { NodeId } from "@coterie/host";
+import { recoveredIn } from "./fingerprint.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
 
 // After a forced recovery, the lost members may return and elect a leader among themselves. That leader would overwrite what
 // the recovered group has committed. So the recovery appends its term to the group's list of first members. Candidates and new
 // leaders send that list, which shows whether their log includes the recovery.
-
-const separator = "; recovered in term ";
-
-/** The list of first members of a group that was recovered in `term`. */
-export function withRecovery(firstMembers: string | undefined, term: number): string {
-  return `${withoutRecovery(firstMembers) ?? ""}${separator}${term}`;
-}
-
-/** The list of first members as it was when the group began. */
-export function withoutRecovery(firstMembers: string | undefined): string | undefined {
-  return firstMembers?.includes(separator) ? firstMembers.split(separator)[0] || undefined : firstMembers;
-}
-
-/** The term of the last recovery; 0 if there was none. */
-export function recoveredIn(firstMembers: string | undefined): number {
-  return firstMembers?.includes(separator) ? Number(firstMembers.split(separator)[1]) : 0;
-}
 
 /** Whether a message must be ignored, because the sender's log is from before the group's last recovery. */
 export function isFromBeforeRecovery(

@@ -11,7 +11,7 @@ import {
   type StoredGroup,
 } from "@coterie/log-engine";
 import { type Disk, openJournal } from "@coterie/storage";
-import { withRecovery } from "../core/recovered-group.ts";
+import { withRecovery } from "../core/fingerprint.ts";
 import { storedVoteIn } from "../core/replication-state.ts";
 import { HardState } from "../gen/leader.ts";
 
