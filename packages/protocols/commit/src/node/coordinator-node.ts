@@ -88,6 +88,7 @@ export class CoordinatorNode implements Coordinator {
       now: () => host.clock.now(),
       operate: (id, target, operation) =>
         this.#operations.perform(id, target, operation, host.clock.now() + options.timeoutMs),
+      validateReads: (id) => this.#operations.validateReads(id, host.clock.now() + options.timeoutMs),
       touch: () => this.#driver.touch(),
       promises: log.promises.values(),
       undelivered: log.commits.values(),
@@ -188,8 +189,6 @@ export class CoordinatorNode implements Coordinator {
         `The limit of ${transactionsMax} open transactions is reached. Wait for some to end, or raise transactionsMax.`,
       );
     const id = coordinator.begin(key, startedAt, clock.now());
-    // Acceptors need some time to end a transaction, so they are asked before the caller's time is up.
-    const terminateAt = clock.now() + (deadline - clock.now()) * votesShare;
     const running = new RunningTransaction(id, (target, operation) =>
       this.#operations.perform(id, target, operation, deadline),
     );
@@ -203,7 +202,7 @@ export class CoordinatorNode implements Coordinator {
       timedOut: () => giveUp("timeout", late(timeoutMs)),
       aborted: () => void giveUp("signal", signal?.reason),
     });
-    const result = this.#run(work, running, terminateAt, answer === "decided");
+    const result = this.#run(work, running, deadline, answer === "decided");
     try {
       ending = await ended;
     } catch (error) {
@@ -219,11 +218,14 @@ export class CoordinatorNode implements Coordinator {
   async #run<Result>(
     work: AttemptWork<Result>,
     running: RunningTransaction,
-    terminateAt: number,
+    deadline: number,
     resolveEarly: boolean,
   ): Promise<Result | undefined> {
     const { coordinator } = this.#core;
     const { id } = running;
+    const { clock } = this.#host;
+    // Acceptors need some time to end a transaction, so they are asked before the caller's time is up.
+    const terminateAt = clock.now() + (deadline - clock.now()) * votesShare;
     let result: Result | undefined;
     let thrown: { readonly error: unknown } | undefined;
     try {
@@ -231,14 +233,21 @@ export class CoordinatorNode implements Coordinator {
     } catch (error) {
       thrown = { error };
     }
+    // The function may have thrown because of a value that was outdated.
+    const mustValidate =
+      thrown !== undefined && running.failure === undefined && coordinator.validators(id).length > 0;
+    const invalid = mustValidate ? await this.#operations.validateReads(id, deadline) : undefined;
     const conclude = (): void => {
-      const { failure } = running;
+      const failed = running.failure;
+      const failure = mustValidate
+        ? invalid
+        : failed && { site: this.#operations.siteOf(failed.target), error: failed.error };
       if (failure !== undefined)
         coordinator.giveUp(
           id,
           isConflict(failure.error) ? "conflict" : "refused",
           failure.error,
-          this.#operations.siteOf(failure.target),
+          failure.site,
         );
       else if (thrown !== undefined) coordinator.giveUp(id, "thrown", thrown.error);
       else coordinator.commit(id, this.#host.clock.now(), terminateAt, resolveEarly);

@@ -2,7 +2,7 @@ import { type Host, jsonCodec, OptionError } from "@coterie/host";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
 import type { CommitCore } from "../core/commit-core.ts";
 import type { Site, TransactionId } from "../core/transaction-id.ts";
-import { EndedError, UnavailableError } from "../errors.ts";
+import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
 import type { Participant, Target } from "../participants/participant.ts";
 
 /** One operation of a transaction for a participant on another node. Field names are part of the wire format. */
@@ -18,7 +18,17 @@ interface Response {
   readonly result?: unknown;
   /** The incarnation of the node that carried out the operation. */
   readonly life: number;
+  /** The participant has `validateReads`. */
+  readonly validates?: boolean;
 }
+
+type Validation = Pick<Request, "transaction" | "participant"> & Pick<Response, "life">;
+
+const validateMethod: Method<Validation, boolean> = {
+  name: "commit/validate",
+  request: jsonCodec<Validation>(),
+  response: jsonCodec<boolean>(),
+};
 
 const workMethod: Method<Request, Response> = {
   name: "commit/work",
@@ -47,6 +57,7 @@ export class Operations implements Disposable {
     this.#parts = parts;
     this.#rpc = createRpc(parts.host, { channel: "commit:work" });
     this.#rpc.serve(workMethod, (request) => this.#serve(request), { once: true });
+    this.#rpc.serve(validateMethod, (request) => this.#validate(request), { once: true });
   }
 
   siteOf({ node = this.#parts.host.id, name }: Target<unknown>): Site {
@@ -66,12 +77,16 @@ export class Operations implements Disposable {
     const { node, name } = site;
     if (node === host.id) {
       const result = await this.#work(id, name, operation, leaseMs);
-      core.coordinator.operationDone(id, site, incarnation);
+      core.coordinator.operationDone(id, site, incarnation, this.#validates(name));
       return result;
     }
     const request: Request = { transaction: id, participant: name, operation, leaseMs };
-    const { result, life } = await this.#rpc.call(node, workMethod, request, { timeoutMs: leaseMs, retryMs });
-    if (!core.coordinator.operationDone(id, site, life)) throw new UnavailableError(`${node}/${name}`);
+    const { result, life, validates } = await this.#rpc.call(node, workMethod, request, {
+      timeoutMs: leaseMs,
+      retryMs,
+    });
+    if (!core.coordinator.operationDone(id, site, life, validates))
+      throw new UnavailableError(`${node}/${name}`);
     return result;
   }
 
@@ -82,7 +97,39 @@ export class Operations implements Disposable {
         "The request is not an operation of a transaction. Check that all nodes run compatible versions.",
       );
     const result = await this.#work(transaction, participant, operation, leaseMs);
-    return { result, life: this.#parts.incarnation };
+    return { result, life: this.#parts.incarnation, validates: this.#validates(participant) };
+  }
+
+  #validates(name: string): boolean {
+    return this.#parts.participants.get(name)?.validateReads !== undefined;
+  }
+
+  /** Resolves with a participant that does not confirm the transaction's reads, if there is one. Never rejects. */
+  async validateReads(
+    transaction: TransactionId,
+    deadline: number,
+  ): Promise<{ readonly site: Site; readonly error: unknown } | undefined> {
+    const { host, core, resendIntervalMs: retryMs } = this.#parts;
+    const timeoutMs = Math.max(1, deadline - host.clock.now());
+    const failures = core.coordinator.validators(transaction).map(async ({ site, incarnation }) => {
+      const request: Validation = { transaction, participant: site.name, life: incarnation! };
+      try {
+        const isValid = await (site.node === host.id
+          ? this.#validate(request)
+          : this.#rpc.call(site.node, validateMethod, request, { timeoutMs, retryMs }));
+        return isValid ? undefined : { site, error: new ConflictError(site.name) };
+      } catch (error) {
+        return { site, error };
+      }
+    });
+    return (await Promise.all(failures)).find((failure) => failure !== undefined);
+  }
+
+  async #validate({ transaction, participant: name, life }: Validation): Promise<boolean> {
+    const { core, incarnation, participants } = this.#parts;
+    if (life !== incarnation || !core.participants.isWorking(name, transaction))
+      throw new EndedError(transaction, name);
+    return (await participants.get(name)!.validateReads?.(transaction)) ?? true;
   }
 
   async #work(id: TransactionId, name: string, operation: unknown, leaseMs: number): Promise<unknown> {

@@ -91,15 +91,10 @@ export class ReplayedWork<Result> {
           ),
         ),
     };
-    try {
-      const result = await this.#work(transaction);
-      // The attempt cannot see operations that still wait for their replay.
-      if (this.#live === undefined) this.#latest!.lastChecks ??= [];
-      return result;
-    } catch (error) {
-      this.canReplay = false;
-      throw error;
-    }
+    const result = await this.#work(transaction);
+    // The attempt cannot see operations that still wait for their replay.
+    if (this.#live === undefined) this.#latest!.lastChecks ??= [];
+    return result;
   }
 
   #perform(target: Target<unknown>, operation: unknown): Promise<unknown> {

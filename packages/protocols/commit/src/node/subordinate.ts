@@ -6,6 +6,7 @@ import { EndedError } from "../errors.ts";
 import type { Commit } from "../gen/commit.ts";
 import { beforeVoteOf, withBeforeVote } from "../participants/before-vote.ts";
 import type { Participant, Perform, Promised, Target } from "../participants/participant.ts";
+import { isConflict } from "./task-runner.ts";
 
 /** The name under which a coordinator takes part in another coordinator's transaction. Invalid for other participants. */
 export const subordinateName = "~";
@@ -41,6 +42,8 @@ export interface SubordinateParts {
   readonly now: () => number;
   /** Carries out one operation of one of this node's transactions. */
   readonly operate: (id: TransactionId, target: Target<unknown>, operation: unknown) => Promise<unknown>;
+  /** Resolves with a failure unless all participants confirm the reads of one of this node's transactions. */
+  readonly validateReads: (id: TransactionId) => Promise<{ readonly error: unknown } | undefined>;
   /** Must be called after each change to the core. */
   readonly touch: () => void;
   /** From the log: votes without a decision, and decisions that some participants have not confirmed. */
@@ -92,6 +95,15 @@ export class Subordinate implements Participant<unknown> {
       this.#open.add(id);
     }
     return operate(id, { ...target, session: this.session }, operation);
+  }
+
+  async validateReads(superior: TransactionId): Promise<boolean> {
+    const id = this.#localOf.get(superior);
+    if (id === undefined || !this.#open.has(id)) throw new EndedError(superior);
+    const failure = await this.#parts.validateReads(id);
+    if (failure === undefined) return true;
+    if (isConflict(failure.error)) return false;
+    throw failure.error;
   }
 
   async prepare(superior: TransactionId): Promise<"yes" | "read-only"> {

@@ -54,6 +54,11 @@ export interface Participant<Session = unknown> extends Target<Session> {
    * changes: the participant's part then ends. Rejects if the transaction cannot be committed; `abort` follows.
    */
   prepare(transaction: TransactionId, participants: readonly Site[]): Promise<"yes" | "read-only">;
+  /**
+   * Optional: called instead of `prepare` if the work function has thrown, possibly while operations are pending. Resolves with
+   * false if a value that the transaction has read may be outdated, which counts as a conflict. `abort` follows.
+   */
+  validateReads?(transaction: TransactionId): Promise<boolean>;
   /** Makes the changes durable and visible. Resolves for an unknown transaction, because it is already committed. */
   commit(transaction: TransactionId): Promise<void>;
   /** Discards the changes. May be called at any time before `commit`, even for an unknown transaction. */

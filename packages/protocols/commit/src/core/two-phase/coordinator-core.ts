@@ -124,11 +124,17 @@ export class CoordinatorCore {
   }
 
   /** Reports a successful operation. Returns false if the participant's node has restarted since the first operation. */
-  operationDone(id: TransactionId, site: Site, incarnation: number): boolean {
+  operationDone(id: TransactionId, site: Site, incarnation: number, validates: boolean = false): boolean {
     const branch = this.#open.get(id)?.branches.get(siteKey(site));
     if (branch === undefined) return true;
     branch.incarnation ??= incarnation;
+    if (validates) branch.validates = true;
     return branch.incarnation === incarnation;
+  }
+
+  /** The participants that must confirm the transaction's reads before an error of its work function is reported. */
+  validators(id: TransactionId): Branch[] {
+    return [...(this.#open.get(id)?.branches.values() ?? [])].filter(({ validates }) => validates);
   }
 
   /**

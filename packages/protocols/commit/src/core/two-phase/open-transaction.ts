@@ -12,6 +12,8 @@ export interface Branch {
   operations: number;
   /** The incarnation of the participant's node that carried out the operations. */
   incarnation: number | undefined;
+  /** The participant has returned a result, and can check whether its results are still valid. */
+  validates?: boolean;
   state: "working" | "asked" | "prepared" | "read-only" | "refused" | "committed" | "heuristic";
 }
 

@@ -107,6 +107,10 @@ export class ParticipantsCore {
     return true;
   }
 
+  isWorking(name: string, transaction: TransactionId): boolean {
+    return this.#branchOf(name, transaction)?.phase === "working";
+  }
+
   #branchOf(name: string, transaction: TransactionId): Branch | undefined {
     return this.#branches.get(keyOf(name, transaction));
   }
