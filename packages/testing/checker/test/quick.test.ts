@@ -11,6 +11,7 @@ import "./malformed.cases.ts";
 import "./memo.cases.ts";
 import "./models.cases.ts";
 import "./picture.cases.ts";
+import "./refusals.cases.ts";
 import "./sessions.cases.ts";
 import "./story.cases.ts";
 import "./transactions.cases.ts";

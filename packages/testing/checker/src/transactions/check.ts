@@ -10,6 +10,7 @@ import { analyzeRegisters } from "./register.ts";
 import { describeCycle } from "./story.ts";
 import {
   isListAppendStep,
+  isRefusal,
   isRegisterStep,
   type ListAppendStep,
   type RegisterStep,
@@ -34,6 +35,8 @@ export interface TransactionOptions {
 /** A step of either model. */
 export type TransactionStep = ListAppendStep | RegisterStep;
 
+type Output = readonly (TransactionStep | readonly ["abort"])[];
+
 /** The result of `checkTransactions`. */
 export interface TransactionReport {
   readonly model: "list-append" | "register";
@@ -45,9 +48,9 @@ export interface TransactionReport {
   readonly strongest: IsolationLevel | "none";
   /** False if the search for cycles reached its limit, so that there may be more anomalies. */
   readonly complete: boolean;
-  /** Number of transactions known to have committed, and of dependencies between them. */
+  /** Number of transactions known to have committed or refused, and of dependencies between them. */
   readonly size: { readonly transactions: number; readonly precedences: number };
-  /** The transactions that were checked. Without a committed read, there are none. */
+  /** The transactions that were checked. Without a read in an output, there are none. */
   readonly judged: Judged;
 }
 
@@ -57,10 +60,12 @@ export interface TransactionReport {
  * did happen, but other anomalies may remain undetected. The level is exact for lists whose keys are read again at the end, and
  * less precise for registers. Nearly linear in the size of the history.
  *
+ * An output that ends with `["abort"]` is a refusal: its reads are checked, and its writes count as rolled back.
+ *
  * Throws `HistoryError` for steps of another model, and for values that are not unique per key.
  */
 export function checkTransactions(
-  history: History<readonly TransactionStep[], readonly TransactionStep[]>,
+  history: History<readonly TransactionStep[], readonly (TransactionStep | readonly ["abort"])[]>,
   options: TransactionOptions,
 ): TransactionReport {
   checkOptionNames("checkTransactions", options, ["model", "linearizableKeys", "perKindMax", "steps"]);
@@ -92,17 +97,17 @@ export function checkTransactions(
   };
 }
 
-function reads(transaction: Operation<readonly TransactionStep[], readonly TransactionStep[]>): boolean {
+function reads(transaction: Operation<readonly TransactionStep[], Output>): boolean {
   return transaction.outcome === "ok" && transaction.output.some(([verb]) => verb === "r");
 }
 
 /** The analysis takes the steps of a committed transaction from its output, so it misses writes that only the input has. */
-function writeGap(
-  history: History<readonly TransactionStep[], readonly TransactionStep[]>,
-): string | undefined {
-  const writes = (steps: readonly TransactionStep[]): number =>
+function writeGap(history: History<readonly TransactionStep[], Output>): string | undefined {
+  const writes = (steps: Output): number =>
     Array.isArray(steps) ? steps.filter((step) => step?.[0] === "w" || step?.[0] === "append").length : 0;
-  const index = history.findIndex((one) => one.outcome === "ok" && writes(one.output) < writes(one.input));
+  const index = history.findIndex(
+    (one) => one.outcome === "ok" && !isRefusal(one.output) && writes(one.output) < writes(one.input),
+  );
   if (index < 0) return undefined;
   return `all writes: the output of operation ${index} must repeat the writes of its input`;
 }

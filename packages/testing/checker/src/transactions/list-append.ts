@@ -24,12 +24,12 @@ export function analyzeListAppend(
   findings: Findings,
 ): DependencyGraph {
   const writes = writesOf(transactions, "append");
-  const committed = transactions.filter((transaction) => transaction.status === "committed");
-  const reads = committed.flatMap((transaction) => externalReads(transaction, findings));
-  const valid = reads.filter((read) => isValidList(read, writes, transactions, findings));
+  const answered = transactions.filter((transaction) => transaction.hasResult);
+  const reads = answered.flatMap((transaction) => externalReads(transaction, findings));
+  const valid = reads.filter((read) => isValidList(read, writes, findings));
 
   const graph = new DependencyGraph(transactions.length);
-  for (const { index } of committed) graph.admit(index);
+  for (const { index } of answered) graph.admit(index);
   // A transaction whose write was read has committed, even if its client does not know.
   for (const { key, version } of reads) {
     for (const value of version) {
@@ -82,12 +82,7 @@ function externalReads(transaction: Transaction<ListAppendStep>, findings: Findi
 }
 
 /** Whether all elements of a list were appended by some transaction, and occur only once. */
-function isValidList(
-  read: ExternalRead<List>,
-  writes: Writes,
-  transactions: readonly Transaction<unknown>[],
-  findings: Findings,
-): boolean {
+function isValidList(read: ExternalRead<List>, writes: Writes, findings: Findings): boolean {
   const { transaction, key, version } = read;
   if (new Set(version).size < version.length) {
     const story = (): string =>
@@ -97,7 +92,7 @@ function isValidList(
   }
   let written = true;
   for (const [i, value] of version.entries()) {
-    const clean = isValidValue(read, value, i === version.length - 1, writes, transactions, findings);
+    const clean = isValidValue(read, value, i === version.length - 1, writes, findings);
     if (!clean && !(writes.get(key)?.has(value) ?? false)) written = false;
   }
   return written;
@@ -145,7 +140,7 @@ class KeyOrder {
     this.#transactions = transactions;
     this.#order = order.map((value) => ({ value, writer: ofKey.get(value)!.transaction }));
     this.#unread = [...ofKey]
-      .filter(([value, { transaction }]) => graph.has(transaction) && !seen.has(value))
+      .filter(([value, { transaction }]) => this.#isCommitted(transaction) && !seen.has(value))
       .map(([value, { transaction }]) => ({ value, writer: transaction }));
     this.#unreadWriters = new Set(this.#unread.map(({ writer }) => writer));
     this.#junction = graph.junction();
@@ -156,6 +151,11 @@ class KeyOrder {
       this.#graph.add({ from: this.#junction, to: writer, kind: "ww", key: this.#key, after: value });
     this.#addWrites(findings);
     for (const { transaction, version } of reads) this.#addRead(transaction, version);
+  }
+
+  /** The graph also contains refusals, whose writes do not count. */
+  #isCommitted(writer: number): boolean {
+    return this.#graph.has(writer) && this.#transactions[writer]!.status !== "aborted";
   }
 
   #addWrites(findings: Findings): void {
@@ -183,11 +183,12 @@ class KeyOrder {
     const last = version.at(-1);
     if (last !== undefined) {
       const { writer } = this.#order[version.length - 1]!;
-      this.#graph.add({ from: writer, to: reader, kind: "wr", key, after: last });
+      if (this.#isCommitted(writer))
+        this.#graph.add({ from: writer, to: reader, kind: "wr", key, after: last });
     }
     // The next committed version. If the reader itself wrote it, later versions follow from that write.
     let place = version.length;
-    while (place < this.#order.length && !this.#graph.has(this.#order[place]!.writer)) place++;
+    while (place < this.#order.length && !this.#isCommitted(this.#order[place]!.writer)) place++;
     const next = this.#order[place];
     if (next?.writer === reader) return;
     const far = next

@@ -1,8 +1,8 @@
 import type { Findings } from "./anomaly.ts";
 import { name, quote } from "./story.ts";
-import type { Key, Transaction, Value, Writes } from "./transaction.ts";
+import type { Key, Value, Writes } from "./transaction.ts";
 
-/** A committed transaction's read of a version written by another transaction. */
+/** A committed or refused transaction's read of a version written by another transaction. */
 export interface ExternalRead<Version> {
   readonly transaction: number;
   readonly key: Key;
@@ -10,7 +10,7 @@ export interface ExternalRead<Version> {
 }
 
 /**
- * Checks a value that a committed transaction read: whether it was written at all (garbage-read), whether its writer was rolled back
+ * Checks a value that a transaction read: whether it was written at all (garbage-read), whether its writer was rolled back
  * (G1a), and whether its writer overwrote it (G1b, only if `isVersion`, so not for earlier elements of a list). Returns whether
  * dependencies can be inferred from the value.
  */
@@ -19,7 +19,6 @@ export function isValidValue(
   value: Value,
   isVersion: boolean,
   writes: Writes,
-  transactions: readonly Transaction<unknown>[],
   findings: Findings,
 ): boolean {
   const { transaction, key } = read;
@@ -34,7 +33,7 @@ export function isValidValue(
     findings.add("internal", [transaction], () => `internal: ${saw} before it wrote that value itself`);
     return false;
   }
-  if (transactions[writer]!.status === "aborted") {
+  if (write.aborted) {
     const story = `G1a: ${saw}, which ${name(writer)} wrote, and ${name(writer)} was rolled back`;
     findings.add("G1a", [writer, transaction], () => story);
     return false;
@@ -54,7 +53,10 @@ export function findLostUpdates(
 ): void {
   const writers = new Map<Key, Set<number>>();
   for (const [key, values] of writes)
-    writers.set(key, new Set([...values.values()].map((write) => write.transaction)));
+    writers.set(
+      key,
+      new Set([...values.values()].filter((write) => !write.aborted).map((write) => write.transaction)),
+    );
   const readers = new Map<string, { key: Key; transactions: Set<number> }>();
   for (const { key, version, transaction } of reads) {
     if (!writers.get(key)?.has(transaction)) continue;

@@ -27,16 +27,13 @@ export function analyzeRegisters(
   findings: Findings,
 ): DependencyGraph {
   const writes = writesOf(transactions, "w");
-  const committed = transactions.filter((transaction) => transaction.status === "committed");
-  const reads = committed
+  const answered = transactions.filter((transaction) => transaction.hasResult);
+  const reads = answered
     .flatMap((transaction) => externalReads(transaction, findings))
-    .filter(
-      (read) =>
-        read.version === null || isValidValue(read, read.version, true, writes, transactions, findings),
-    );
+    .filter((read) => read.version === null || isValidValue(read, read.version, true, writes, findings));
 
   const graph = new DependencyGraph(transactions.length);
-  for (const { index } of committed) graph.admit(index);
+  for (const { index } of answered) graph.admit(index);
   for (const { key, version } of reads)
     if (version !== null) graph.admit(writes.get(key)!.get(version)!.transaction);
 
@@ -92,8 +89,8 @@ class Versions {
   constructor(key: Key, writes: Writes, graph: DependencyGraph) {
     this.#key = key;
     this.#graph = graph;
-    for (const [value, { transaction, final }] of writes.get(key) ?? []) {
-      if (!final || !graph.has(transaction)) continue;
+    for (const [value, { transaction, final, aborted }] of writes.get(key) ?? []) {
+      if (!final || aborted || !graph.has(transaction)) continue;
       this.#writer.set(value, transaction);
       this.#lastOf.set(transaction, value);
       this.#order(null, value);

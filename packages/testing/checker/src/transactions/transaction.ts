@@ -27,18 +27,26 @@ export interface Transaction<Step> {
   readonly index: number;
   readonly process: ProcessId;
   readonly status: TransactionStatus;
+  /** Whether its reads must be valid: it committed, or it chose to roll back because of them. */
+  readonly hasResult: boolean;
   readonly invokedAt: number;
   /** Infinity if it has no result. */
   readonly completedAt: number;
-  /** Includes the values read if the transaction committed. */
+  /** Includes the values read if the transaction has a result. */
   readonly steps: readonly Step[];
 }
 
 const STATUS = { ok: "committed", failed: "aborted", unknown: "unknown" } as const;
 
+/** Whether an output ends with `["abort"]`: the transaction chose to roll back because of what it had read. */
+export function isRefusal(output: readonly unknown[]): boolean {
+  const last = output.at(-1);
+  return Array.isArray(last) && last.length === 1 && last[0] === "abort";
+}
+
 /**
- * Converts operations to transactions: `ok` means committed, `failed` means rolled back. Throws `HistoryError` for steps that
- * `isStep` rejects.
+ * Converts operations to transactions: `ok` means committed or refused, `failed` means rolled back. Throws `HistoryError` for
+ * steps that `isStep` rejects.
  */
 export function transactionsOf<Step>(
   history: History,
@@ -46,10 +54,12 @@ export function transactionsOf<Step>(
 ): Transaction<Step>[] {
   assertHistory(history);
   return history.map((operation, index) => {
-    const committed = operation.outcome === "ok";
-    const steps: unknown = committed ? operation.output : operation.input;
-    if (!Array.isArray(steps))
+    const hasResult = operation.outcome === "ok";
+    const recorded: unknown = hasResult ? operation.output : operation.input;
+    if (!Array.isArray(recorded))
       throw new HistoryError("a transaction must be an array of steps", { operation: index });
+    const refused = hasResult && isRefusal(recorded);
+    const steps = refused ? recorded.slice(0, -1) : recorded;
     const bad = steps.findIndex((step) => !isStep(step));
     if (bad >= 0)
       throw new HistoryError(`step ${bad} is not a step of this model: ${JSON.stringify(steps[bad])}`, {
@@ -58,9 +68,10 @@ export function transactionsOf<Step>(
     return {
       index,
       process: operation.process,
-      status: STATUS[operation.outcome],
+      status: refused ? "aborted" : STATUS[operation.outcome],
+      hasResult,
       invokedAt: operation.invokedAt,
-      completedAt: committed ? operation.completedAt : Number.POSITIVE_INFINITY,
+      completedAt: hasResult ? operation.completedAt : Number.POSITIVE_INFINITY,
       steps: steps as readonly Step[],
     };
   });
@@ -88,6 +99,7 @@ export interface Write {
   readonly transaction: number;
   /** False if the same transaction wrote the key again later, so that other transactions must never see this value. */
   readonly final: boolean;
+  readonly aborted: boolean;
 }
 
 /** Every write of a history by key and value. */
@@ -102,7 +114,8 @@ export function writesOf(
   verb: "append" | "w",
 ): Writes {
   const writes = new Map<Key, Map<Value, Write>>();
-  for (const { index, steps } of transactions) {
+  for (const { index, steps, status } of transactions) {
+    const aborted = status === "aborted";
     const latest = new Map<Key, Value>();
     for (const [name, key, written] of steps) {
       if (name !== verb) continue;
@@ -116,8 +129,8 @@ export function writesOf(
           { operation: index },
         );
       const before = latest.get(key);
-      if (before !== undefined) ofKey.set(before, { transaction: index, final: false });
-      ofKey.set(value, { transaction: index, final: true });
+      if (before !== undefined) ofKey.set(before, { transaction: index, final: false, aborted });
+      ofKey.set(value, { transaction: index, final: true, aborted });
       latest.set(key, value);
     }
   }
