@@ -10,11 +10,24 @@ import type { ZmqSettings } from "./options.ts";
 
 /** Lanes whose rates were measured at most this far apart have shared the network. */
 const togetherMs = 500;
+/** A peer without links counts as present for this long after it was added or heard. */
+const presentMs = 10_000;
+
+/** A location that shows whether `connect` has set it. */
+class TrackedLocation extends PeerLocation {
+  isConfigured = false;
+
+  override configure(address: string): void {
+    this.isConfigured = true;
+    super.configure(address);
+  }
+}
 
 /** What a transport knows about one peer. It outlasts the peer's links. */
 export class Peer implements Traffic {
   readonly id: NodeId;
-  readonly location: PeerLocation = new PeerLocation();
+  readonly location: TrackedLocation = new TrackedLocation();
+  readonly #addedAt: number;
   /** Opened when needed. */
   readonly links: Partial<Record<"control" | "bulk", ZmqLink>> = {};
   readonly ways: Ways = { there: "unknown", back: "unknown", refusal: undefined };
@@ -27,8 +40,19 @@ export class Peer implements Traffic {
   deliveredBytes = 0;
   receivedBytes = 0;
 
-  constructor(id: NodeId) {
+  constructor(id: NodeId, now: number) {
     this.id = id;
+    this.#addedAt = now;
+  }
+
+  /** Whether the peer is connected, or expected to be soon. */
+  isPresent(now: number): boolean {
+    const { control, bulk } = this.links;
+    if (control?.pace || bulk?.pace) return true;
+    const link = control ?? bulk;
+    if (link !== undefined) return link.isOpening;
+    const seenAt = this.location.isConfigured ? Math.max(this.#addedAt, this.heardAt) : this.heardAt;
+    return seenAt > this.givenUpAt && now - seenAt <= presentMs;
   }
 
   /** A process of the peer has connected. A new one may run on another network. */
@@ -93,7 +117,7 @@ export class Peers {
     }
     const { peersMax, limitsNamedPeers } = this.#settings;
     const isFull = limitsNamedPeers
-      ? this.#all.size >= peersMax
+      ? this.#all.size >= peersMax && this.#counted(now) >= peersMax
       : isVisitor && this.#visitors.size >= peersMax;
     if (isFull && !this.#forgetVisitor(now)) {
       if (!this.#hasWarned)
@@ -104,7 +128,7 @@ export class Peers {
       this.#hasWarned = true;
       return undefined;
     }
-    const peer = new Peer(id);
+    const peer = new Peer(id, now);
     this.#all.set(id, peer);
     if (isVisitor) this.#visitors.add(peer);
     return peer;
@@ -118,6 +142,13 @@ export class Peers {
   clear(): void {
     this.#all.clear();
     this.#visitors.clear();
+  }
+
+  /** An absent peer that the application has named does not count. It keeps its address, which a protocol may still need. */
+  #counted(now: number): number {
+    let count = this.#visitors.size;
+    for (const peer of this.#all.values()) if (peer.isPresent(now) && !this.#visitors.has(peer)) count++;
+    return count;
   }
 
   /** Forgets a visitor without connections. It will announce its address again when it returns. */

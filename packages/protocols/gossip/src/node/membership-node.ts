@@ -27,6 +27,7 @@ import { type MemberRecord, type Message, State, type UserEvent } from "../gen/m
 import { type MembershipOptions, membershipTable } from "../options.ts";
 import { AddressBook } from "./address-book.ts";
 import { AsyncQueue } from "./async-queue.ts";
+import { MemberPeers } from "./member-peers.ts";
 import type {
   ClusterEvent,
   FollowOptions,
@@ -99,8 +100,7 @@ class MembershipNode implements ManagedMembership {
   /** The calls of `ready` that wait, each with its condition. */
   readonly #conditions = new Map<number, () => boolean>();
   readonly #followers = new Set<PlacementFollower>();
-  /** Forgotten members that the transport still knows. */
-  readonly #unreleased = new Set<NodeId>();
+  readonly #peers: MemberPeers;
   #readyCalls = 0;
   #isReady: boolean;
 
@@ -108,6 +108,7 @@ class MembershipNode implements ManagedMembership {
     this.#host = host;
     this.#core = core;
     this.#settings = settings;
+    this.#peers = new MemberPeers(host.transport, core.states.members, settings.forgetAfterMs / 2);
     this.#untilReady = new Waiting(host.clock);
     this.#seeds = new SeedContacts({
       host,
@@ -154,10 +155,16 @@ class MembershipNode implements ManagedMembership {
       case "connect":
         // No other effect reports a member that had already failed when this node learned of it.
         this.#recordChanged(effect.id);
-        return this.#connect(effect.id, effect.address);
+        return this.#peers.locate(effect.id, effect.address);
       case "forget":
         this.#recordChanged(effect.id);
-        return this.#release(effect.id);
+        return this.#peers.release(effect.id);
+      case "damped":
+        return this.#warnOfDamping(effect.id, effect.until);
+      case "full":
+        return this.#host.warn?.(
+          `Member "${effect.id}" is ignored, because this node already lists ${this.#settings.membersMax} live members. Raise membersMax.`,
+        );
       case "contact":
         return void this.#seeds.contact(effect.address);
       case "conflict":
@@ -171,6 +178,7 @@ class MembershipNode implements ManagedMembership {
 
   #changed(type: Change, record: MemberRecord): void {
     if (type === "joined") this.#isReady = true;
+    this.#peers.changed(type, record);
     this.#recordChanged(record.id);
     this.#addressBook.changed();
     const member = viewOf(record);
@@ -183,25 +191,14 @@ class MembershipNode implements ManagedMembership {
     for (const [call, holds] of this.#conditions) if (holds()) this.#untilReady.answer(call);
   }
 
-  /** Addresses come from the network, so an invalid one must not stop this node. */
-  #connect(id: NodeId, address: string): void {
-    try {
-      this.#host.transport.connect(id, address);
-    } catch {
-      // The member is unreachable, so the failure detector will report it.
-    }
-  }
-
-  /** Removes forgotten members from the transport. One that another protocol on this host still uses stays until a later call. */
-  #release(forgotten: NodeId): void {
-    const { transport } = this.#host;
-    for (const id of this.#unreleased.add(forgotten)) {
-      const link = transport.link?.(id);
-      const hasReturned = this.#core.states.members.get(id) !== undefined;
-      const isUsed = link && (link.queuedBytes > 0 || link.silentMs < this.#settings.forgetAfterMs / 2);
-      if (hasReturned || !isUsed) this.#unreleased.delete(id);
-      if (!hasReturned && !isUsed) transport.disconnect(id);
-    }
+  #warnOfDamping(id: NodeId, until: number): void {
+    const { clock } = this.#host;
+    const ms = until - clock.now();
+    // An infinite half-life gives no date.
+    const date = new Date(clock.wall() + ms).toJSON() ?? "this node restarts";
+    this.#host.warn?.(
+      `Member "${id}" is up again, but has failed too often. It stays out of alive() for ${Math.ceil(ms / 1_000)} s, until ${date}. Check why it keeps failing. To report such members sooner, raise flapsMax or lower flapHalfLifeMs.`,
+    );
   }
 
   // --- Events and queries ------------------------------------------------------------------------------------------

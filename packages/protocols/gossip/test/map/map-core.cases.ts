@@ -261,3 +261,18 @@ test("a rumor does not bring back a key whose tombstone was garbage-collected", 
   b.receive("a", { $case: "rumors", value: { rumors: [old], known: [] } }, 20_000);
   t.like(b.metrics(), { forgotten_total: 1, refused_total: 1, values: 0 });
 });
+
+test("only the latest peers with wrong clocks are remembered [slow]", (t) => {
+  const a = core("a", { driftMaxMs: 100 });
+  const isReported = (peer) => {
+    const syncState = { ...new SyncState(peer, 1, 1).describeTo("a"), wallMs: 9_000 };
+    a.receive(
+      peer,
+      { $case: "request", value: { syncState, push: true, compare: [], want: [], give: [] } },
+      0,
+    );
+    return types(a.drain()).includes("clocks");
+  };
+  for (let i = 0; i <= 20_000; i++) isReported(`p${i}`);
+  t.deepEqual([isReported("p1"), isReported("p0")], [false, true]);
+});

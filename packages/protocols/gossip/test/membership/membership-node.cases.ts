@@ -221,3 +221,52 @@ test("members of clusters with different names do not join each other", async (t
   await clock.pass(1_000);
   t.deepEqual([a.alive().length, a.metrics().strangers_total > 0], [1, true]);
 });
+
+test("the log says until when a flapping member is held back", async (t) => {
+  const { a, hear, clock, host } = alone({ settings: { flapsMax: 1, flapHalfLifeMs: 1_500 } });
+  await hear("b");
+  for (const incarnation of [1, 2]) {
+    await hear("b", State.DEAD, incarnation);
+    await clock.pass(4_000);
+    await hear("b", State.ALIVE, incarnation + 1);
+  }
+  t.is(host.warnings.length, 1);
+  const [, until] = /"b" .* alive\(\) for 2 s, until (\S+Z).*flapsMax/.exec(host.warnings[0]);
+  await clock.pass(Date.parse(until) - clock.wall() - 1);
+  t.is(a.alive().length, 1);
+  await clock.pass(2);
+  t.is(a.alive().length, 2);
+});
+
+test("at membersMax, members that have left make room, then failed ones, and then the node warns once", async (t) => {
+  const { a, hear, clock, host } = alone({ settings: { membersMax: 3 } });
+  const listAfter = async (id, state) => {
+    await hear(id, state);
+    await clock.pass(1);
+    return a.members().reduce((ids, member) => ids + member.id, "");
+  };
+  await listAfter("b", State.DEAD);
+  for (const id of "cd") await listAfter(id, State.LEFT);
+  t.is(await listAfter("x", State.LEFT), "abcd");
+  t.deepEqual([await listAfter("e"), await listAfter("f"), await listAfter("g")], ["abde", "abef", "aefg"]);
+  t.deepEqual(host.warnings, []);
+  t.deepEqual([await listAfter("h"), await listAfter("i"), host.warnings.length], ["aefg", "aefg", 1]);
+  t.regex(host.warnings[0], /"h".*membersMax/);
+});
+
+test("the address of a member that had already gone is only suggested, until it returns", async (t) => {
+  const { host, hear } = alone();
+  host.transport.suggest = (id) => host.calls.push(`suggest ${id}`);
+  await hear("b", State.LEFT);
+  await hear("c", State.DEAD);
+  await hear("b", State.ALIVE, 2);
+  t.deepEqual(host.calls, ["suggest b", "suggest c", "connect b hand://b"]);
+});
+
+test("a member for which the transport had no room is named again when it is suspected", async (t) => {
+  const { host, hear } = alone();
+  host.transport.link = () => undefined;
+  await hear("b");
+  await hear("b", State.SUSPECT);
+  t.deepEqual(host.calls, ["connect b hand://b", "connect b hand://b"]);
+});

@@ -48,6 +48,9 @@ export interface MapCoreOptions
   readonly rumors: MapSettings<never>["rumors"] & Pick<RumorCoreOptions<Entry>, "rumorsMax" | "rememberMax">;
 }
 
+/** Maximum number of peers whose wrong clocks are remembered as reported. */
+const apartMax = 20_000;
+
 /**
  * A replicated map. Rumors quickly spread each write to nearly all nodes, anti-entropy brings it to the rest, and tombstones
  * keep deleted keys deleted (Demers et al. 1987, sections 1.5 and 2).
@@ -158,6 +161,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     // Twice the limit, so that clocks near the limit do not fill the log with warnings.
     if (Math.abs(aheadMs) > 2 * this.#options.driftMaxMs && !this.#apart.has(peer)) {
       this.#apart.add(peer);
+      if (this.#apart.size > apartMax) this.#apart.delete(this.#apart.values().next().value!);
       this.#changes.push({ type: "clocks", peer, aheadMs });
     }
     return false;

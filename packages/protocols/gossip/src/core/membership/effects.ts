@@ -13,6 +13,10 @@ export type OwnEffect =
   | { readonly type: "connect"; readonly id: NodeId; readonly address: string }
   /** The member was removed from the list. */
   | { readonly type: "forget"; readonly id: NodeId }
+  /** A flapping member has returned, and is not reported before this time. */
+  | { readonly type: "damped"; readonly id: NodeId; readonly until: number }
+  /** A new member was ignored, because the list is full of members in service. Not repeated until a member is added. */
+  | { readonly type: "full"; readonly id: NodeId }
   /** Find out which node listens at this address and pass its id to `syncWith`. */
   | { readonly type: "contact"; readonly address: string }
   /** Another node, at that address, uses this node's id. */

@@ -1,5 +1,6 @@
 import type { NodeId, Random } from "@coterie/host";
 import { State } from "../../gen/membership.ts";
+import type { Member } from "./member-list.ts";
 import type { MemberStates } from "./member-states.ts";
 
 export interface HealingParts {
@@ -20,6 +21,8 @@ const lonelySeedsMax = 8;
 /** Each attempt costs several dials. So a node pauses for this share of the time since the failure, up to some intervals. */
 const pauseShare = 0.2;
 const pauseIntervalsMax = 6;
+/** Among more dead members than this, half of the attempts prefer recent failures, because most old ones are final. */
+const evenlyMax = 16;
 
 /**
  * Heals partitions. Dead members are not probed, so the two halves of a split cluster would never find each other again.
@@ -65,12 +68,20 @@ export class Healing {
     const { states, random, syncWith, intervalMs } = this.#parts;
     const dead = [...states.members.gone].filter(({ record }) => record.state === State.DEAD);
     if (random.float() * (dead.length + states.size) >= dead.length * 2) return;
-    const one = dead[random.between(0, dead.length - 1)];
+    const one = this.#draw(dead);
     if (one === undefined) return;
     const pauseMs = Math.min(pauseIntervalsMax * intervalMs, pauseShare * (now - one.since));
     if (now - this.#triedDeadAt < pauseMs) return;
     this.#triedDeadAt = now;
     syncWith(one.record.id);
+  }
+
+  #draw(dead: Member[]): Member | undefined {
+    const { random } = this.#parts;
+    if (dead.length <= evenlyMax || random.float() < 0.5) return dead[random.between(0, dead.length - 1)];
+    // The chance of the k-th latest failure is 1 / (k * (k + 1)).
+    const rank = Math.min(dead.length, Math.floor(1 / random.float()));
+    return dead.sort((a, b) => b.since - a.since)[rank - 1];
   }
 
   /** Contacts a random seed unless it is in service. If a node is still alone after that, some seeds are down, so it contacts several. */

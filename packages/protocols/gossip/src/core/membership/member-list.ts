@@ -55,6 +55,17 @@ export class MemberList {
     return this.#gone;
   }
 
+  /** The member that left first. Otherwise the one that failed first, which may still return. */
+  leastNeeded(): Member | undefined {
+    let least: Member | undefined;
+    for (const member of this.#gone) {
+      least ??= member;
+      const { state } = member.record;
+      if (state === least.record.state ? member.since < least.since : state === State.LEFT) least = member;
+    }
+    return least;
+  }
+
   get(id: NodeId): Member | undefined {
     return this.#byId.get(id);
   }

@@ -63,6 +63,7 @@ export class MemberStates {
   readonly #suspected = new Set<Member>();
   /** Flapping members, with the time until which they are not reported to the application. */
   readonly #flappingUntil = new Map<Member, number>();
+  #hasReportedFull = false;
   own: MemberRecord;
   /** When the next suspicion ends, or the next flapping member is reported again. */
   deadline: number = Number.POSITIVE_INFINITY;
@@ -151,7 +152,7 @@ export class MemberStates {
   }
 
   #addMember(record: MemberRecord, from: NodeId, source: Source, now: number): void {
-    if (this.members.size >= this.#settings.membersMax) {
+    if (this.members.size >= this.#settings.membersMax && !this.#makeRoomFor(record)) {
       this.counts.refused_total++;
       return;
     }
@@ -159,12 +160,27 @@ export class MemberStates {
     const goneMs = record.state >= State.DEAD ? (record.goneMs ?? 0) : 0;
     if (goneMs >= this.#settings.forgetAfterMs) return;
     this.learned++;
+    this.#hasReportedFull = false;
     const member = this.members.add(record, now - goneMs);
     if (record.id === from) member.selfReported = record.incarnation;
     if (source !== "bulk") this.#gossipNewcomer(record);
     this.#emit({ type: "connect", id: record.id, address: record.address });
     if (isInService(member)) this.#announce(member);
     if (record.state === State.SUSPECT) this.#startSuspicion(member, record.accuser || from, now);
+  }
+
+  /** Only a member in service displaces another, or full lists would keep exchanging their departed members. */
+  #makeRoomFor({ id, state }: MemberRecord): boolean {
+    if (state >= State.DEAD) return false;
+    const spare = this.members.leastNeeded();
+    if (spare === undefined) {
+      if (!this.#hasReportedFull) this.#emit({ type: "full", id });
+      this.#hasReportedFull = true;
+      return false;
+    }
+    this.members.remove(spare);
+    this.#emit({ type: "forget", id: spare.record.id });
+    return true;
   }
 
   /** Replaces a member's record with one that takes precedence. */
@@ -198,6 +214,7 @@ export class MemberStates {
     const until = from === State.DEAD ? this.#flapping.returned(member.record.id, now) : now;
     if (until <= now) return this.#announce(member);
     this.#flappingUntil.set(member, until);
+    this.#emit({ type: "damped", id: member.record.id, until });
     this.#rearm();
   }
 

@@ -37,7 +37,7 @@ export interface MembershipSettings {
   readonly buddy: boolean;
   /** Maximum total size of the gossip in one packet. */
   readonly packetBytesMax: number;
-  /** Maximum number of known members, including dead members. */
+  /** Maximum number of known members. Failed and departed members make room for live ones. */
   readonly membersMax: number;
   /** A member that returned from the dead more often than this is not reported until it is stable. */
   readonly flapsMax: number;

@@ -75,13 +75,12 @@ export class UserEvents {
   }
 
   #isNew(event: UserEvent): boolean {
-    let heard = this.#heard.get(keyOf(event));
-    if (heard === undefined) {
-      heard = new SeenNumbers();
-      this.#heard.set(keyOf(event), heard);
-      const [oldest] = this.#heard.keys();
-      if (this.#heard.size > originsMax && oldest !== undefined) this.#heard.delete(oldest);
-    }
+    const key = keyOf(event);
+    const heard = this.#heard.get(key) ?? new SeenNumbers();
+    // The origin that has been silent longest is dropped first.
+    this.#heard.delete(key);
+    this.#heard.set(key, heard);
+    if (this.#heard.size > originsMax) this.#heard.delete(this.#heard.keys().next().value!);
     return heard.add(event.number);
   }
 
