@@ -8,49 +8,86 @@ import { type Client, type Member, startMember } from "./member.ts";
 export interface Call {
   readonly op: "transaction";
   readonly steps: readonly ListAppendStep[];
+  /** The function throws after its steps. */
+  readonly refuses?: boolean;
 }
 
+/** The steps that the function has run in each attempt. The outcome rests on the last attempt. */
+type Attempts = ListAppendStep[][];
+
 class Aborted extends Error {}
+class Refusal extends Error {}
 
 function draw(random: Random, { client, index }: { readonly client: number; readonly index: number }): Call {
   const steps = Array.from({ length: random.between(1, 4) }, (_, i): ListAppendStep => {
     const key = `n${random.between(1, 3)}/${"ab"[random.between(0, 1)]}`;
     return random.float() < 0.6 ? ["append", key, `${client}.${index}.${i}`] : ["r", key, null];
   });
-  return { op: "transaction", steps };
+  return { op: "transaction", steps, refuses: random.float() < 0.25 };
 }
 
 async function perform(
   { coordinator, storeOf }: Client,
-  { steps }: Call,
+  { steps, refuses }: Call,
   { timeoutMs }: Wait,
-): Promise<ListAppendStep[]> {
+): Promise<Attempts> {
+  const attempts: Attempts = [];
   const outcome = await coordinator.transaction(
     async (tx) => {
       const seen: ListAppendStep[] = [];
+      attempts.push(seen);
       for (const step of steps) {
         const [op, key, value] = step;
         const store = tx.on(storeOf(String(key)));
         const list = (await store.get<string[]>(String(key))) ?? null;
-        if (op === "append") await store.put(String(key), [...(list ?? []), value]);
-        seen.push(op === "append" ? step : ["r", key, list]);
+        seen.push(["r", key, list]);
+        if (op !== "append") continue;
+        await store.put(String(key), [...(list ?? []), value]);
+        seen.push(step);
       }
-      return seen;
+      if (refuses) throw new Refusal();
     },
     { timeoutMs: (timeoutMs ?? 5_000) / 2, attemptsMax: 10 },
   );
-  if (outcome.status === "committed") return outcome.result!;
+  if (outcome.status === "committed") return attempts;
+  if (outcome.status === "aborted" && outcome.reason === "thrown" && outcome.error instanceof Refusal)
+    return attempts;
   if (outcome.status === "aborted") throw new Aborted(`${outcome.reason}: ${String(outcome.error)}`);
   throw new Error(outcome.reason);
 }
 
-/** Checks strict serializability. */
+/** Even an attempt that is retried must see all earlier commits, because by default the function runs only once. */
+function findStaleRead(history: readonly Operation<Call>[]): string | undefined {
+  const answered = history.filter((operation) => operation.outcome === "ok");
+  for (const { invokedAt, output, process } of answered) {
+    const appends = answered
+      .filter(({ input, completedAt }) => !input.refuses && completedAt! < invokedAt)
+      .flatMap(({ input }) => input.steps.filter((step) => step[0] === "append"));
+    for (const [op, key, list] of (output as Attempts).flat()) {
+      if (op !== "r") continue;
+      const seen = new Set(list);
+      const missed = appends.find(([, written, value]) => written === key && !seen.has(value));
+      if (missed)
+        return `stale read: ${process} read ${key} without ${missed[2]}, which was committed before its call at ${invokedAt}`;
+    }
+  }
+  return undefined;
+}
+
+/** Checks that commits and refusals are strictly serializable. */
 function judge(history: readonly Operation<Call>[]): string | undefined {
-  const transactions = history.map((operation) => ({ ...operation, input: operation.input.steps }));
+  const transactions = history.map((operation) => {
+    const { steps, refuses } = operation.input;
+    if (operation.outcome !== "ok") return { ...operation, input: steps };
+    const last = (operation.output as Attempts).at(-1)!;
+    return { ...operation, input: steps, output: refuses ? [...last, ["abort"]] : last };
+  });
   const { anomalies, judged } = checkTransactions(transactions as never, { model: "list-append" });
   // A short plan, such as a shrunk one, may contain no read.
   const isVacuous = judged.answers === 0 && history.length >= 20;
-  return anomalies[0]?.story ?? (isVacuous || judged.gaps ? judged.story : undefined);
+  return (
+    anomalies[0]?.story ?? findStaleRead(history) ?? (isVacuous || judged.gaps ? judged.story : undefined)
+  );
 }
 
 /** Reads every key, which fails if any lock is left. */

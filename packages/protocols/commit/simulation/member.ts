@@ -84,6 +84,7 @@ function recorded(
       return found;
     },
     perform: (transaction, operation) => inner.perform(transaction, operation),
+    validateReads: (transaction) => inner.validateReads!(transaction),
     async prepare(transaction: TransactionId, participants: readonly Site[]) {
       await pause();
       if (refuses) throw new Error("The disk is full.");

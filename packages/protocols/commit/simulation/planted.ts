@@ -14,6 +14,7 @@ function bug(
 const coordinator = "core/two-phase/coordinator-core.ts";
 const participants = "core/two-phase/participants-core.ts";
 const store = "participants/key-values/store.ts";
+const replicated = "participants/replicated/replicated-key-values.ts";
 
 /** Bugs that this package's simulated worlds must find, each within a number of seeds. */
 export const planted: readonly PlantedBug[] = [
@@ -71,4 +72,31 @@ export const planted: readonly PlantedBug[] = [
     { find: "    work.wounded = true;\n", replace: "" },
     40,
   ),
+  bug(
+    "wounded-refuses",
+    "reports the error of a function that has lost its locks",
+    store,
+    { find: "this.#works.get(id)?.wounded === false", replace: "true" },
+    40,
+  ),
+  {
+    ...bug(
+      "reads-an-old-copy",
+      "begins a transaction on a replica that lacks earlier commits",
+      replicated,
+      { find: '"linearizable" : "stale"', replace: '"stale" : "stale"' },
+      40,
+    ),
+    suite: "commit-shared",
+  },
+  {
+    ...bug(
+      "refuses-unvalidated",
+      "reports the error of a function whose reads have changed",
+      replicated,
+      { find: "isCurrent === true && !work.missedKey", replace: "true" },
+      40,
+    ),
+    suite: "commit-shared",
+  },
 ];

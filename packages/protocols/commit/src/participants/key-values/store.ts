@@ -115,6 +115,11 @@ export class Store implements KeyValues {
     this.#locks.release(id, new ConflictError(this.name));
   }
 
+  /** Reads are valid as long as the transaction has its locks. */
+  async validateReads(id: TransactionId): Promise<boolean> {
+    return this.#works.get(id)?.wounded === false;
+  }
+
   async prepare(id: TransactionId, participants: readonly Site[]): Promise<"yes" | "read-only"> {
     const work = this.#works.get(id);
     if (work === undefined || work.wounded) throw new ConflictError(this.name);

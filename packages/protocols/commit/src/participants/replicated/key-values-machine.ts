@@ -56,10 +56,17 @@ interface PreparedChanges {
  */
 export type KeyValuesMachine = StateMachine<KeyValuesCommand, boolean, KeyValuesQuery, KeyValuesAnswer>;
 
-export function keyValuesMachine(): KeyValuesMachine {
+/** `onDelete` gets each key that loses its value. It gets no key after a snapshot, which may hide any deletion. */
+export function keyValuesMachine(onDelete: (key?: string) => void = () => {}): KeyValuesMachine {
+  let latest: State | undefined;
+  const noticeSnapshot = (state: State): void => {
+    if (state !== latest) onDelete();
+    latest = state;
+  };
   return stateMachine({
     initial: (): State => ({ data: new Map(), promised: new Map(), locks: new Map() }),
     apply(state, command: KeyValuesCommand, { index }): boolean {
+      noticeSnapshot(state);
       if (command.op === "prepare") return prepare(state, command);
       const found = state.promised.get(command.id);
       if (found === undefined) return false;
@@ -67,11 +74,12 @@ export function keyValuesMachine(): KeyValuesMachine {
       unlock(state, found);
       if (command.op === "commit")
         for (const [key, text] of found.writes)
-          if (text === undefined) state.data.delete(key);
-          else state.data.set(key, [text, index]);
+          if (text !== undefined) state.data.set(key, [text, index]);
+          else if (state.data.delete(key)) onDelete(key);
       return true;
     },
     query(state, query: KeyValuesQuery): KeyValuesAnswer {
+      noticeSnapshot(state);
       if (query.op === "check") return isCurrent(state, query.reads);
       if (query.op === "get") {
         const [text, version] = state.data.get(query.key) ?? [undefined, 0];

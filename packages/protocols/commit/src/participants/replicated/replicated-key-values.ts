@@ -66,8 +66,12 @@ export async function openReplicatedKeyValues(
   const chosen = chooseOptions("openReplicatedKeyValues", options, table);
   const { log, name, voters } = chosen;
   const group = `commit-store.${name}`;
-  const member = await log(host, { group, voters, stateMachine: keyValuesMachine() });
-  return new ReplicatedStore(host, chosen, member);
+  const works = new Map<TransactionId, Work>();
+  const stateMachine = keyValuesMachine((key) => {
+    for (const work of works.values())
+      work.missedKey ||= key === undefined ? [...work.reads.values()].includes(0) : work.reads.get(key) === 0;
+  });
+  return new ReplicatedStore(host, chosen, await log(host, { group, voters, stateMachine }), works);
 }
 
 /** One transaction's reads and writes. They stay on this node until the transaction prepares. */
@@ -77,6 +81,11 @@ interface Work {
   bytes: number;
   /** Whether the log may contain the prepared transaction. */
   isPrepared: boolean;
+  /**
+   * Whether a key that was read as missing may have been created and deleted since. Its version is 0 again, but another
+   * participant may have validated its reads while the key existed.
+   */
+  missedKey: boolean;
 }
 
 class ReplicatedStore implements ReplicatedKeyValues {
@@ -86,15 +95,21 @@ class ReplicatedStore implements ReplicatedKeyValues {
   readonly #host: Host;
   readonly #options: Chosen<ReplicatedKeyValuesOptions>;
   readonly #log: Log;
-  readonly #works: Map<TransactionId, Work> = new Map();
+  readonly #works: Map<TransactionId, Work>;
   /** When this node first saw each prepared transaction. */
   #firstSeen: Map<TransactionId, number> = new Map();
 
-  constructor(host: Host, options: Chosen<ReplicatedKeyValuesOptions>, log: Log) {
+  constructor(
+    host: Host,
+    options: Chosen<ReplicatedKeyValuesOptions>,
+    log: Log,
+    works: Map<TransactionId, Work>,
+  ) {
     this.name = options.name;
     this.#host = host;
     this.#options = options;
     this.#log = log;
+    this.#works = works;
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
@@ -117,7 +132,13 @@ class ReplicatedStore implements ReplicatedKeyValues {
   async perform(id: TransactionId, operation: unknown): Promise<unknown> {
     const checked = validate(operation);
     const { op, key, text } = checked;
-    const create = (): Work => ({ reads: new Map(), writes: new Map(), bytes: 0, isPrepared: false });
+    const create = (): Work => ({
+      reads: new Map(),
+      writes: new Map(),
+      bytes: 0,
+      isPrepared: false,
+      missedKey: false,
+    });
     const work = getOrCreate(this.#works, id, create);
     if (op === "get") return this.#get(id, work, key);
     addBytes(work, checked, this.#options);
@@ -129,9 +150,10 @@ class ReplicatedStore implements ReplicatedKeyValues {
     if (work.writes.has(key)) return parse(work.writes.get(key));
     for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
       if (this.#works.get(id) !== work) throw new ConflictError(this.name);
-      // This node's applied state is recent enough, because later changes are detected when the transaction prepares.
+      // After the first read, this node has all commits from before the transaction. Validation detects later changes.
+      const consistency = work.reads.size === 0 ? "linearizable" : "stale";
       const query = { op: "get", key } as const;
-      const { text, version, changing } = (await this.#log.read(query, { consistency: "stale" })) as Found;
+      const { text, version, changing } = (await this.#log.read(query, { consistency })) as Found;
       if (changing) {
         await sleep(this.#host.clock, pauseMs);
         continue;
@@ -140,6 +162,14 @@ class ReplicatedStore implements ReplicatedKeyValues {
       work.reads.set(key, version);
       return parse(text);
     }
+  }
+
+  async validateReads(id: TransactionId): Promise<boolean> {
+    const work = this.#works.get(id);
+    if (work === undefined) return false;
+    if (work.reads.size === 0) return true;
+    const isCurrent = await this.#log.read({ op: "check", reads: [...work.reads] });
+    return isCurrent === true && !work.missedKey;
   }
 
   async prepare(id: TransactionId, participants: readonly Site[]): Promise<"yes" | "read-only"> {
@@ -158,6 +188,7 @@ class ReplicatedStore implements ReplicatedKeyValues {
     const writes = [...work.writes];
     if (!(await this.#log.propose({ op: "prepare", id, reads, writes, participants })))
       throw new ConflictError(this.name);
+    if (work.missedKey && participants.length > 0) throw new ConflictError(this.name);
     return "yes";
   }
 
