@@ -4,4 +4,13 @@ export type { Codec } from "./codec.ts";
 export type { Disk, DiskFile } from "./disk.ts";
 export { isNodeId, type NodeId } from "./node-id.ts";
 export type { StateDatabase, StateDisk, StateReader, StateStatement, StateWriter } from "./state-disk.ts";
-export type { Channel, ChannelOptions, LinkStatus, Receiver, SendOptions, Transport } from "./transport.ts";
+export type {
+  Channel,
+  ChannelOptions,
+  LinkStatus,
+  QueuedMessage,
+  Receiver,
+  SendOptions,
+  SendWatcher,
+  Transport,
+} from "./transport.ts";

@@ -34,6 +34,23 @@ export interface SendOptions {
    * order. Urgent messages belong to no stream. A transport may ignore this option. Default: the channel's own stream.
    */
   readonly stream?: string;
+  /** Follows the message until it leaves this node. A transport may ignore this option. */
+  readonly watcher?: SendWatcher;
+}
+
+/** Learns what a transport does with a message. Its methods must not throw or use the transport. */
+export interface SendWatcher {
+  /** Called within `send` if the message has entered an outbox. */
+  queued?(message: QueuedMessage): void;
+  /** Called when a queued message begins to leave. `codec` has encoded it at `at`, where it may be updated in place. */
+  leaving?(codec: Codec<unknown>, bytes: Uint8Array, at: number): void;
+  /** Called within `send` if the message is dropped for its size. */
+  tooLarge?(bytes: number, bytesMax: number): void;
+}
+
+export interface QueuedMessage {
+  /** Removes the message unless it has begun to leave. Returns true only if it can never arrive. */
+  withdraw(): boolean;
 }
 
 /** What a transport has measured between this node and one peer, for all channels and both lanes together. */

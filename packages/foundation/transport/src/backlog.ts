@@ -1,4 +1,5 @@
 import { concatBytes } from "@coterie/ports";
+import type { WatchedRecord } from "./watched-record.ts";
 import {
   frameBytes,
   frameHeader,
@@ -20,6 +21,8 @@ export interface Mark {
   readonly at: number;
   readonly lent: number;
   readonly bytes: number;
+  /** A watched record has a mark of its own. */
+  readonly watched?: WatchedRecord | undefined;
 }
 
 /** What a connection can take now. */
@@ -42,6 +45,8 @@ interface Run {
   at: number;
   lent: number;
   next: Run | undefined;
+  previous: Run | undefined;
+  readonly watched: WatchedRecord | undefined;
 }
 
 interface Queue {
@@ -53,6 +58,11 @@ interface Queue {
   last: Run;
   /** Set while the first record travels in pieces: the length of its frame, and how much of it was sent. */
   split: { readonly slot: number; readonly bytes: number; sent: number } | undefined;
+}
+
+interface Place {
+  readonly queue: Queue;
+  readonly run: Run;
 }
 
 /** Up to this length, a queue counts as short. */
@@ -102,10 +112,11 @@ export class Backlog {
     if (this.records === 0) this.#isInherited = false;
     this.records += frame.records;
     for (let i = 0; i < marks.length; i++) {
-      const { channel, stream, at, lent, bytes } = marks[i]!;
-      const run: Run = { frame, at, lent, end: marks[i + 1]?.at ?? frame.bytes.length, next: undefined };
+      const { channel, stream, at, lent, bytes, watched } = marks[i]!;
       const key = keyOf(channel, stream);
       let queue = this.#queues.get(key);
+      const end = marks[i + 1]?.at ?? frame.bytes.length;
+      const run: Run = { frame, at, lent, end, next: undefined, previous: queue?.last, watched };
       if (queue === undefined) {
         const shortBytes = shortBytesOf(stream);
         queue = { key, channel, shortBytes, bytes: 0, first: run, last: run, split: undefined };
@@ -113,6 +124,7 @@ export class Backlog {
         this.#short.add(queue);
       } else queue.last.next = run;
       queue.last = run;
+      if (watched) watched.place = { queue, run } satisfies Place;
       this.#resize(queue, (marks[i + 1]?.bytes ?? frameBytes(frame)) - bytes);
       if (queue.bytes <= queue.shortBytes || !this.#short.delete(queue)) continue;
       this.shortBytes -= queue.bytes;
@@ -142,16 +154,30 @@ export class Backlog {
   /** The connection has ended. The peer has delivered no unfinished record, so each starts again. */
   restart(): void {
     this.#isInherited = true;
-    for (const queue of this.#long) this.#endSplit(queue);
+    for (const queue of this.#long) {
+      this.#endSplit(queue);
+      const { watched } = queue.first!;
+      if (watched === undefined) continue;
+      watched.hasLeft = false;
+      if (watched.isWithdrawn) this.withdraw(watched);
+    }
+  }
+
+  /** Removes a record that has not begun to leave, unless the outbox was cleared since. */
+  withdraw({ place }: WatchedRecord): void {
+    if (place === undefined) return;
+    const { queue, run } = place as Place;
+    if (this.#queues.get(queue.key) === queue) this.#remove(queue, measure(run, 0), run);
   }
 
   /** Returns undefined if the queue must wait until other queues have finished their records. */
   #takeLong(queue: Queue, { pieceBytes, wholeBytes, canSplit }: Room): SealedFrame | undefined {
     if (queue.split !== undefined) return this.#piece(queue, pieceBytes);
-    const { frame, at, end } = queue.first!;
+    const { frame, at, end, watched } = queue.first!;
     const length = frameBytes(frame);
     if (isLongFrame(queue) && length <= wholeBytes) {
       const filled = this.#filled(queue);
+      watched?.leave(frame.bytes, at);
       this.#remove(queue, { end, lent: frame.lent.length, records: frame.records, bytes: length - at });
       return filled === frame.filled ? frame : { ...frame, filled };
     }
@@ -163,6 +189,7 @@ export class Backlog {
     this.#slots.add(slot);
     this.#unfinishedBytes += bytes;
     queue.split = { slot, bytes, sent: 0 };
+    watched?.leave(frame.bytes, at);
     return this.#piece(queue, pieceBytes);
   }
 
@@ -172,6 +199,7 @@ export class Backlog {
     const lent: Uint8Array[] = [];
     let [left, records] = [bytesMax, 0];
     let filled: Buffer | undefined;
+    let isWatched = false;
     for (const queue of queues) {
       const before = records;
       for (let run = queue.first; run !== undefined; run = queue.first) {
@@ -179,6 +207,8 @@ export class Backlog {
         const span = measure(run, left);
         if (span.bytes > left && records > 0) break;
         filled ??= this.#filled(queue);
+        run.watched?.leave(run.frame.bytes, run.at);
+        isWatched ||= run.watched !== undefined;
         parts.push(run.frame.bytes.subarray(run.at, span.end));
         for (let i = run.lent; i < span.lent; i++) lent.push(run.frame.lent[i]!);
         left -= span.bytes;
@@ -189,7 +219,7 @@ export class Backlog {
       if (records > before && queues.delete(queue)) queues.add(queue);
       break;
     }
-    return { bytes: concatBytes(parts) as Buffer, lent, records, filled };
+    return { bytes: concatBytes(parts) as Buffer, lent, records, filled, isWatched };
   }
 
   #piece(queue: Queue, pieceBytes: number): SealedFrame {
@@ -227,14 +257,18 @@ export class Backlog {
     return isOldest && !this.#isInherited ? first!.frame.filled : undefined;
   }
 
-  #remove(queue: Queue, { end, lent, records, bytes }: Span): void {
-    const run = queue.first!;
+  #remove(queue: Queue, { end, lent, records, bytes }: Span, run: Run = queue.first!): void {
     run.at = end;
     run.lent = lent;
     this.records -= records;
     this.#resize(queue, -bytes);
     if (end < run.end) return;
-    queue.first = run.next;
+    const { previous, next, watched } = run;
+    if (watched) watched.place = undefined;
+    if (previous) previous.next = next;
+    else queue.first = next;
+    if (next) next.previous = previous;
+    else if (previous) queue.last = previous;
     // An old run would keep all later ones alive until the next full garbage collection.
     run.next = undefined;
     if (queue.first !== undefined) return;

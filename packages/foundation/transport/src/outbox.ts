@@ -4,6 +4,7 @@ import { Backlog, type Mark, type Room, type Stream } from "./backlog.ts";
 import type { OpenChannel } from "./channels.ts";
 import { InvalidOptionError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
+import { WatchedRecord } from "./watched-record.ts";
 import {
   frameBytes,
   frameHeader,
@@ -85,9 +86,12 @@ export class Outbox {
   /** Records in the open frame. */
   #open = 0;
   #marks: Mark[] = [];
-  /** The mark of the last record, and whether another stream was used since the outbox was empty. */
-  #last: Mark | undefined;
+  /** The stream of the last record, and whether another stream was used since the outbox was empty. */
+  #last: Pick<Mark, "channel" | "stream"> | undefined;
   #isMixed = false;
+  /** Whether the open frame has a watched record, and whether the last record is one. */
+  #hasWatched = false;
+  #isLastWatched = false;
   #isDroppable = true;
   /** Whether the turn in which the open frame was begun is over, so that the frame may be sent. */
   #isDue = false;
@@ -175,6 +179,7 @@ export class Outbox {
     if (payload > limits.recordBytesMax) {
       writer.rewind(before);
       counters.droppedOversized++;
+      options?.watcher?.tooLarge?.(payload, limits.recordBytesMax);
       return false;
     }
     if (reserve !== undefined && recordHeaderBytes + payload > reserve) {
@@ -184,17 +189,38 @@ export class Outbox {
     }
     if (writer.lent.length > lentBefore) length = this.#writeLentTable(position + 4, lentBefore) | lentFlag;
     writer.patch32(position, length);
-    if (!isSame || before === 0) {
+    const watcher = options?.watcher;
+    const watched = watcher?.queued && new WatchedRecord(watcher, channel.codec, this.#withdraw);
+    if (!isSame || before === 0 || watched || this.#isLastWatched) {
       const at = position - 4;
-      this.#last = { channel: channel.id, stream, at, lent: lentBefore, bytes: at + lentBytesBefore };
-      this.#marks.push(this.#last);
+      this.#marks.push({
+        channel: channel.id,
+        stream,
+        at,
+        lent: lentBefore,
+        bytes: at + lentBytesBefore,
+        watched,
+      });
+      if (!isSame || last === undefined) this.#last = { channel: channel.id, stream };
+      this.#isLastWatched = watched !== undefined;
+      this.#hasWatched ||= this.#isLastWatched;
       this.#isMixed = records > 0 && (this.#isMixed || !isSame);
       this.#isDroppable = channel.droppable && (this.#isDroppable || records === 0);
     }
     this.#open++;
     if (writer.length + writer.lentBytes / lentFrameFactor >= limits.frameBytesTarget) this.#seal();
+    if (watched) watcher?.queued?.(watched);
     return true;
   }
+
+  readonly #withdraw = (record: WatchedRecord): void => {
+    if (record.place === undefined) {
+      if (this.#open > 0) this.#seal();
+      this.#moveToBacklog();
+    }
+    this.#backlog.withdraw(record);
+    if (this.#waiters.length > 0 && this.#hasRoom()) this.#wake();
+  };
 
   /** The turn of the event loop is over, so the open frame may be sent. */
   endTurn(): void {
@@ -245,6 +271,7 @@ export class Outbox {
     this.#sealed = [];
     this.#returned = [];
     this.#backlog = new Backlog();
+    this.#hasWatched = false;
     this.#marks = [];
     this.#isDue = false;
     this.#sealedBytes = 0;
@@ -264,7 +291,10 @@ export class Outbox {
       const first = this.#sealed[0];
       if (first === undefined) return undefined;
       const ahead = this.#isMixed ? this.#sealedBytes : frameBytes(first);
-      if (ahead <= room.wholeBytes) return this.#uncount(this.#sealed.shift()!);
+      if (ahead <= room.wholeBytes) {
+        if (first.isWatched) for (const { watched, at } of first.marks) watched?.leave(first.bytes, at);
+        return this.#uncount(this.#sealed.shift()!);
+      }
     }
     // A single stream has nothing to overtake, so its frames keep growing while it waits.
     if (!this.#isMixed && room.isFull && this.#sealedBytes + backlog.bytes > 0) return backlog.take(room);
@@ -314,7 +344,9 @@ export class Outbox {
       records: this.#open,
       filled: this.#writer.takeFilled(),
       marks: this.#marks,
+      isWatched: this.#hasWatched,
     });
+    this.#hasWatched = false;
     this.#marks = [];
     this.#isDue = false;
     this.#sealedBytes += bytes.length + lentBytes;

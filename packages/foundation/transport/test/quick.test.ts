@@ -30,6 +30,7 @@ import "./patterns.model.cases.ts";
 import "./pipeline-losses.cases.ts";
 import "./pipeline.cases.ts";
 import "./refused-peers.cases.ts";
+import "./ended-calls.cases.ts";
 import "./rpc-deadlines.cases.ts";
 import "./rpc.cases.ts";
 import "./service.cases.ts";

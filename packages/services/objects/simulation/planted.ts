@@ -67,7 +67,7 @@ export const planted: readonly PlantedBug[] = [
     "timeout-denies-effect",
     "A call that times out says that it had no effect, although a node has it.",
     "node/caller.ts",
-    "const mayCommit = isRetry || target !== undefined;",
+    "const mayCommit = (isRetry || target !== undefined) && !call.sending.withdraw();",
     "const mayCommit = isRetry;",
   ),
   bug(

@@ -16,7 +16,7 @@ const member = (id, session = id, version = 1, isLeaving = false) => ({
   versions: new Map([["box", version]]),
 });
 
-function scene(options = {}) {
+function scene(options = {}, queued = undefined) {
   const [clock, sent, stop, store] = [manualClock(), [], new AbortController(), { revision: 5 }];
   const registry = {
     crashed: [],
@@ -29,7 +29,8 @@ function scene(options = {}) {
     types: new Map([["box", { version: 1 }]]),
     options: { timeoutMs: 30_000, queueMax: 9, callsMax: 9, leaseMs: 3_000, ...options },
   };
-  const caller = new Caller(parts, registry, (node, message) => {
+  const caller = new Caller(parts, registry, (node, message, how) => {
+    if (queued) how?.watcher.queued(queued);
     equal(isMessage(message), true);
     sent.push({ ...message, node });
   });
@@ -329,4 +330,13 @@ test("caller: a node limits the size of the arguments of its waiting calls [slow
   clock.pass(30_000);
   void call(large);
   t.is(caller.size, 1);
+});
+
+test("caller: a call that ends in the outbox is taken back, and had no effect", async (t) => {
+  for (const isUnsent of [true, false]) {
+    const { clock, call } = scene({}, { withdraw: () => isUnsent });
+    const ending = call("x", { timeoutMs: 100 });
+    clock.pass(200);
+    t.is(await ending(), `TimeoutError ${!isUnsent}`);
+  }
 });

@@ -62,3 +62,25 @@ test("streams that wait behind each other on a thin link are not resumed", async
   t.true(await world.until(() => ended === 3, 60_000));
   t.is(world.node("n2").served, 3);
 });
+
+test("a call that ends in the outbox is never sent, and one that has waited carries its remaining time", async (t) => {
+  const world = await pair(networkOf(1, 30));
+  const timed = { ...echo, name: "Timed" };
+  const signals = [];
+  await world.call(
+    "n2",
+    ({ rpc }) => void rpc.serve(timed, (_, { signal }) => new Promise(() => signals.push(signal))),
+  );
+  const mayCommit = await world.call("n1", ({ rpc }) => {
+    const call = (method, bytes, timeoutMs) =>
+      rpc.call("n2", method, new Uint8Array(bytes), { timeoutMs }).catch((error) => error.mayCommit);
+    const calls = [call(echo, 500_000, 1_000), call(echo, 1, 1_000), call(timed, 1, 6_000)];
+    // The cancellation waits behind this call.
+    void call(echo, 2_000_000, 60_000);
+    return Promise.all(calls);
+  });
+  await world.runFor(1_000);
+  t.deepEqual(mayCommit, [true, false, true]);
+  t.is(world.node("n2").served, 1);
+  t.true(signals[0].aborted);
+});

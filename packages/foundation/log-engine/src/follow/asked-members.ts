@@ -237,7 +237,8 @@ export class AskedMembers implements Disposable {
         if (refused !== undefined) throw refused;
         tooOld = refusalOfVersion(error, member);
         const hadNoEffect = error instanceof UnreachableError || tooOld !== undefined;
-        if (!sent.isQuestion && !hadNoEffect) {
+        const wasUnsent = error instanceof CallTimeoutError && error.mayCommit === false;
+        if (!sent.isQuestion && !hadNoEffect && !wasUnsent) {
           if (this.closed.aborted) throw new StoppedError(true);
           throw timedOut(true);
         }

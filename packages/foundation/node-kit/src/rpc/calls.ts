@@ -1,7 +1,15 @@
-import type { Cancel, Channel, Clock, NodeId, Wait } from "@coterie/ports";
+import type { Cancel, Channel, Clock, Codec, NodeId, Wait } from "@coterie/ports";
 import type { LateAnswers } from "../late-answers.ts";
 import { CallTable } from "./call-table.ts";
-import { type Envelope, envelope, kinds, readBody } from "./envelope.ts";
+import {
+  type Envelope,
+  envelope,
+  envelopeCodec,
+  kinds,
+  lowerTimeout,
+  nothing,
+  readBody,
+} from "./envelope.ts";
 import {
   CallTimeoutError,
   RemoteError,
@@ -10,6 +18,7 @@ import {
   UnreachableError,
 } from "./errors.ts";
 import { type Method, methodId } from "./method.ts";
+import { Sending } from "./sending.ts";
 
 /** The minimum interval between deadline checks. */
 const sweepMs = 4;
@@ -48,8 +57,30 @@ interface Check {
   sentAt: number;
 }
 
+/** Gives a request that has waited in an outbox its remaining time. */
+class TimedSending extends Sending {
+  readonly #clock: Clock;
+  readonly #deadline: number;
+  readonly #waitMs: number;
+
+  constructor(clock: Clock, deadline: number, waitMs: number) {
+    super();
+    this.#clock = clock;
+    this.#deadline = deadline;
+    this.#waitMs = waitMs;
+  }
+
+  leaving(codec: Codec<unknown>, bytes: Uint8Array, at: number): void {
+    const leftMs = this.#deadline - this.#clock.now();
+    // A wrapper of the channel may have put the envelope into a message of its own.
+    if (this.#waitMs - leftMs >= 1 && codec === envelopeCodec) lowerTimeout(bytes, at, onTheWire(leftMs));
+  }
+}
+
 /** A pending call. The same object is the request's envelope, which saves an allocation for each call. */
 interface Call extends Envelope {
+  timeoutMs: number;
+  readonly sending: Sending;
   readonly to: NodeId;
   readonly called: Method<unknown, unknown>;
   /** The caller's timeout. It is rounded to milliseconds on the wire. */
@@ -113,7 +144,7 @@ export class Calls {
     options?: CallOptions,
   ): Promise<Response> {
     const signal = options?.signal;
-    if (this.#closed) return Promise.reject(new TransportClosedError(this.#self));
+    if (this.#closed) return Promise.reject(new TransportClosedError(this.#self, false));
     if (signal?.aborted) return Promise.reject(signal.reason);
     if (this.#waiting.size >= this.#max) return Promise.reject(new TooManyCallsError(this.#max));
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
@@ -131,6 +162,7 @@ export class Calls {
       message: "",
       body: { codec: method.request, message: request },
       to,
+      sending: new TimedSending(this.#clock, now + waitMs, waitMs),
       called: method as Method<unknown, unknown>,
       waitMs,
       deadline: now + waitMs,
@@ -142,8 +174,8 @@ export class Calls {
       unwatch: undefined,
     };
     try {
-      if (this.#channel.send(to, call)) this.#wait(call, signal);
-      else reject(new UnreachableError(to, method.name));
+      if (call.sending.send(this.#channel, to, call)) this.#wait(call, signal);
+      else reject(new UnreachableError(to, method.name, call.sending.excess));
     } catch (error) {
       // The codec threw an error.
       reject(error);
@@ -158,6 +190,7 @@ export class Calls {
     const call = this.#waiting.get(id);
     if (call === undefined || call.to !== from) return;
     this.#settle(call);
+    if (call.retry) call.sending.withdraw();
     if (this.#checked > 0) this.#late.answered(from, call.sentAt, this.#clock.now());
     const { called, resolve, reject } = call;
     if (id % sampling === 0) this.#sample(call);
@@ -166,7 +199,7 @@ export class Calls {
       return;
     }
     try {
-      resolve(readBody(answer, called.response));
+      resolve(answer.code === nothing ? undefined : readBody(answer, called.response));
     } catch (cause) {
       const error = new RemoteError(from, called.name, "ERR_BAD_RESPONSE", "its answer cannot be decoded");
       error.cause = cause;
@@ -177,14 +210,17 @@ export class Calls {
   close(): void {
     this.#closed = true;
     this.#cancelSweep?.();
-    for (const call of this.#waiting) this.#giveUp(call, new TransportClosedError(this.#self));
+    for (const call of this.#waiting) call.reject(new TransportClosedError(this.#self, this.#giveUp(call)));
   }
 
   #wait(call: Call, signal: AbortSignal | undefined): void {
     this.#waiting.add(call);
     if (call.retry || call.silence) this.#checked++;
     if (signal !== undefined) {
-      const abort = (): void => this.#giveUp(call, signal.reason);
+      const abort = (): void => {
+        this.#giveUp(call);
+        call.reject(signal.reason);
+      };
       signal.addEventListener("abort", abort, { once: true });
       call.unwatch = () => signal.removeEventListener("abort", abort);
     }
@@ -197,11 +233,13 @@ export class Calls {
     call.unwatch?.();
   }
 
-  /** Rejects the call and cancels it at the server. */
-  #giveUp(call: Call, reason: unknown): void {
+  /** Takes the call back, or cancels it at the server. Returns whether it may have been executed. */
+  #giveUp(call: Call): boolean {
     this.#settle(call);
+    if (this.#closed && "isCleanup" in call.called) return true;
+    if (call.sending.withdraw()) return false;
     this.#channel.send(call.to, envelope(kinds.cancel, this.#incarnation, call.id));
-    call.reject(reason);
+    return true;
   }
 
   /** Smooths the response time like TCP (RFC 6298). */
@@ -233,10 +271,11 @@ export class Calls {
     }
     for (const call of expired) {
       const waitedMs = call.deadline <= now ? call.waitMs : Math.round(now - call.sentAt);
-      this.#giveUp(call, new CallTimeoutError(call.to, call.called.name, waitedMs));
+      call.reject(new CallTimeoutError(call.to, call.called.name, waitedMs, this.#giveUp(call)));
     }
     for (const call of repeated) {
-      this.#channel.send(call.to, call);
+      if (call.deadline < Number.POSITIVE_INFINITY) call.timeoutMs = onTheWire(call.deadline - now);
+      call.sending.send(this.#channel, call.to, call);
       call.retry!.sentAt = now;
     }
     this.#sweepAt = Number.POSITIVE_INFINITY;

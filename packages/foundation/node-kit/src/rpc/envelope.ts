@@ -6,6 +6,9 @@ import { FrameReader } from "../wire/reader.ts";
 /** The kinds of envelopes, as defined in `proto/rpc.proto`. */
 export const kinds = { request: 1, response: 2, failure: 3, cancel: 4 } as const;
 
+/** The `code` of a response whose handler has returned nothing. Earlier versions decode an empty body. */
+export const nothing = "nothing";
+
 /** A message to be encoded directly into its envelope. */
 export interface Outgoing {
   readonly codec: Codec<unknown>;
@@ -55,6 +58,19 @@ export function readBody<Message>({ body }: Envelope, codec: Codec<Message>): Me
   const { reader, position, length } = body;
   reader.pos = position;
   return decodeNext(codec, reader, length);
+}
+
+/** Lowers the timeout of the encoded request at `start`. The number keeps its width, which protobuf allows. */
+export function lowerTimeout(bytes: Uint8Array, start: number, timeoutMs: number): void {
+  let at = start;
+  for (let tag = bytes[at++]!; tag !== 40; tag = bytes[at++]!) {
+    if (!(tag < 40)) return;
+    if ((tag & 7) === 5) at += 4;
+    else while (bytes[at++]! & 0x80);
+  }
+  let rest = timeoutMs;
+  for (; bytes[at]! & 0x80; rest >>>= 7) bytes[at++] = (rest & 0x7f) | 0x80;
+  bytes[at] = rest;
 }
 
 export const envelopeCodec: Codec<Envelope> = {

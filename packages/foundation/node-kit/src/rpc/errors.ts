@@ -54,13 +54,16 @@ export class UnencodableMessageError extends TransportError {
 
 /**
  * The transport was closed before or during the call. A call that was already sent may still run on the peer.
- * - May have happened: yes
+ * - May have happened: check `mayCommit`
  * - What to do: Wait for pending calls before you close the transport. Repeat a call only if it is idempotent.
  */
 export class TransportClosedError extends TransportError {
   readonly code = "ERR_TRANSPORT_CLOSED";
-  constructor(id: NodeId) {
+  /** Set for calls and tasks: false if it never left this node. */
+  declare readonly mayCommit?: boolean;
+  constructor(id: NodeId, mayCommit?: boolean) {
     super(`the transport of "${id}" is closed`);
+    if (mayCommit !== undefined) this.mayCommit = mayCommit;
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
@@ -71,16 +74,20 @@ export class TransportClosedError extends TransportError {
 }
 
 /**
- * No response arrived in time. The peer may or may not have executed the call.
- * - May have happened: yes
- * - What to do: Check that the peer is running. Retry only if the call is idempotent.
+ * No response arrived in time. If the call has left this node, the peer may have executed it.
+ * - May have happened: check `mayCommit`
+ * - What to do: Check that the peer is running. Retry only if `mayCommit` is false or the call is idempotent.
  */
 export class CallTimeoutError extends TransportError {
   readonly code = "ERR_CALL_TIMEOUT";
-  constructor(to: NodeId, method: string, timeoutMs: number) {
-    super(
-      `"${to}" did not answer ${method} within ${Math.round(timeoutMs)} ms, and may or may not have executed it`,
-    );
+  /** False if the call never left this node. */
+  readonly mayCommit: boolean;
+  constructor(to: NodeId, method: string, timeoutMs: number, mayCommit: boolean = true) {
+    const outcome = mayCommit
+      ? ", and may or may not have executed it"
+      : ". The call was never sent, and had no effect";
+    super(`"${to}" did not answer ${method} within ${Math.round(timeoutMs)} ms${outcome}`);
+    this.mayCommit = mayCommit;
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
@@ -91,14 +98,16 @@ export class CallTimeoutError extends TransportError {
 }
 
 /**
- * The call was not sent, because the peer is unknown or its outbox is full.
+ * The call was not sent, because the peer is unknown, its outbox is full, or the request is too large.
  * - May have happened: no
- * - What to do: Connect to the peer first, or wait for its outbox to drain.
+ * - What to do: Connect to the peer first, or wait for its outbox to drain. Send large data as a stream.
  */
 export class UnreachableError extends TransportError {
   readonly code = "ERR_UNREACHABLE";
-  constructor(to: NodeId, method: string) {
-    super(`cannot send ${method} to "${to}": connect it first, or wait until its outbox has room`);
+  readonly mayCommit = false;
+  constructor(to: NodeId, method: string, excess?: string) {
+    const why = excess ? `the request is ${excess}` : "connect it first, or wait until its outbox has room";
+    super(`cannot send ${method} to "${to}": ${why}`);
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
@@ -115,6 +124,7 @@ export class UnreachableError extends TransportError {
  */
 export class TooManyCallsError extends TransportError {
   readonly code = "ERR_TOO_MANY_CALLS";
+  readonly mayCommit = false;
   constructor(limit: number) {
     super(`${limit} calls are waiting for answers: wait for some of them, or raise callsMax`);
   }
@@ -255,6 +265,12 @@ export type RemoteCode =
    * - What to do: Use the same codec for the method on both nodes.
    */
   | "ERR_BAD_RESPONSE"
+  /**
+   * The response to an executed call exceeds `recordBytesMax`. Or a pipeline task does, and was not sent.
+   * - May have happened: yes
+   * - What to do: Send large data as a stream, or raise `recordBytesMax` on both nodes.
+   */
+  | "ERR_TOO_LARGE"
   /**
    * The peer is already serving its maximum number of calls or streams.
    * - May have happened: no

@@ -4,5 +4,6 @@ export { createStreams, type FetchOptions, type Streams, type StreamsOptions } f
 export type { CallOptions } from "./calls.ts";
 export * from "./errors.ts";
 export { failureOf } from "./failure.ts";
-export type { Handler, IncomingCall, Method, ServeOptions } from "./method.ts";
+export type { CleanupMethod, Handler, IncomingCall, Method, ServeOptions } from "./method.ts";
 export { createRpc, type Rpc, type RpcDependencies, type RpcOptions } from "./rpc.ts";
+export { Sending } from "./sending.ts";

@@ -24,6 +24,11 @@ export interface Method<Request, Response> {
   readonly response: Codec<Response>;
 }
 
+/** A method that frees something at the server. Its calls are still sent when their caller is closed. */
+export interface CleanupMethod extends Method<undefined, undefined> {
+  readonly isCleanup: true;
+}
+
 /** The call that a handler processes. */
 export interface IncomingCall {
   readonly from: NodeId;

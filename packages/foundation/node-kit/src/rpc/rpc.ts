@@ -26,7 +26,7 @@ export interface RpcOptions {
 
 /**
  * Calls between nodes. A call is executed at most once, unless `retryMs` is set. A call that fails with `CallTimeoutError` or
- * is aborted by its signal may have been executed. A call that fails with `UnreachableError` was not executed.
+ * is aborted by its signal may have been executed, unless the error's `mayCommit` is false. An ended call is not sent later.
  */
 export interface Rpc extends Disposable {
   /** Identifies this incarnation of the node: the Unix time at which `createRpc` was called, in milliseconds. */

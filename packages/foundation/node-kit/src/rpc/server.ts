@@ -1,10 +1,11 @@
-import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
+import type { Cancel, Channel, Clock, NodeId, SendOptions } from "@coterie/ports";
 import { withoutContext } from "#context";
-import { type Envelope, envelope, kinds, readBody } from "./envelope.ts";
-import { MethodInUseError } from "./errors.ts";
+import { type Envelope, envelope, kinds, nothing, readBody } from "./envelope.ts";
+import { MethodInUseError, UnencodableMessageError } from "./errors.ts";
 import { failureOf } from "./failure.ts";
 import { type Handler, type IncomingCall, type Method, methodId, type ServeOptions } from "./method.ts";
 import { Once } from "./once.ts";
+import { excessText } from "./sending.ts";
 
 interface Served {
   readonly method: Method<unknown, unknown>;
@@ -68,6 +69,15 @@ export class Server {
   readonly #callers = new Map<NodeId, Caller>();
   readonly #once: Once;
   #serving = 0;
+  /** Set if the transport has refused the last response for its size. */
+  #excess: string | undefined;
+  readonly #watched: SendOptions = {
+    watcher: {
+      tooLarge: (bytes, bytesMax) => {
+        this.#excess = excessText(bytes, bytesMax);
+      },
+    },
+  };
 
   constructor(channel: Channel<Envelope>, clock: Clock, max: number, answersMax: number) {
     this.#once = new Once(answersMax);
@@ -106,7 +116,7 @@ export class Server {
     if (served.once) {
       const answer = this.#once.begin(from, request);
       if (answer !== "new") {
-        if (answer !== "underway") this.#channel.send(from, answer);
+        if (answer !== "underway") this.#send(from, request, answer);
         return;
       }
     }
@@ -197,10 +207,26 @@ export class Server {
       const body = { codec: method.response, message: response };
       const answer = envelope(kinds.response, request.incarnation, request.id, { body });
       if (once) this.#once.keep(from, request, answer);
-      this.#channel.send(from, answer);
+      this.#send(from, request, answer);
     } catch (error) {
-      this.#fail(from, request, "ERR_INTERNAL", `its answer cannot be encoded: ${failureOf(error).message}`);
+      if (response === undefined && error instanceof UnencodableMessageError) {
+        const answer = envelope(kinds.response, request.incarnation, request.id, { code: nothing });
+        if (once) this.#once.keep(from, request, answer);
+        this.#send(from, request, answer);
+      } else
+        this.#fail(
+          from,
+          request,
+          "ERR_INTERNAL",
+          `its answer cannot be encoded: ${failureOf(error).message}`,
+        );
     }
+  }
+
+  #send(from: NodeId, request: Envelope, answer: Envelope): void {
+    this.#excess = undefined;
+    if (!this.#channel.send(from, answer, this.#watched) && this.#excess)
+      this.#fail(from, request, "ERR_TOO_LARGE", `it was executed, but its answer is ${this.#excess}`);
   }
 
   #failWith(from: NodeId, request: Envelope, error: unknown): void {

@@ -3,6 +3,7 @@ import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
 import { LateAnswers } from "../late-answers.ts";
 import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../rpc/errors.ts";
+import { Sending } from "../rpc/sending.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
 import { emptyMessage, OutgoingStream, type StreamSource } from "./outgoing.ts";
 
@@ -114,6 +115,7 @@ export function createStreams(
     const say = (fields: Partial<StreamMessage>): void =>
       void channel.send(from, { ...emptyMessage, ...fields }, urgent);
     const ids: number[] = [];
+    const opening = new Sending();
     const bounds = { windowBytes, silenceMs, resumesMax };
     const stream = new IncomingStream(offset, {
       ...bounds,
@@ -124,14 +126,19 @@ export function createStreams(
         const id = ++lastId;
         ids.push(id);
         incoming.set(id, { from, stream });
-        say({ kind: StreamKind.OPEN, id, name, offset: at, credit });
+        opening.send(
+          channel,
+          from,
+          { ...emptyMessage, kind: StreamKind.OPEN, id, name, offset: at, credit },
+          urgent,
+        );
         return id;
       },
       mayArrive: (since) => late.mayArrive(from, since, silenceMs, clock.now()),
       credit: (id, credit) => say({ kind: StreamKind.CREDIT, id, credit }),
       cancel(id) {
         incoming.delete(id);
-        say({ kind: StreamKind.CANCEL, id });
+        if (!opening.withdraw()) say({ kind: StreamKind.CANCEL, id });
       },
     });
     stream.start();
@@ -140,6 +147,7 @@ export function createStreams(
     try {
       yield* stream.read(borrow);
     } finally {
+      opening.withdraw();
       signal?.removeEventListener("abort", abort);
       for (const id of ids) incoming.delete(id);
       ended();

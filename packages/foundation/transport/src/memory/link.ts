@@ -11,6 +11,8 @@ const pauseMsMax = 2_000;
 export interface MemoryPeer {
   /** Whether both ends have admitted each other. Called before each delivery. */
   admits(): boolean;
+  /** Whether nobody listens at the address. */
+  isAbsent?(): boolean;
   deliver(frame: SealedFrame): void;
 }
 
@@ -43,6 +45,10 @@ export class MemoryLink {
     this.#scheduled = false;
     if (!this.#peer.admits()) return this.#pause();
     this.#pauseMs = pauseMsFirst;
+    if (this.#peer.isAbsent?.()) {
+      this.#counters.droppedLinkClosed += this.outbox.clear();
+      return;
+    }
     const frames = [];
     for (let frame = this.outbox.take(); frame !== undefined; frame = this.outbox.take()) frames.push(frame);
     for (const frame of frames) {

@@ -96,6 +96,7 @@ class MemoryTransport implements Transport, MessageSender {
         greeted = other;
         return true;
       },
+      isAbsent: () => reached() === undefined,
       deliver: (frame) => {
         const other = reached();
         if (other !== undefined) other.#accept(this, frame);

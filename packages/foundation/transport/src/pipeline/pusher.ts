@@ -1,3 +1,4 @@
+import { Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError, QueueFullError, TaskFailedError, TransportClosedError } from "../errors.ts";
@@ -34,6 +35,7 @@ export interface Pusher<Task> extends AsyncDisposable {
 }
 
 interface Job {
+  readonly sending: Sending;
   readonly id: number;
   readonly body: Uint8Array;
   attempts: number;
@@ -104,9 +106,13 @@ export function createPusher<Task>(
       workers.delete(id);
       workers.set(id, worker);
       const task = { ...empty, kind: PipelineKind.TASK, incarnation, id: job.id, body: job.body };
-      if (channel.send(id, task)) continue;
-      // The link has no room. The worker gets the next task once it has finished one or has sent its next report.
+      if (job.sending.send(channel, id, task)) continue;
       worker.jobs.delete(job.id);
+      if (job.sending.excess) {
+        job.reject(new TaskFailedError("ERR_TOO_LARGE", `it is ${job.sending.excess}`));
+        continue;
+      }
+      // The link has no room. The worker gets the next task once it has finished one or has sent its next report.
       worker.credit = worker.jobs.size;
       job.attempts--;
       queue.unshift(job);
@@ -116,9 +122,11 @@ export function createPusher<Task>(
   /** Puts lost tasks at the front of the queue, or fails them if they were sent too often. */
   const retry = (jobs: Iterable<Job>, code: string, why: string): void => {
     const retried: Job[] = [];
-    for (const job of jobs)
+    for (const job of jobs) {
+      const mayCommit = !job.sending.withdraw();
       if (job.attempts < attemptsMax) retried.push(job);
-      else job.reject(new TaskFailedError(code, why));
+      else job.reject(Object.assign(new TaskFailedError(code, why), { mayCommit }));
+    }
     queue = [...retried, ...queue];
   };
 
@@ -184,7 +192,16 @@ export function createPusher<Task>(
       return new Promise((resolve, reject) => {
         const body = encodeAlone(codec, task, writer);
         lastId = (lastId + 1) >>> 0;
-        queue.push({ id: lastId, body, attempts: 0, sequence: 0, handedOutAt: 0, resolve, reject });
+        queue.push({
+          id: lastId,
+          body,
+          sending: new Sending(),
+          attempts: 0,
+          sequence: 0,
+          handedOutAt: 0,
+          resolve,
+          reject,
+        });
         dispatch();
       });
     },
@@ -197,9 +214,10 @@ export function createPusher<Task>(
       if (closed) return;
       closed = true;
       cancelCheck();
-      const error = new TransportClosedError(transport.id);
-      for (const job of queue) job.reject(error);
-      for (const { jobs } of workers.values()) for (const job of jobs.values()) job.reject(error);
+      const end = (job: Job): void =>
+        job.reject(new TransportClosedError(transport.id, !job.sending.withdraw()));
+      for (const job of queue) end(job);
+      for (const { jobs } of workers.values()) for (const job of jobs.values()) end(job);
       channel[Symbol.dispose]();
     },
   };

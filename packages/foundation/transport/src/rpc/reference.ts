@@ -1,5 +1,5 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import type { Method, Rpc } from "@coterie/node-kit/rpc";
+import type { CleanupMethod, Rpc } from "@coterie/node-kit/rpc";
 import type { Codec, NodeId } from "@coterie/ports";
 import {
   type Client,
@@ -28,8 +28,8 @@ const nothing: Codec<undefined> = {
   },
 };
 
-function release(object: string): Method<undefined, undefined> {
-  return { name: `${object}/Release`, request: nothing, response: nothing };
+function release(object: string): CleanupMethod {
+  return { name: `${object}/Release`, request: nothing, response: nothing, isCleanup: true };
 }
 
 /** The number of exported objects. */

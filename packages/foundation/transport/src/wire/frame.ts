@@ -33,6 +33,8 @@ export interface SealedFrame {
   readonly records: number;
   /** A buffer that contains only earlier frames. Pass it to `reuse` once the peer has received this frame. */
   readonly filled: Buffer | undefined;
+  /** Whether it has a record that its sender may take back. */
+  readonly isWatched?: boolean;
   /** Set if this is a piece of a frame: the channel of its record, and the frame's length. Only the last piece counts the record. */
   readonly pieceOf?: { readonly channel: number; readonly bytes: number };
 }

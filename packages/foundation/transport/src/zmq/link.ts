@@ -183,7 +183,8 @@ export class ZmqLink implements ConnectionUser {
   }
 
   returned(frame: SealedFrame): void {
-    if (this.#closed) this.#parts.counters.droppedLinkClosed += frame.records;
+    // A watched record could no longer be taken back, so its frame is lost with the connection, like those in flight.
+    if (this.#closed || frame.isWatched) this.#parts.counters.droppedLinkClosed += frame.records;
     else if (frame.pieceOf === undefined) this.outbox.putBack(frame);
   }
 

@@ -1,4 +1,5 @@
 import { BusyError, type Cancel, reserveShare, StoppedError, TimeoutError, Waiting } from "@coterie/host";
+import { Sending } from "@coterie/node-kit/rpc";
 import { demandSize, encode } from "../core/json.ts";
 import { demandName } from "../core/keys.ts";
 import { messageBytesMax, waitingLengthMax } from "../core/limits.ts";
@@ -15,6 +16,7 @@ import { checkCall } from "./checks.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
 import { canStandIn, isReading, standInAddress, standInMember } from "./stand-in.ts";
+import type { SendOptions } from "./wiring.ts";
 
 /** The method from which a call is made. */
 export interface Origin {
@@ -29,6 +31,7 @@ export interface Origin {
   onCall(result: Promise<unknown>, withdraw: () => void): void;
 }
 
+type Send = (to: string, message: Request | Probe, options?: SendOptions) => void;
 type Target = Pick<Member, "id" | "session">;
 
 interface Call
@@ -36,6 +39,7 @@ interface Call
   /** What the request takes from the caller's context. */
   readonly context: Pick<Request, "trace" | "usesReserve">;
   readonly object: string;
+  readonly sending: Sending;
   /** The length of the arguments. */
   readonly length: number;
   readonly deadline: number;
@@ -77,7 +81,13 @@ const restartsMax = 3;
 export class Caller {
   readonly #parts: Parts;
   readonly #registry: Registry;
-  readonly #send: (to: string, message: Request | Probe) => void;
+  readonly #send: Send;
+  readonly #channel = {
+    send: (to: string, request: Request, options?: SendOptions): boolean => {
+      this.#send(to, request, options);
+      return true;
+    },
+  };
   readonly #waiting: Waiting<Outcome>;
   readonly #calls: Map<number, Call> = new Map();
   readonly #byAttempt: Map<number, Call> = new Map();
@@ -94,7 +104,7 @@ export class Caller {
   #wakeAt = Number.POSITIVE_INFINITY;
   #cancelWake: Cancel = () => {};
 
-  constructor(parts: Parts, registry: Registry, send: (to: string, message: Request | Probe) => void) {
+  constructor(parts: Parts, registry: Registry, send: Send) {
     this.#parts = parts;
     this.#registry = registry;
     this.#send = send;
@@ -201,6 +211,7 @@ export class Caller {
       attempt: 0,
       tries: 0,
       isRetry: false,
+      sending: new Sending(),
       sentAt: 0,
       lostWith: [],
       isMisplaced: false,
@@ -266,7 +277,7 @@ export class Caller {
     this.#byAttempt.set(attempt, call);
     const [floor = number] = this.#byObject.get(call.object)!;
     const [to, timeoutMs] = [call.target.session, Math.ceil(call.deadline - now)];
-    this.#send(call.target.id, {
+    call.sending.send<Request>(this.#channel, call.target.id, {
       kind: "call",
       session,
       attempt,
@@ -442,7 +453,7 @@ export class Caller {
     const call = this.#calls.get(number)!;
     const { object, type, name, method, version, target, isRetry } = call;
     this.#abandon(call);
-    const mayCommit = isRetry || target !== undefined;
+    const mayCommit = (isRetry || target !== undefined) && !call.sending.withdraw();
     if (
       !mayCommit &&
       version > (this.#parts.types.get(type)?.version ?? 1) &&
@@ -465,6 +476,7 @@ export class Caller {
   #end(number: number): void {
     const call = this.#calls.get(number)!;
     const numbers = this.#byObject.get(call.object)!;
+    call.sending.withdraw();
     this.#calls.delete(number);
     this.#waitingLength -= call.length;
     this.#byAttempt.delete(call.attempt);

@@ -51,7 +51,7 @@ import { checkEveryMs, StrandedAlarms } from "./stranded.ts";
 import { stubOf } from "./stub.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { limitedWarnings } from "./warnings.ts";
-import type { Port, Wiring } from "./wiring.ts";
+import type { Port, SendOptions, Wiring } from "./wiring.ts";
 
 /** After the grace period, a node that closes waits this long for its last calls, and as long again for the store. */
 const closeMs = 1_000;
@@ -187,7 +187,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       receive: (from, message) => this.#receive(from, message),
     });
     const registry = new Registry(parts, () => this.#onPlacement());
-    const caller = new Caller(parts, registry, (to, message) => this.#send(to, message));
+    const caller = new Caller(parts, registry, (to, message, how) => this.#send(to, message, how));
     this.#registry = registry;
     this.#caller = caller;
     this.#removals = new Removals(parts);
@@ -216,10 +216,10 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       this.#unmeasure = host.measure?.("objects", () => this.#numbers());
   }
 
-  #send(to: string, message: Message): void {
+  #send(to: string, message: Message, options?: SendOptions): void {
     if (this.#stopped.signal.aborted) return;
     if (to === standInAddress) this.#receive(to, message);
-    else this.#port.send(to, message);
+    else this.#port.send(to, message, options);
   }
 
   #receive(from: string, message: Message): void {

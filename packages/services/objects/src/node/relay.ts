@@ -4,7 +4,7 @@ import { ChannelInUseError } from "@coterie/transport";
 import { clientOf, isClient } from "../core/addresses.ts";
 import { isMessage, isResponse, type Message } from "../core/messages.ts";
 import { type Routed, Routes } from "./routes.ts";
-import type { Endpoint, Port } from "./wiring.ts";
+import type { Endpoint, Port, SendOptions } from "./wiring.ts";
 
 /** A message from or to a client, between two nodes. Earlier releases ignore it. */
 interface Envelope {
@@ -84,7 +84,7 @@ export class Relay {
     if (endpoint.runs) this.#runner = endpoint;
     this.#endpoints.set(endpoint.session, endpoint);
     return {
-      send: (to, message) => this.send(this.#host.id, to, message),
+      send: (to, message, options) => this.send(this.#host.id, to, message, options),
       [Symbol.dispose]: () => {
         if (this.#runner === endpoint) this.#runner = undefined;
         this.#endpoints.delete(endpoint.session);
@@ -102,12 +102,12 @@ export class Relay {
   }
 
   /** A client's call goes to a node as if this node had made it, so that earlier releases understand it. */
-  send(from: string, to: string, message: Message): void {
+  send(from: string, to: string, message: Message, options?: SendOptions): void {
     if (isClient(to)) this.#sendToClient({ kind: "relayed", from, to, message });
     else if (to === this.#host.id) this.#arrive(from, message);
     else if (isClient(from) && isResponse(message))
       this.#routes.send(to, { kind: "relayed", from, to, message });
-    else this.#routes.send(to, message);
+    else this.#routes.send(to, message, options);
   }
 
   #sendToClient(envelope: Envelope): void {

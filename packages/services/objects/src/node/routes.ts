@@ -1,4 +1,5 @@
 import type { Channel, Host, NodeId } from "@coterie/host";
+import type { SendOptions } from "./wiring.ts";
 
 /** A pong returns on the route of its ping. */
 interface Ping {
@@ -61,15 +62,15 @@ export class Routes<Payload extends { readonly kind: string }> {
     });
   }
 
-  send(to: NodeId, message: Payload): void {
+  send(to: NodeId, message: Payload, options?: SendOptions): void {
     const via = this.#routes.get(to)?.via ?? to;
-    this.#sendVia(via, to, message);
+    this.#sendVia(via, to, message, options);
     if (via !== to || this.#parts.isProbe(message)) this.#test(to);
   }
 
-  #sendVia(via: NodeId, to: NodeId, message: Payload | Ping): void {
+  #sendVia(via: NodeId, to: NodeId, message: Payload | Ping, options?: SendOptions): void {
     const { host, channel } = this.#parts;
-    channel.send(via, via === to ? message : { kind: "forwarded", from: host.id, to, message });
+    channel.send(via, via === to ? message : { kind: "forwarded", from: host.id, to, message }, options);
   }
 
   #arrive(from: NodeId, via: NodeId, message: Payload | Ping): void {

@@ -1,5 +1,5 @@
 // What differs between the objects of a node and those of a client, apart from the store.
-import type { Cancel, Wait } from "@coterie/host";
+import type { Cancel, Channel, Wait } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import { type Due, type KeyRange, parseDue } from "../core/keys.ts";
 import type { Message } from "../core/messages.ts";
@@ -32,9 +32,11 @@ export interface Endpoint {
   receive(from: string, message: Message): void;
 }
 
+export type SendOptions = Parameters<Channel<unknown>["send"]>[2];
+
 export interface Port extends Disposable {
   /** The message may be lost, repeated or overtaken. */
-  send(to: string, message: Message): void;
+  send(to: string, message: Message, options?: SendOptions): void;
 }
 
 /** The stored list of the processes that run objects. The methods throw the store's errors. */

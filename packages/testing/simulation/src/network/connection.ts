@@ -124,6 +124,14 @@ export class Connection {
     this.#pump();
   }
 
+  /** Drops a message of which no piece has left. */
+  withdraw(parcel: Parcel): void {
+    if (!this.#outbox?.remove(parcel)) return;
+    parcel.depart(undefined);
+    if (this.#outbox.isEmpty) this.#outbox = undefined;
+    this.#planWake();
+  }
+
   /** Lets later messages overtake those that are on their way. */
   forgetOrder(): void {
     const { now } = this.#timeline;
@@ -185,6 +193,7 @@ export class Connection {
   }
 
   #transmit(bytes: number, parcel: Parcel): void {
+    parcel.leave?.();
     const last = parcel.bytes === 0 ? parcel : undefined;
     const { now } = this.#timeline;
     const wire = this.#there;

@@ -168,6 +168,7 @@ export class Network {
     fate: Fate = 0,
     channel?: string,
     options?: SendOptions,
+    onLeaving?: () => void,
   ): boolean {
     const { now } = this.#timeline;
     this.counts.sent++;
@@ -198,7 +199,19 @@ export class Network {
       const late = drawDelay(wire.random, wire.model.delay) * latecomerFactor;
       this.#arrange(arrival + late, id, from, to, link, bytes, deliver);
     };
-    connection.send({ bytes: bytes.length, channel: channel ?? "", queue, lateMs: fate, depart });
+    let hasLeft = false;
+    const leave = (): void => {
+      if (!hasLeft) onLeaving?.();
+      hasLeft = true;
+    };
+    const parcel = { bytes: bytes.length, channel: channel ?? "", queue, lateMs: fate, leave, depart };
+    options?.watcher?.queued?.({
+      withdraw() {
+        if (!hasLeft) connection.withdraw(parcel);
+        return !hasLeft;
+      },
+    });
+    connection.send(parcel);
     return true;
   }
 

@@ -7,6 +7,8 @@ export interface Parcel {
   readonly queue: string | undefined;
   /** An additional delay. */
   readonly lateMs: number;
+  /** Called before each piece leaves. */
+  leave?(): void;
   /** Called with the time of arrival once the last piece has left, or with undefined if the message is dropped. */
   depart(arrival: number | undefined): void;
 }
@@ -62,6 +64,18 @@ export class Outbox {
     queue.parcels.push(parcel);
     queue.bytes += parcel.bytes;
     this.bytes += parcel.bytes;
+  }
+
+  /** Returns false if the parcel does not wait here. */
+  remove(parcel: Parcel): boolean {
+    const queue = this.#queues.get(parcel.queue);
+    const index = queue?.parcels.indexOf(parcel) ?? -1;
+    if (queue === undefined || index < 0) return false;
+    queue.parcels.splice(index, 1);
+    queue.bytes -= parcel.bytes;
+    this.bytes -= parcel.bytes;
+    if (queue.parcels.length === 0) this.#queues.delete(parcel.queue);
+    return true;
   }
 
   /** Takes the next piece from an outbox that is not empty. */

@@ -212,6 +212,7 @@ export class SimulatedTransport implements Transport {
       fate,
       name,
       options,
+      options?.watcher && (() => options.watcher?.leaving?.(channel.codec, bytes, 0)),
     );
     if (taken) this.counts.recordsSent++;
     else this.counts.droppedOutboxFull++;
