@@ -11,9 +11,11 @@ export class ConflictError extends Error {
   override readonly name = "ConflictError";
   readonly mayCommit = false;
 
-  constructor(participant: string) {
+  constructor(participant: string, wasWaiting: boolean = false) {
     super(
-      `An older transaction needed a lock that this one held in ${participant}. Set attemptsMax to call the work function again.`,
+      wasWaiting
+        ? `The transaction gave way to avoid a deadlock while it waited for ${participant}. Set attemptsMax to call the work function again, or use the participants in the same order everywhere.`
+        : `An older transaction needed a lock that this one held in ${participant}. Set attemptsMax to call the work function again.`,
     );
   }
 

@@ -44,7 +44,10 @@ export interface CoordinatorOptions {
   readonly acceptors?: readonly NodeId[];
   /** Opens the replicated log: `createRaft`, or another function that returns a `ReplicatedLog`. */
   readonly log?: OpenDecisionLog;
-  /** The members of the replicated log. Must be the same on all nodes, including nodes that are not members. */
+  /**
+   * The first members of the replicated log, the same on all of them. A node that is not listed asks these nodes for decisions.
+   * With an empty list and `log`, the node finds the members in its folder, or waits for `addVoter`.
+   */
   readonly voters?: readonly NodeId[];
   /** Time limit from the start of a transaction to its decision. Default: 10,000. */
   readonly timeoutMs?: number;
@@ -104,7 +107,10 @@ export function chooseCoordinatorOptions(options: CoordinatorOptions): Chosen<Co
   const { termination, acceptors, voters, log } = chosen;
   if ((termination === "paxos") !== acceptors.length > 0)
     throw new OptionError('Paxos Commit needs both termination: "paxos" and acceptors, a list of node ids.');
-  if ((termination === "replicated") !== voters.length > 0 || (log !== noLog && voters.length === 0))
+  if (
+    (termination === "replicated") !== (voters.length > 0 || log !== noLog) ||
+    (log !== noLog && options.voters === undefined)
+  )
     throw new OptionError(
       'Decisions in a replicated log need termination: "replicated", voters on all nodes, and log (such as createRaft) on the voters.',
     );

@@ -13,7 +13,7 @@ const terminations = {
 for (const [name, optionsFor] of Object.entries(terminations))
   test(`${name}: an interrupted transaction leaves nothing behind at any node`, async (t) => {
     const world = new World({
-      seed: 1,
+      seed: 3,
       nodes: 3,
       start: (host, nodes) => startMember(host, optionsFor(nodes)),
     });

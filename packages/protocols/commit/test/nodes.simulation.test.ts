@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./closing.simulation.cases.ts";
 import "./coordinator-node.simulation.cases.ts";
 import "./crash-points.simulation.cases.ts";
 import "./full-disk.simulation.cases.ts";

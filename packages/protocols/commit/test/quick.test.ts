@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./admission.cases.ts";
 import "./arbiters.cases.ts";
 import "./commit-core.cases.ts";
 import "./damage.cases.ts";

@@ -84,7 +84,7 @@ test("a work function that is called once commits only in an attempt with exactl
   t.deepEqual(situations.missed, []);
 });
 
-test("a work function is not replayed after it has thrown, or with too many small operations, and learns of its end", async (t) => {
+test("a work function is replayed after it has thrown, but not with too many small operations, and learns of its end", async (t) => {
   const clock = new VirtualTime();
   const attemptsOf = async (work) => {
     let count = 0;
@@ -100,7 +100,7 @@ test("a work function is not replayed after it has thrown, or with too many smal
   const reads = (count) => (tx) => Promise.all(Array.from({ length: count }, () => tx.on(target)(0)));
   t.deepEqual(
     [await attemptsOf(reads(2)), await attemptsOf(reads(3)), await attemptsOf(() => ok(false))],
-    [20, 1, 1],
+    [20, 1, 20],
   );
   const kept = [];
   await attemptsOf((tx) => kept.push(tx, tx.signal));

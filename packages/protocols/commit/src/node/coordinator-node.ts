@@ -8,8 +8,9 @@ import {
   type Host,
   type NodeId,
   OptionError,
-  type StoppedError,
+  StoppedError,
   TimeoutError,
+  type Wait,
   Waiting,
 } from "@coterie/host";
 import type { CommitCore } from "../core/commit-core.ts";
@@ -30,6 +31,8 @@ import type { Participant } from "../participants/participant.ts";
 import type { Coordinator, CoordinatorEvents, Outcome } from "./coordinator.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import { withCrashPoints } from "./crash-points.ts";
+import { DeadlockWatch } from "./deadlock-watch.ts";
+import { byHand, DoubtReports } from "./doubt-reports.ts";
 import { Operations } from "./operations.ts";
 import { Retries } from "./retries.ts";
 import { RunningTransaction, type WorkFunction } from "./running-transaction.ts";
@@ -69,6 +72,13 @@ export class CoordinatorNode implements Coordinator {
   /** The questions that this node has proposed to the log of decisions. */
   readonly #deciding: Set<string> = new Set();
   readonly #retries: Retries;
+  readonly #doubts: DoubtReports;
+  /** Transactions of this node's participants that only an operator can end. */
+  readonly #unanswerable: Set<TransactionId> = new Set();
+  #closing: Promise<void> | undefined;
+  #hasStopped = false;
+  /** Set while closing waits for transactions. */
+  #changed: (() => void) | undefined;
 
   constructor(
     host: Host,
@@ -83,11 +93,13 @@ export class CoordinatorNode implements Coordinator {
     this.#waiting = new Waiting(host.clock);
     this.#decisionLog = decisionLog;
     this.#retries = new Retries(host.clock);
+    this.#doubts = new DoubtReports(host, () => core.participants.inDoubt());
     this.#subordinate = new Subordinate({
       core: core.coordinator,
       now: () => host.clock.now(),
-      operate: (id, target, operation) =>
-        this.#operations.perform(id, target, operation, host.clock.now() + options.timeoutMs),
+      operate: (id, target, operation, spans) =>
+        this.#operations.perform(id, target, operation, host.clock.now() + options.timeoutMs, spans),
+      waitsOf: (id, isOverdue) => this.#operations.waitsOf(id, undefined, isOverdue),
       validateReads: (id) => this.#operations.validateReads(id, host.clock.now() + options.timeoutMs),
       touch: () => this.#driver.touch(),
       promises: log.promises.values(),
@@ -142,6 +154,7 @@ export class CoordinatorNode implements Coordinator {
     if (typeof work !== "function")
       throw new OptionError("transaction expects a function that does the work.");
     this.#driver.demandRunning();
+    if (this.#closing !== undefined) throw closed();
     limits.signal?.throwIfAborted();
     const { key } = limits;
     if (key === "") return this.#retry(work, limits);
@@ -189,8 +202,17 @@ export class CoordinatorNode implements Coordinator {
         `The limit of ${transactionsMax} open transactions is reached. Wait for some to end, or raise transactionsMax.`,
       );
     const id = coordinator.begin(key, startedAt, clock.now());
-    const running = new RunningTransaction(id, (target, operation) =>
-      this.#operations.perform(id, target, operation, deadline),
+    const operations = this.#operations;
+    const deadlocks = new DeadlockWatch({
+      clock,
+      id,
+      deadline,
+      isAtRisk: () => operations.mayDeadlock(id),
+      retriesEasily: () => running.retriesEasily(),
+      ask: (only, isOverdue) => operations.waitsOf(id, only, isOverdue),
+    });
+    const running: RunningTransaction = new RunningTransaction(id, (target, operation) =>
+      deadlocks.watch(operations.siteOf(target), operations.perform(id, target, operation, deadline)),
     );
     let ending: Ending | undefined;
     const giveUp = (reason: AbortReason, error: Error): Error => {
@@ -286,6 +308,8 @@ export class CoordinatorNode implements Coordinator {
           decision: effect.commit ? "commit" : "abort",
         });
       case "unanswerable":
+        if (effect.site.node === this.id) this.#unanswerable.add(effect.transaction);
+        this.#doubts.lost(effect.transaction, effect.site.node);
         return this.#events.emit("unanswerable", {
           transaction: effect.transaction,
           participant: effect.site,
@@ -312,6 +336,11 @@ export class CoordinatorNode implements Coordinator {
 
   /** Called when a transaction's state changes at this node's coordinator or at one of its participants. */
   step(transaction: TransactionId, state: StepState, participant?: string): void {
+    if (state === "prepared") this.#doubts.watch();
+    if (state === "forcing") this.#unanswerable.delete(transaction);
+    if (participant !== undefined && released.has(state))
+      this.#operations.admission.leave(transaction, participant);
+    this.#changed?.();
     if (this.#events.count("step") === 0) return;
     const at = this.#host.clock.wall();
     this.#events.emit("step", { transaction, node: this.id, participant, state, at });
@@ -363,6 +392,15 @@ export class CoordinatorNode implements Coordinator {
     this.#driver.touch();
   }
 
+  async addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void> {
+    const log = this.#decisionLog as Partial<Pick<Coordinator, "addVoter">> | undefined;
+    if (log?.addVoter === undefined)
+      throw new OptionError(
+        'Call addVoter on a voter of termination: "replicated", whose log can change its members, such as createRaft.',
+      );
+    await log.addVoter(id, address, wait);
+  }
+
   on<Name extends keyof CoordinatorEvents>(
     name: Name,
     listener: (event: CoordinatorEvents[Name]) => void,
@@ -381,15 +419,62 @@ export class CoordinatorNode implements Coordinator {
   }
 
   #stop(error: StoppedError): void {
+    this.#hasStopped = true;
+    this.#changed?.();
+    this.#doubts.stop();
     this.#retries.stop();
     this.#tasks.stop();
     this.#operations[Symbol.dispose]();
     this.#waiting.refuseAll(() => error);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  /** Aborts what is undecided, and waits for the participants to carry out all decisions. */
+  async #drain(): Promise<void> {
+    const { clock } = this.#host;
+    const { coordinator, participants } = this.#core;
+    const { voters, acceptors, resendIntervalMs } = this.#options;
+    const began = clock.now();
+    this.#retries.stop();
+    this.#operations.close();
+    coordinator.giveUpAll(closed());
+    participants.abandonWork(began);
+    this.#driver.touch();
+    // The driver sends the decisions at the end of this turn.
+    await Promise.resolve();
+    // Other nodes that close at the same time need this node's vote for their last decisions.
+    const isNeeded = this.#decisionLog
+      ? voters.length !== 1
+      : acceptors.length > 1 && acceptors.includes(this.id);
+    const earliest = began + (isNeeded ? 2 * resendIntervalMs : 0);
+    const isDone = (): boolean =>
+      clock.now() >= earliest &&
+      coordinator.size === 0 &&
+      participants.unfinished.every((id) => this.#unanswerable.has(id));
+    while (!this.#hasStopped && !isDone() && clock.now() < began + closeMs) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#changed = resolve;
+      // The last confirmation of a transaction whose caller has its outcome is not a step.
+      const cancel = clock.wake(clock.now() + closeCheckMs, resolve);
+      await promise;
+      cancel();
+      await Promise.resolve();
+    }
+  }
+
+  async #close(): Promise<void> {
+    if (!this.#hasStopped) await this.#drain();
+    const [left] = [...this.#core.participants.unfinished, ...this.#core.coordinator.ids];
+    if (left !== undefined)
+      this.#host.warn?.(
+        `Node ${this.id} closes with unfinished transactions, such as ${left}. They may stay prepared and in doubt, with their locks. Start the node again with its folder. If they remain, ${byHand(this.id)}`,
+      );
     this.#driver[Symbol.dispose]();
-    // Work that is not prepared is aborted at once, for example to return database connections to their pool.
+    // Work is left if the host has stopped first. Aborting it returns database connections to their pool.
     const unprepared = [...this.#core.participants.unprepared()];
     await Promise.allSettled(
       unprepared.map(({ name, transaction }) => this.#participants.get(name)!.abort(transaction)),
@@ -397,6 +482,17 @@ export class CoordinatorNode implements Coordinator {
     await this.#decisionLog?.[Symbol.asyncDispose]();
     await this.#log[Symbol.asyncDispose]();
   }
+}
+
+/** The longest time that closing waits for participants and decisions. */
+const closeMs = 10_000;
+const closeCheckMs = 50;
+
+/** The states in which a transaction no longer has a connection at a participant. */
+const released: ReadonlySet<StepState> = new Set(["committed", "aborted", "read-only", "forced"]);
+
+function closed(): StoppedError {
+  return new StoppedError("The coordinator was closed.");
 }
 
 /** Fraction of a transaction's time limit after which the transaction stops waiting for votes. */

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/host";
 import type { Ending } from "../core/outcome.ts";
 import type { Site, TransactionId } from "../core/transaction-id.ts";
 import type { InDoubt } from "../core/two-phase/participants-core.ts";
@@ -50,6 +50,11 @@ export interface Coordinator extends AsyncDisposable {
    * event `damage` is emitted. Throws `OptionError` if the participant is not in doubt.
    */
   decide(inDoubt: Pick<InDoubt, "participant" | "transaction">, decision: "commit" | "abort"): Promise<void>;
+  /**
+   * Adds a node that runs with `voters: []` to the replicated log of decisions, or brings back a voter that has lost its disk.
+   * Throws `OptionError` if this node is not a member of such a log, and the errors of the log's `addVoter`.
+   */
+  addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void>;
   /** Returns a function that removes the listener. */
   on<Name extends keyof CoordinatorEvents>(
     name: Name,

@@ -35,9 +35,11 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
     channel[Symbol.dispose]();
     throw error;
   });
-  const { participants, termination, acceptors, voters } = chosen;
+  const { participants, termination, acceptors } = chosen;
+  // A member that was added later asks only itself, because the log forwards its proposals.
+  const voters = termination === "replicated" && chosen.voters.length === 0 ? [host.id] : chosen.voters;
   const decisionLog = voters.includes(host.id)
-    ? await chosen.log(host, { group: decisionGroup, voters, stateMachine: decisionMachine() })
+    ? await chosen.log(host, { group: decisionGroup, voters: chosen.voters, stateMachine: decisionMachine() })
     : undefined;
   // If the disk was wiped, the epoch starts again at 1. The random part keeps incarnations distinct even then.
   const incarnation = (host.random.uint32() % 2 ** 31) * 2 ** 21 + host.epoch;

@@ -1,9 +1,12 @@
-import { type Host, jsonCodec, OptionError } from "@coterie/host";
+import { type Host, jsonCodec, OptionError, within } from "@coterie/host";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
 import type { CommitCore } from "../core/commit-core.ts";
-import type { Site, TransactionId } from "../core/transaction-id.ts";
+import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
 import type { Participant, Target } from "../participants/participant.ts";
+import { reporterOf, type Spans, type Waits } from "../participants/waits.ts";
+import { Admission } from "./admission.ts";
+import { subordinateName } from "./subordinate.ts";
 
 /** One operation of a transaction for a participant on another node. Field names are part of the wire format. */
 interface Request {
@@ -12,6 +15,8 @@ interface Request {
   readonly operation: unknown;
   /** The transaction's remaining time. */
   readonly leaseMs: number;
+  /** The transaction also uses another participant. */
+  readonly spans?: boolean;
 }
 
 interface Response {
@@ -20,7 +25,20 @@ interface Response {
   readonly life: number;
   /** The participant has `validateReads`. */
   readonly validates?: boolean;
+  /** The participant has `reportWaits`. */
+  readonly reportsWaits?: boolean;
 }
+
+type WaitsRequest = Pick<Request, "transaction" | "participant"> & { readonly isOverdue: boolean };
+
+const waitsMethod: Method<WaitsRequest, Waits> = {
+  name: "commit/waits",
+  request: jsonCodec<WaitsRequest>(),
+  response: jsonCodec<Waits>(),
+};
+
+/** Time limit for a participant's report of waits. */
+const reportMs = 1_000;
 
 type Validation = Pick<Request, "transaction" | "participant"> & Pick<Response, "life">;
 
@@ -51,12 +69,17 @@ export interface OperationsParts {
 export class Operations implements Disposable {
   readonly #parts: OperationsParts;
   readonly #rpc: Rpc;
+  readonly admission: Admission;
+  /** The participants of other nodes that report waits, by `siteKey`. */
+  readonly #reporters: Set<string> = new Set();
   #stopped = false;
 
   constructor(parts: OperationsParts) {
     this.#parts = parts;
+    this.admission = new Admission(parts.host.clock, parts.participants.values());
     this.#rpc = createRpc(parts.host, { channel: "commit:work" });
     this.#rpc.serve(workMethod, (request) => this.#serve(request), { once: true });
+    this.#rpc.serve(waitsMethod, (request) => this.#reportWaits(request));
     this.#rpc.serve(validateMethod, (request) => this.#validate(request), { once: true });
   }
 
@@ -69,35 +92,87 @@ export class Operations implements Disposable {
     target: Target<unknown>,
     operation: unknown,
     deadline: number,
+    superiorSpans?: Spans,
   ): Promise<unknown> {
     const { host, core, incarnation, resendIntervalMs: retryMs } = this.#parts;
     const site = this.siteOf(target);
     const leaseMs = deadline - host.clock.now();
     if (leaseMs <= 0 || !core.coordinator.enlist(id, site)) throw new EndedError(id);
     const { node, name } = site;
+    const spans: Spans = () => core.coordinator.sitesAtWork(id).length > 1 || superiorSpans?.() === true;
     if (node === host.id) {
-      const result = await this.#work(id, name, operation, leaseMs);
+      const result = await this.#work(id, name, operation, leaseMs, spans);
       core.coordinator.operationDone(id, site, incarnation, this.#validates(name));
       return result;
     }
-    const request: Request = { transaction: id, participant: name, operation, leaseMs };
-    const { result, life, validates } = await this.#rpc.call(node, workMethod, request, {
+    const request: Request = { transaction: id, participant: name, operation, leaseMs, spans: spans() };
+    const { result, life, validates, reportsWaits } = await this.#rpc.call(node, workMethod, request, {
       timeoutMs: leaseMs,
       retryMs,
     });
+    if (reportsWaits) this.#reporters.add(siteKey(site));
     if (!core.coordinator.operationDone(id, site, life, validates))
       throw new UnavailableError(`${node}/${name}`);
     return result;
   }
 
-  async #serve({ transaction, participant, operation, leaseMs }: Request): Promise<Response> {
+  async #serve({ transaction, participant, operation, leaseMs, spans }: Request): Promise<Response> {
     const known = typeof transaction === "string" && typeof participant === "string" && leaseMs > 0;
     if (!known)
       throw new OptionError(
         "The request is not an operation of a transaction. Check that all nodes run compatible versions.",
       );
-    const result = await this.#work(transaction, participant, operation, leaseMs);
-    return { result, life: this.#parts.incarnation, validates: this.#validates(participant) };
+    const result = await this.#work(transaction, participant, operation, leaseMs, () => spans === true);
+    const reportsWaits = reporterOf(this.#parts.participants.get(participant)) !== undefined;
+    return { result, life: this.#parts.incarnation, validates: this.#validates(participant), reportsWaits };
+  }
+
+  #reportsWaits(site: Site): boolean {
+    const { host, participants } = this.#parts;
+    return site.node === host.id
+      ? reporterOf(participants.get(site.name)) !== undefined
+      : this.#reporters.has(siteKey(site));
+  }
+
+  /** Whether the transaction can be part of a deadlock that `waitsOf` shows. */
+  mayDeadlock(id: TransactionId): boolean {
+    const sites = this.#parts.core.coordinator.sitesAtWork(id);
+    const spans = sites.length > 1 || sites[0]?.name === subordinateName;
+    return !this.#stopped && spans && sites.some((site) => this.#reportsWaits(site));
+  }
+
+  /** Combines the reports of the transaction's participants, without the waiters at `except`. Never rejects. */
+  async waitsOf(transaction: TransactionId, except: Site | undefined, isOverdue: boolean): Promise<Waits> {
+    const { host, core } = this.#parts;
+    const ask = async ({ node, name }: Site): Promise<Waits> => {
+      const isExcepted = node === except?.node && name === except.name;
+      // A subordinate stands for several participants.
+      const counts = !isExcepted || name === subordinateName;
+      if (!counts && !isOverdue) return { waiters: [] };
+      const request: WaitsRequest = { transaction, participant: name, isOverdue: isOverdue && !isExcepted };
+      const limit = { timeoutMs: reportMs };
+      const waits = await (node === host.id
+        ? within(host.clock, this.#reportWaits(request), limit, () => new UnavailableError(name))
+        : this.#rpc.call(node, waitsMethod, request, limit));
+      return counts ? waits : { ...waits, waiters: [] };
+    };
+    const sites = core.coordinator.sitesAtWork(transaction).filter((site) => this.#reportsWaits(site));
+    // A participant that does not respond is asked again at the next check.
+    const reports = await Promise.all(sites.map((site) => ask(site).catch((): Waits => ({ waiters: [] }))));
+    const lacking = reports.filter(({ needsConnection }) => needsConnection).length;
+    return {
+      waiters: reports.flatMap(({ waiters }) => waiters).filter((waiter) => waiter !== transaction),
+      blocks: reports.some(({ blocks }) => blocks),
+      // A transaction without any connection would free none by giving way.
+      needsConnection: lacking > 0 && lacking < reports.length,
+    };
+  }
+
+  async #reportWaits({ transaction, participant: name, isOverdue }: WaitsRequest): Promise<Waits> {
+    const { core, participants } = this.#parts;
+    const reporter = reporterOf(participants.get(name));
+    if (reporter === undefined || !core.participants.isWorking(name, transaction)) return { waiters: [] };
+    return reporter.reportWaits(transaction, isOverdue);
   }
 
   #validates(name: string): boolean {
@@ -132,7 +207,13 @@ export class Operations implements Disposable {
     return (await participants.get(name)!.validateReads?.(transaction)) ?? true;
   }
 
-  async #work(id: TransactionId, name: string, operation: unknown, leaseMs: number): Promise<unknown> {
+  async #work(
+    id: TransactionId,
+    name: string,
+    operation: unknown,
+    leaseMs: number,
+    spans: Spans,
+  ): Promise<unknown> {
     const { host, core, participants, lastErrorOf, touch } = this.#parts;
     const participant = participants.get(name);
     if (participant === undefined || !core.participants.isReady(name))
@@ -141,11 +222,19 @@ export class Operations implements Disposable {
       throw new EndedError(id, name);
     touch();
     host.reach("commit:work");
-    return participant.perform(id, operation);
+    const reporter = reporterOf(participant);
+    if (reporter === undefined) return participant.perform(id, operation);
+    return reporter.perform(id, operation, spans, this.admission.enter(id, name, spans()));
+  }
+
+  /** Rejects all further operations. */
+  close(): void {
+    this.#stopped = true;
   }
 
   [Symbol.dispose](): void {
     this.#stopped = true;
+    this.admission.stop();
     this.#rpc[Symbol.dispose]();
   }
 }

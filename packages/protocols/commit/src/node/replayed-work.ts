@@ -22,6 +22,10 @@ interface Step {
   readonly result: PromiseWithResolvers<unknown>;
 }
 
+function byParticipant({ target: a }: Step, { target: b }: Step): number {
+  return Number(a.name > b.name) - Number(a.name < b.name);
+}
+
 /** Maximum size of the fingerprints of one transaction, in characters. Larger transactions are not replayed. */
 const recordedMax = 256 * 1_024;
 
@@ -45,9 +49,15 @@ export class ReplayedWork<Result> {
   #hasEnded = false;
   /** False once another attempt could differ in a way that the work function has noticed. */
   canReplay = true;
+  #hasSeenData = false;
 
   constructor(work: WorkFunction<Result>) {
     this.#work = work;
+  }
+
+  /** Whether the function has only seen statements without rows, whose results a replay is likely to repeat. */
+  get isBlind(): boolean {
+    return this.canReplay && !this.#hasSeenData;
   }
 
   /** The work function of each attempt. */
@@ -134,18 +144,26 @@ export class ReplayedWork<Result> {
   }
 
   #deliver(step: Step, result: unknown): void {
+    this.#hasSeenData ||= (result as { rows?: unknown[] } | undefined)?.rows?.length !== 0;
     step.seen = this.#record(result);
     step.result.resolve(result);
   }
 
-  /** Repeats the operations in their order, including those that the work function adds in the meantime. */
+  /** Repeats each participant's operations in their order, including those that the work function adds in the meantime. */
   async #catchUp(attempt: RunningTransaction): Promise<void> {
-    for (const step of this.#steps) {
-      const { target, operation, sent, seen } = step;
+    const repeat = async ({ target, operation, sent, seen }: Step): Promise<unknown> => {
       if (sent === undefined || fingerprint(operation, recordedMax) !== sent) this.#giveUp(attempt, target);
       const result = await attempt.perform(target, operation);
-      if (seen === undefined) this.#deliver(step, result);
-      else if (fingerprint(result, recordedMax) !== seen) this.#giveUp(attempt, target);
+      if (seen !== undefined && fingerprint(result, recordedMax) !== seen) this.#giveUp(attempt, target);
+      return result;
+    };
+    const results = new Map<Step, unknown>();
+    // Replays that visit the participants in the same order cannot deadlock with each other across servers.
+    if (this.isBlind && this.#steps.some(({ seen }) => seen !== undefined))
+      for (const step of this.#steps.toSorted(byParticipant)) results.set(step, await repeat(step));
+    for (const step of this.#steps) {
+      const result = results.has(step) ? results.get(step) : await repeat(step);
+      if (step.seen === undefined) this.#deliver(step, result);
     }
     this.#live = attempt;
   }

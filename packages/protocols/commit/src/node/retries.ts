@@ -42,11 +42,15 @@ export class Retries {
     const { attemptsMax = attemptsByDefault, key, signal } = limits;
     // Only a caller that passes `attemptsMax` or a `key` expects its work function to be called again.
     const replayed = limits.attemptsMax === undefined && key === "" ? new ReplayedWork(work) : undefined;
-    const next = () => attempt((running) => (replayed === undefined ? work(running) : replayed.run(running)));
+    let conflicts = 0;
+    const next = () =>
+      attempt((running) => {
+        running.retriesEasily = () => conflicts + 1 < attemptsMax && replayed?.isBlind !== false;
+        return replayed === undefined ? work(running) : replayed.run(running);
+      });
     const mayRetry = (): boolean =>
       this.#clock.now() < deadline && !this.#isStopped && replayed?.canReplay !== false;
     let outcome = await next();
-    let conflicts = 0;
     while (outcome.status === "aborted" && outcome.reason === "conflict") {
       if (++conflicts >= attemptsMax || !mayRetry()) break;
       const turn = conflicts < conflictsBeforeTurns ? undefined : this.#queue(outcome.participant);

@@ -40,6 +40,8 @@ export class RunningTransaction implements Transaction {
   #wasActive = false;
   /** Set if operations may follow the work function's return. See `BeforeVote`. */
   lastChecks: (() => void)[] | undefined;
+  /** Whether another attempt would follow a conflict, and would probably succeed. */
+  retriesEasily: () => boolean = () => false;
   /** The first failed operation. The transaction can then only be aborted. */
   failure: { readonly target: Target<unknown>; readonly error: unknown } | undefined;
 

@@ -6,6 +6,7 @@ import { EndedError } from "../errors.ts";
 import type { Commit } from "../gen/commit.ts";
 import { beforeVoteOf, withBeforeVote } from "../participants/before-vote.ts";
 import type { Participant, Perform, Promised, Target } from "../participants/participant.ts";
+import type { Spans, Waits } from "../participants/waits.ts";
 import { isConflict } from "./task-runner.ts";
 
 /** The name under which a coordinator takes part in another coordinator's transaction. Invalid for other participants. */
@@ -41,7 +42,13 @@ export interface SubordinateParts {
   readonly core: CoordinatorCore;
   readonly now: () => number;
   /** Carries out one operation of one of this node's transactions. */
-  readonly operate: (id: TransactionId, target: Target<unknown>, operation: unknown) => Promise<unknown>;
+  readonly operate: (
+    id: TransactionId,
+    target: Target<unknown>,
+    operation: unknown,
+    spans?: Spans,
+  ) => Promise<unknown>;
+  readonly waitsOf: (id: TransactionId, isOverdue: boolean) => Promise<Waits>;
   /** Resolves with a failure unless all participants confirm the reads of one of this node's transactions. */
   readonly validateReads: (id: TransactionId) => Promise<{ readonly error: unknown } | undefined>;
   /** Must be called after each change to the core. */
@@ -82,7 +89,7 @@ export class Subordinate implements Participant<unknown> {
     return [...this.#localOf.keys()].map((transaction) => ({ transaction }));
   }
 
-  async perform(superior: TransactionId, forwarded: unknown): Promise<unknown> {
+  async perform(superior: TransactionId, forwarded: unknown, spans?: Spans): Promise<unknown> {
     const { target, operation } = (forwarded ?? {}) as Partial<ForwardedOperation>;
     if (typeof target?.name !== "string")
       throw new OptionError("The operation names no participant: use via(node, target).");
@@ -94,7 +101,12 @@ export class Subordinate implements Participant<unknown> {
       this.#localOf.set(superior, id);
       this.#open.add(id);
     }
-    return operate(id, { ...target, session: this.session }, operation);
+    return operate(id, { ...target, session: this.session }, operation, spans);
+  }
+
+  async reportWaits(superior: TransactionId, isOverdue: boolean): Promise<Waits> {
+    const id = this.#localOf.get(superior);
+    return id === undefined ? { waiters: [] } : this.#parts.waitsOf(id, isOverdue);
   }
 
   async validateReads(superior: TransactionId): Promise<boolean> {

@@ -44,6 +44,11 @@ export class DatabaseServer {
     }
   }
 
+  /** Waits briefly for the query of an aborted transaction, because replacing its connection costs more. */
+  async allowToEnd(query: Promise<unknown> | undefined): Promise<void> {
+    if (query !== undefined) await this.within(query, pauseMs).catch(ignore);
+  }
+
   pause(ms: number = pauseMs): Promise<void> {
     return sleep(this.#clock, ms);
   }

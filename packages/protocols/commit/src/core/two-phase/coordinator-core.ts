@@ -132,6 +132,23 @@ export class CoordinatorCore {
     return branch.incarnation === incarnation;
   }
 
+  /** The participants of a transaction whose work has not ended. */
+  sitesAtWork(id: TransactionId): Site[] {
+    const open = this.#open.get(id);
+    return open?.phase === "working" ? [...open.branches.values()].map(({ site }) => site) : [];
+  }
+
+  /** Called when the node closes. Aborts the transactions that are not being decided yet. */
+  giveUpAll(error: Error): void {
+    for (const { id, phase } of [...this.#open.values()])
+      if (phase === "working" || phase === "voting") this.giveUp(id, "stopped", error);
+  }
+
+  /** The transactions that have not ended. */
+  get ids(): TransactionId[] {
+    return [...this.#open.keys()];
+  }
+
   /** The participants that must confirm the transaction's reads before an error of its work function is reported. */
   validators(id: TransactionId): Branch[] {
     return [...(this.#open.get(id)?.branches.values() ?? [])].filter(({ validates }) => validates);

@@ -93,6 +93,18 @@ export class ParticipantsCore {
     for (const branch of this.#branches.values()) if (branch.phase === "working") yield branch;
   }
 
+  /** Called when the node closes, so that no further transaction prepares. */
+  abandonWork(now: number): void {
+    for (const branch of this.#branches.values()) if (branch.phase === "working") this.#abandon(branch, now);
+  }
+
+  /** The transactions that may still hold locks at a participant. */
+  get unfinished(): TransactionId[] {
+    return [...this.#branches.values()].flatMap(({ phase, transaction }) =>
+      phase === "forced" ? [] : transaction,
+    );
+  }
+
   // --- Work ----------------------------------------------------------------------------------------------------------
 
   /** Called before a participant carries out an operation. Returns false if the transaction has ended at this participant. */

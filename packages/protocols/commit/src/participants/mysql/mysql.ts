@@ -1,18 +1,19 @@
 import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
 import { originOf, type TransactionId } from "../../core/transaction-id.ts";
-import { ConnectionQueue } from "../connection-queue.ts";
+import { type Claim, ConnectionQueue } from "../connection-queue.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
+import { labelsIn, type ReportsWaits, type Spans, type Waits } from "../waits.ts";
 import { mysqlOptionsOf, plainMysqlResult } from "./as-mysql-pool.ts";
 import type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { XaBranch } from "./xa-branch.ts";
-import { XaServer } from "./xa-server.ts";
+import { listWaiting, XaServer } from "./xa-server.ts";
 import { databasePrefixOf, namesOf, prefixOf } from "./xid.ts";
 
 export interface MysqlOptions {
@@ -35,13 +36,14 @@ export function mysql(options: MysqlOptions): Participant<MysqlSession> {
 }
 
 /** Has no `commitAlone`: if the result of a one-phase commit is lost, the server cannot report the outcome later. */
-class Mysql implements Participant<MysqlSession> {
+class Mysql implements Participant<MysqlSession>, ReportsWaits {
   readonly name: string;
   readonly session: typeof mysqlSession = mysqlSession;
   readonly recoversAgain = true;
   readonly #pool: ConnectionQueue<MysqlConnection>;
   readonly #branches: Map<TransactionId, XaBranch> = new Map();
   #node = "";
+  #clock: ParticipantHost["clock"] | undefined;
   /** Empty until the server has named the database. */
   #prefix = "";
   /** Whether the operator was told about transactions of an earlier release. */
@@ -51,11 +53,19 @@ class Mysql implements Participant<MysqlSession> {
 
   constructor(name: string, pool: MysqlPool) {
     this.name = name;
-    this.#pool = new ConnectionQueue(() => pool.getConnection());
+    // Each call of `promise()` returns another wrapper of the same pool.
+    const inner = (pool as { pool?: { config?: { connectionLimit?: unknown } } }).pool;
+    const size = inner?.config?.connectionLimit;
+    this.#pool = ConnectionQueue.of(size === undefined ? pool : inner!, size, () => pool.getConnection());
+  }
+
+  get connections(): { readonly size: number } {
+    return this.#pool;
   }
 
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
     this.#node = host.id;
+    this.#clock = host.clock;
     this.#server ??= new XaServer(this.name, this.#pool, host.clock);
     this.#schedule ??= new RecoverySchedule(host.clock);
     const server = this.#server;
@@ -95,28 +105,53 @@ class Mysql implements Participant<MysqlSession> {
     return found;
   }
 
-  async perform(id: TransactionId, operation: unknown): Promise<unknown> {
+  async perform(
+    id: TransactionId,
+    operation: unknown,
+    spans: Spans = () => false,
+    admitted?: Promise<void>,
+  ): Promise<unknown> {
     if (isDriverOperation(operation))
       return serveDriverQuery(operation, async (query) =>
-        plainMysqlResult(await this.#query(id, query, mysqlOptionsOf(query.options))),
+        plainMysqlResult(await this.#query({ id, spans, admitted }, query, mysqlOptionsOf(query.options))),
       );
-    const [result] = await this.#query(id, operation);
+    const [result] = await this.#query({ id, spans, admitted }, operation);
     if (Array.isArray(result)) return { rows: result, rowCount: result.length };
     const { affectedRows, insertId } = result as { affectedRows: number; insertId: number | string };
     return { rows: [], rowCount: affectedRows, insertId };
   }
 
-  #query(id: TransactionId, operation: unknown, options?: DriverOptions): Promise<unknown[]> {
+  #query(claim: Claim, operation: unknown, options?: DriverOptions): Promise<unknown[]> {
     const { text, values } = checkQuery(operation);
     if (/^\s*XA\s/i.test(text))
       throw new OptionError("A query must not be an XA statement. The participant sends these itself.");
     this.#schedule!.began();
-    const begin = (): XaBranch => new XaBranch(this.#pool, namesOf(this.#prefix, id), text);
+    const { id } = claim;
+    const begin = (): XaBranch => new XaBranch(this.#pool, claim, namesOf(this.#prefix, id), text);
     return getOrCreate(this.#branches, id, begin).query(text, values, options);
+  }
+
+  async reportWaits(id: TransactionId, isOverdue: boolean): Promise<Waits> {
+    const branch = this.#branches.get(id);
+    if (!branch?.hasSession) return { waiters: [], needsConnection: true };
+    let statements: string[] | undefined;
+    if (branch.isUsable) {
+      const search = listWaiting((sql) => branch.run(sql));
+      branch.search = search.catch(ignore);
+      statements = await search;
+    } else if (isOverdue) statements = await this.#server!.waiting();
+    // A statement counts as waiting once two searches in a row have found it.
+    const waiting = labelsIn(branch.seen.filter((text) => statements?.includes(text)));
+    branch.seen = statements ?? [];
+    return {
+      waiters: [...waiting, ...this.#pool.stuck(this.#clock!.now())],
+      blocks: statements !== undefined,
+    };
   }
 
   async prepare(id: TransactionId): Promise<"yes" | "read-only"> {
     const branch = this.#branches.get(id);
+    if (branch?.search) await this.#server!.within(branch.search);
     if (branch?.failure !== undefined) throw branch.failure;
     if (!branch?.isUsable) throw new Error(`The connection to ${this.name} was lost.`);
     const server = this.#server!;
@@ -142,6 +177,7 @@ class Mysql implements Participant<MysqlSession> {
   /** Ends a transaction on its own connection if possible, so that an exhausted pool does not block it. */
   async #finish(id: TransactionId, verb: "COMMIT" | "ROLLBACK"): Promise<void> {
     const branch = this.#branches.get(id);
+    if (branch?.running) await this.#server!.allowToEnd(branch.running);
     if (branch?.isUsable && (await this.#finishOnOwnConnection(branch, verb)))
       return this.#release(id, branch);
     branch?.close();

@@ -1,6 +1,7 @@
-import type { ConnectionQueue } from "../connection-queue.ts";
+import type { Claim, ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
+import { labeled } from "../waits.ts";
 import { errorNumberOf, type MysqlConnection, run } from "./mysql-pool.ts";
 import type { Names } from "./xid.ts";
 
@@ -21,15 +22,24 @@ export class XaBranch {
   failure: unknown;
   /** Whether XA END was sent. */
   hasEnded = false;
+  /** The latest search for waiting transactions on this connection. Never rejects. */
+  search: Promise<unknown> | undefined;
+  /** The labeled statements that the latest search has found. */
+  seen: readonly string[] = [];
+  #latest: Promise<unknown> | undefined;
+  readonly #pool: ConnectionQueue<MysqlConnection>;
+  readonly #claim: Claim;
 
-  constructor(pool: ConnectionQueue<MysqlConnection>, names: Names, firstQuery: string) {
+  constructor(pool: ConnectionQueue<MysqlConnection>, claim: Claim, names: Names, firstQuery: string) {
+    this.#pool = pool;
+    this.#claim = claim;
     this.names = names;
     this.#begun = this.#begin(pool, firstQuery);
     this.#begun.catch(ignore);
   }
 
   async #begin(pool: ConnectionQueue<MysqlConnection>, firstQuery: string): Promise<MysqlConnection> {
-    const connection = await pool.forTransaction();
+    const connection = await pool.forTransaction(this.#claim);
     if (this.#released) {
       connection.release();
       throw new Error("The transaction has ended.");
@@ -48,6 +58,11 @@ export class XaBranch {
 
   get isUsable(): boolean {
     return this.#busy === 0 && !this.isLost && !this.#released;
+  }
+
+  /** Settles when the statements that the server is running have ended. */
+  get running(): Promise<unknown> | undefined {
+    return this.#busy > 0 && this.hasSession ? Promise.allSettled([this.#latest, this.search]) : undefined;
   }
 
   async #use<Result>(act: (connection: MysqlConnection) => Promise<Result>): Promise<Result> {
@@ -74,7 +89,12 @@ export class XaBranch {
     options?: DriverOptions,
   ): Promise<[result: unknown, fields: unknown]> {
     try {
-      const result = await this.#use((connection) => connection.query({ ...options, sql }, values));
+      const { id, spans } = this.#claim;
+      const sent = this.#use((connection) =>
+        connection.query({ ...options, sql: spans() ? labeled(sql, id) : sql }, values),
+      );
+      this.#latest = sent;
+      const result = await sent;
       if (writing.test(sql)) this.#countersAtStart = undefined;
       return result;
     } catch (error) {
@@ -91,11 +111,13 @@ export class XaBranch {
   /** Returns the connection to the pool. Call this only if its XA transaction has ended and its lock is released. */
   release(): void {
     if (!this.#released) this.#connection?.release();
+    this.#pool.withdraw(this.#claim);
     this.#released = true;
   }
 
   close(): void {
     if (!this.#released) this.#connection?.destroy();
+    this.#pool.withdraw(this.#claim);
     this.#released = true;
   }
 }

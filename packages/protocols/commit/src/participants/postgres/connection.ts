@@ -1,7 +1,7 @@
-import type { TransactionId } from "../../core/transaction-id.ts";
-import type { ConnectionQueue } from "../connection-queue.ts";
+import type { Claim, ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
+import { labeled } from "../waits.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";
 
@@ -32,14 +32,21 @@ export class Connection {
   prepareSent = false;
   /** Undefined until the transaction has begun. */
   backend: Backend | undefined;
+  /** A statement other than SET has run. An earlier query of the participant would fix the isolation level. */
+  mayHoldLocks = false;
+  readonly #pool: ConnectionQueue<PostgresClient>;
+  readonly #claim: Claim;
 
-  constructor(pool: ConnectionQueue<PostgresClient>, id: TransactionId) {
-    this.#begun = this.#begin(pool, id);
+  constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim) {
+    this.#pool = pool;
+    this.#claim = claim;
+    this.#begun = this.#begin();
     this.#begun.catch(ignore);
   }
 
-  async #begin(pool: ConnectionQueue<PostgresClient>, id: TransactionId): Promise<PostgresClient> {
-    const client = await pool.forTransaction();
+  async #begin(): Promise<PostgresClient> {
+    const { id } = this.#claim;
+    const client = await this.#pool.forTransaction(this.#claim);
     if (this.#released) {
       client.release();
       throw new Error("The transaction has ended.");
@@ -64,7 +71,21 @@ export class Connection {
     return this.#busy > 0;
   }
 
-  async query(text: string, values?: readonly unknown[], options?: DriverOptions): Promise<PostgresResult> {
+  get hasClient(): boolean {
+    return this.#client !== undefined;
+  }
+
+  /** Resolves when the queries that the server is running have ended. */
+  get running(): Promise<void> | undefined {
+    return this.isBusy && this.hasClient ? this.#lastQuery : undefined;
+  }
+
+  async query(
+    statement: string,
+    values?: readonly unknown[],
+    options?: DriverOptions,
+    isWork = false,
+  ): Promise<PostgresResult> {
     const before = this.isBusy ? this.#lastQuery : undefined;
     const ended = Promise.withResolvers<void>();
     this.#lastQuery = ended.promise;
@@ -76,6 +97,7 @@ export class Connection {
         await before;
         if (this.#released) throw new Error("The transaction has ended.");
       }
+      const text = isWork && this.#claim.spans() ? labeled(statement, this.#claim.id) : statement;
       // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
       const query = options === undefined ? text : ({ ...options, text } as unknown as string);
       return await client.query(query, copied);
@@ -92,6 +114,7 @@ export class Connection {
   release(): void {
     if (this.#released) return;
     this.#released = true;
+    this.#pool.withdraw(this.#claim);
     this.isLost ||= this.isBusy;
     this.#client?.release(this.isLost);
     if (!this.isLost) this.#client?.off("error", ignore);

@@ -2,13 +2,14 @@ import { chooseOptions, isNodeId, OptionError, type OptionTable, TimeoutError } 
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { LostError } from "../../errors.ts";
-import { ConnectionQueue } from "../connection-queue.ts";
+import { type Claim, ConnectionQueue } from "../connection-queue.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
+import { labelsIn, type ReportsWaits, type Spans, type Waits } from "../waits.ts";
 import { pgOptionsOf, plainPgResult } from "./as-pg-pool.ts";
 import { Connection } from "./connection.ts";
 import {
@@ -18,7 +19,7 @@ import {
   type PostgresResult,
 } from "./postgres-pool.ts";
 import { type PostgresSession, postgresSession } from "./postgres-session.ts";
-import { type Backend, type Mark, Server } from "./server.ts";
+import { type Backend, type Mark, Server, waitersQuery } from "./server.ts";
 import { warningsAbout } from "./settings.ts";
 import { calledNames, checkStatements } from "./statements.ts";
 
@@ -51,7 +52,7 @@ export function postgres(options: PostgresOptions): Participant<PostgresSession>
   return new Postgres(name, pool);
 }
 
-class Postgres implements Participant<PostgresSession> {
+class Postgres implements Participant<PostgresSession>, ReportsWaits {
   readonly name: string;
   readonly session: typeof postgresSession = postgresSession;
   /** The server completes a PREPARE TRANSACTION even if the client has disconnected, possibly after `recover` has run. */
@@ -64,7 +65,9 @@ class Postgres implements Participant<PostgresSession> {
 
   constructor(name: string, pool: PostgresPool) {
     this.name = name;
-    this.#pool = new ConnectionQueue(() => pool.connect());
+    this.#pool = ConnectionQueue.of(pool, (pool as { options?: { max?: unknown } }).options?.max, () =>
+      pool.connect(),
+    );
   }
 
   /** Prefix of the names of this participant's prepared transactions. Several nodes may share one database. */
@@ -80,6 +83,10 @@ class Postgres implements Participant<PostgresSession> {
         `PostgreSQL does not allow ${gid} as the name of a transaction. Use shorter names for nodes and participants.`,
       );
     return `'${gid}'`;
+  }
+
+  get connections(): { readonly size: number } {
+    return this.#pool;
   }
 
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
@@ -106,25 +113,55 @@ class Postgres implements Participant<PostgresSession> {
     });
   }
 
-  async perform(id: TransactionId, operation: unknown): Promise<unknown> {
+  async perform(
+    id: TransactionId,
+    operation: unknown,
+    spans: Spans = () => false,
+    admitted?: Promise<void>,
+  ): Promise<unknown> {
     if (isDriverOperation(operation))
       return serveDriverQuery(operation, async (query, isRemote) =>
-        plainPgResult(await this.#query(id, query, pgOptionsOf(query.options)), isRemote),
+        plainPgResult(
+          await this.#query({ id, spans, admitted }, query, pgOptionsOf(query.options)),
+          isRemote,
+        ),
       );
-    const { rows, rowCount } = (await this.#query(id, operation)).at(-1)!;
+    const { rows, rowCount } = (await this.#query({ id, spans, admitted }, operation)).at(-1)!;
     return { rows, rowCount };
   }
 
-  async #query(id: TransactionId, operation: unknown, options?: DriverOptions): Promise<PostgresResult[]> {
+  async #query(claim: Claim, operation: unknown, options?: DriverOptions): Promise<PostgresResult[]> {
     const { text, values } = checkQuery(operation);
     checkStatements(text);
     this.#schedule!.began();
-    const connection = getOrCreate(this.#connections, id, () => new Connection(this.#pool, id));
+    const connection = getOrCreate(this.#connections, claim.id, () => new Connection(this.#pool, claim));
     // For a text with several statements, `pg` returns a list of results.
-    const results = [await connection.query(text, values, options)].flat();
+    const results = [await connection.query(text, values, options, true)].flat();
+    connection.mayHoldLocks ||= results.some(({ command }) => command !== "SET");
     connection.mayNotify ||= results.some(({ command }) => notifying.has(command));
     for (const name of calledNames(text)) connection.called.add(name);
     return results;
+  }
+
+  async reportWaits(id: TransactionId, isOverdue: boolean): Promise<Waits> {
+    const connection = this.#connections.get(id);
+    if (!connection?.hasClient) return { waiters: [], needsConnection: true };
+    const statements =
+      [await this.#askForWaiters(connection, isOverdue)]
+        .flat()
+        .at(-1)
+        ?.rows.map(({ query }) => query) ?? [];
+    const hidden = statements.includes("<insufficient privilege>") ? [""] : [];
+    const stuck = this.#pool.stuck(this.#host!.clock.now());
+    return { waiters: [...labelsIn(statements), ...hidden, ...stuck], blocks: statements.length > 0 };
+  }
+
+  async #askForWaiters(connection: Connection, isOverdue: boolean): Promise<PostgresResult | undefined> {
+    if (connection.isLost) return undefined;
+    if (!connection.isBusy)
+      return connection.mayHoldLocks ? connection.query(waitersQuery("pg_backend_pid()")) : undefined;
+    const pid = connection.backend?.pid;
+    return isOverdue && pid ? this.#server!.ask(waitersQuery(String(pid))) : undefined;
   }
 
   /** Sends a query that may take a long time. Rejects if there is no result and the server is not working on the query. */
@@ -207,6 +244,7 @@ class Postgres implements Participant<PostgresSession> {
       await this.#finish(id, `ROLLBACK PREPARED ${this.#gid(id)}`, connection?.backend);
       return this.#end(id);
     }
+    if (connection.running) await this.#server!.allowToEnd(connection.running);
     if (!connection.isBusy && !connection.isLost)
       try {
         await this.#server!.within(connection.query("ROLLBACK"));

@@ -24,6 +24,19 @@ export interface Mark {
   readonly recoveredTo: string | null;
 }
 
+/** Lists the statements that wait for a session's locks, directly or behind others. `pid` is an SQL expression. */
+export function waitersQuery(pid: string): string {
+  // The server would otherwise keep showing a transaction the sessions that it saw first.
+  return `SELECT pg_stat_clear_snapshot();
+    WITH RECURSIVE waiting AS (
+      SELECT pid, query, pg_blocking_pids(pid) AS blockers FROM pg_stat_get_activity(NULL)
+      WHERE wait_event_type = 'Lock' OR state IS NULL AND datid IS NOT NULL
+    ), behind AS (
+      SELECT ${pid} AS pid, NULL::text AS query
+      UNION SELECT waiting.pid, waiting.query FROM waiting JOIN behind ON behind.pid = ANY(blockers)
+    ) SELECT query FROM behind WHERE pid <> ${pid}`;
+}
+
 type Ask = (text: string, values?: unknown[]) => Promise<PostgresResult>;
 
 const pauseMsMax = 5_000;

@@ -141,6 +141,11 @@ class Sqlite implements Participant<PostgresSession> {
     });
   }
 
+  async validateReads(id: TransactionId): Promise<boolean> {
+    const work = this.#works.get(id);
+    return work !== undefined && work.failure === undefined;
+  }
+
   /** After each wait, the transaction may have lost its lock, or have ended. */
   #checkCurrent(id: TransactionId, work: Work): void {
     if (work.failure !== undefined || this.#works.get(id) !== work)

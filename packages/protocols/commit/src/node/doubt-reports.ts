@@ -1,0 +1,61 @@
+import type { Host } from "@coterie/host";
+import type { InDoubt } from "../core/two-phase/participants-core.ts";
+
+/** Time in doubt after which the operator is warned. */
+const longMs = 10_000;
+const repeatMs = 600_000;
+
+/** Warns of transactions that stay in doubt, because they block others without any error. */
+export class DoubtReports {
+  readonly #host: Host;
+  readonly #list: () => Iterable<InDoubt>;
+  #cancel: (() => void) | undefined;
+  #reportedAt = Number.NEGATIVE_INFINITY;
+  #lostAt = Number.NEGATIVE_INFINITY;
+
+  constructor(host: Host, list: () => Iterable<InDoubt>) {
+    this.#host = host;
+    this.#list = list;
+  }
+
+  /** Called when a participant has prepared, or has found a prepared transaction. */
+  watch(): void {
+    const { clock } = this.#host;
+    this.#cancel ??= clock.wake(clock.now() + longMs / 4, () => this.#check());
+  }
+
+  #check(): void {
+    this.#cancel = undefined;
+    const now = this.#host.clock.now();
+    const doubts = [...this.#list()].filter(({ forcedTo }) => forcedTo === undefined);
+    if (doubts.length > 0) this.watch();
+    const long = doubts.filter(({ since }) => since + longMs <= now);
+    const due = long.find(
+      ({ since }) => since + longMs > this.#reportedAt || now >= this.#reportedAt + repeatMs,
+    );
+    if (due === undefined) return;
+    this.#reportedAt = now;
+    this.#host.warn?.(
+      `Transaction ${due.transaction} has been in doubt at ${due.participant} for ${Math.round((now - due.since) / 1_000)} s, and holds its locks (${long.length} in doubt in all). Start node ${due.coordinator} with its folder, and any other nodes that decide. If that is impossible, ${byHand(this.#host.id)}`,
+    );
+  }
+
+  /** Called when a participant on `node` asks for a decision from a log that this node has lost. */
+  lost(transaction: string, node: string): void {
+    const now = this.#host.clock.now();
+    if (now < this.#lostAt + repeatMs) return;
+    this.#lostAt = now;
+    this.#host.warn?.(
+      `Transaction ${transaction} is in doubt and holds its locks, because node ${this.#host.id} no longer has the folder with its decision. Start the node with that folder. If the folder is lost, ${byHand(node)}`,
+    );
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = () => {};
+  }
+}
+
+export function byHand(node: string): string {
+  return `check the outcome at the other participants, and call coordinator.decide(doubt, "commit" or "abort") for each item of coordinator.inDoubt() on node ${node}.`;
+}
