@@ -252,6 +252,8 @@ test("a replicated store commits no transaction that has read an outdated value"
   const ends = [b.perform(id(1), get()), b.prepare(id(2), []), b.prepare(id(3), [])];
   t.deepEqual(await Promise.all(ends.map(stateOf)), Array(3).fill("ConflictError"));
   log.lagging = { query: ({ op }) => op === "check" || { version: 0 } };
+  // Only the reads after the first one may lag.
+  await b.perform(id(5), { op: "get", key: "y" });
   t.deepEqual(
     [await b.perform(id(5), get()), await b.get("x"), await stateOf(b.prepare(id(5), []))],
     [undefined, "new", "ConflictError"],
