@@ -38,6 +38,22 @@ export const planted: readonly PlantedBug[] = [
     40,
   ),
   bug(
+    "complete-without-a-copy",
+    "completes an arc once all listed members have replied, although they omit its holders",
+    "rebalancing/rebalancer.ts",
+    { find: "this.#withEnoughCopies(candidates);", replace: "candidates;" },
+    20,
+    "dht-outages",
+  ),
+  bug(
+    "small-side-answers",
+    "answers on the small side of a partition, although the other side has replaced its copies",
+    "dht-core.ts",
+    { find: "if (this.#rebalancer.isBehind) return this.replica.status(false);", replace: "" },
+    40,
+    "dht-outages",
+  ),
+  bug(
     "wrong-owners",
     "starts a key's replicas after the owner",
     "placement/ring-placement.ts",

@@ -6,7 +6,7 @@ import { type NodeId, shareOldClass, TimeoutError } from "@coterie/host";
  * Too few replicas responded in time. A write may have been stored on some of them, and a failed read does not mean that the
  * key is absent.
  * - May have happened: check `mayCommit`
- * - What to do: Check that the nodes listed in `asked` are running and connected, then retry.
+ * - What to do: Check that the nodes listed in `asked` are running and connected, then retry. If holders are lost permanently, call `acceptLoss()` on one node.
  */
 export class TooFewHoldersError extends TimeoutError {
   override readonly code = "DHT_TOO_FEW_HOLDERS";
@@ -22,20 +22,26 @@ export class TooFewHoldersError extends TimeoutError {
       readonly needed: number;
       /** This node's seeds, if it has any. */
       readonly seeds?: readonly string[] | undefined;
+      /** Former members that may hold values, if the table waits for such nodes. */
+      readonly absent?: readonly NodeId[] | undefined;
       /** Whether a write was not sent, because the links to the replicas are overloaded. */
       readonly isOverloaded?: boolean;
     },
     timeoutMs: number,
     mayCommit: boolean,
   ) {
-    const { asked, answered, needed, seeds = [] } = about;
+    const { asked, answered, needed, seeds = [], absent } = about;
     const time = `within ${Math.round(timeoutMs)} ms`;
     const what =
       asked.length === 0 && seeds.length > 0
         ? `No other node was found ${time} through the seeds ${seeds.join(", ")}. Check that one of them is up.`
         : `${answered.length} holders answered ${time}, but ${needed} are needed (asked: ${asked.join(", ") || "none"}). Check that the members are up and connected.`;
     const overload = `The links to the key's holders are too busy to carry this write ${time}, so it was not sent. Write less at a time, or raise timeoutMs.`;
-    super(about.isOverloaded ? overload : what, { mayCommit });
+    const names = absent?.length ? ` Former members may have the key: ${absent.join(", ")}.` : "";
+    const loss = absent
+      ? `${names} If holders are lost permanently, call acceptLoss() on one node to continue without their values.`
+      : "";
+    super(about.isOverloaded ? overload : what + loss, { mayCommit });
     this.asked = asked;
     this.answered = answered;
   }

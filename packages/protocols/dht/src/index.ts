@@ -1,6 +1,6 @@
 export { TableFullError, TooFewHoldersError, UndecodableValueError, ValueTooLargeError } from "./errors.ts";
 export { createChord } from "./node/chord-node.ts";
-export type { Chord, Dht, Found, Kept, PutOptions, Route, WriteOptions } from "./node/dht.ts";
+export type { Chord, Dht, DhtNode, Found, Kept, PutOptions, Route, WriteOptions } from "./node/dht.ts";
 export { createDht } from "./node/dht-node.ts";
 export { createKademlia } from "./node/kademlia-node.ts";
 export { createMulticast, type Multicast, type Origin } from "./node/multicast-node.ts";

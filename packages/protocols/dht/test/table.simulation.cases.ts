@@ -3,7 +3,11 @@ import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/dht.suite.ts";
 import { Table } from "../simulation/table.ts";
-import { createDht, createKademlia, createMulticast, type Dht } from "../src/index.ts";
+import { createDht, createKademlia, createMulticast, type Dht, type DhtNode } from "../src/index.ts";
+
+async function acceptLoss(table: Table, ...ids: string[]): Promise<void> {
+  for (const id of ids) await table.ask(id, (node) => (node as DhtNode<unknown>).acceptLoss());
+}
 
 const keys = Array.from({ length: 30 }, (_, i) => `key ${i}`);
 /** How many of them the tests of deletions delete. */
@@ -106,6 +110,7 @@ for (const [geometry, isLast] of [
     if (isLast) await world.runFor(30_000);
     world.start("n5");
     await world.runFor(30_000);
+    await acceptLoss(table, "n2");
     let found = 0;
     for (const key of keys) if ((await table.ask("n2", (node) => node.get(key))).value === 1) found++;
     t.is(found, held);
@@ -221,13 +226,14 @@ test("a second table with the same name on a host is rejected, and the first is 
   }
 });
 
-test("both halves of a partitioned table work, and after the partition the later of two writes wins [slow]", async (t) => {
+test("both halves of a partitioned table work once they accept the loss, and after the partition the later of two writes wins [slow]", async (t) => {
   const table = new Table({ seed: 1, nodes: 6, first: 6 });
   const { world } = table;
   await world.run(10);
   await table.ask("n1", (node) => node.put("both", "before"));
   const heal = table.part(world.ids.slice(0, 3), world.ids.slice(3));
   await world.runFor(3_000);
+  await acceptLoss(table, "n1", "n4");
   await table.ask("n1", (node) => node.put("both", "first"));
   await table.ask("n4", (node) => node.put("both", "second"));
   await table.ask("n1", (node) => node.put("left", 1));
@@ -253,6 +259,7 @@ for (const geometry of ["members", "ring", "kademlia"] as const)
     await table.ask("n1", (node) => node.put("list", ["before"]));
     const heal = table.part(world.ids.slice(0, 4), world.ids.slice(4));
     await world.runFor(10_000);
+    await acceptLoss(table, "n1", "n8");
     await table.ask("n1", (node) => node.put("list", ["here"]));
     await table.ask("n2", (node) => node.put("list", ["here too"]));
     await table.ask("n8", (node) => node.put("list", ["there"]));
@@ -283,6 +290,7 @@ test("with siblings a write only replaces values that its writer has seen [slow]
 
   const heal = table.part(world.ids.slice(0, 4), world.ids.slice(4));
   await world.runFor(10_000);
+  await acceptLoss(table, "n1", "n8");
   await table.ask("n1", (node) => node.put("cart", "all here"));
   await table.ask("n8", (node) => node.delete("cart"));
   await table.ask("n8", (node) => node.put("cart", "all there"));

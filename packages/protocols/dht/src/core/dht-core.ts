@@ -73,6 +73,7 @@ export class DhtCore implements TableCore<DhtMessage> {
     });
     this.#rebalancer = new Rebalancer(options, this.replica, this.#placement, this.#requests, {
       settled: () => this.#effects.push({ type: "settled" }),
+      accepted: () => this.#effects.push({ type: "accepted" }),
       seek: (id) =>
         this.#findRoute(id, (route, now) => this.#rebalancer.learn(route && this.#arcAt(route), now)),
     });
@@ -111,7 +112,7 @@ export class DhtCore implements TableCore<DhtMessage> {
       case "read":
       case "compare":
         if (kind.$case !== "read" && this.replica.isDiskFull) return this.#refuse(from, number);
-        return this.#reply(from, number, this.#answer(kind));
+        return this.#reply(from, number, this.#answer(from, kind, now));
     }
   }
 
@@ -127,7 +128,7 @@ export class DhtCore implements TableCore<DhtMessage> {
       entries: store.size,
       bytes: store.bytes,
       members: members.length,
-      complete: isComplete ? 1 : 0,
+      complete: isComplete && !this.#rebalancer.isBehind ? 1 : 0,
       calls: this.#calls.size,
       requests: this.#sent,
       ...this.#rebalancer.metrics(),
@@ -147,7 +148,7 @@ export class DhtCore implements TableCore<DhtMessage> {
     this.#recordReplicaCount();
     // A node that is not a member is not authoritative for any range.
     if (placement.arcs.length === 0 && this.replica.state.complete.length > 0)
-      this.replica.updateState({}, new RangeSet());
+      this.replica.updateRanges(new RangeSet(), this.replica.held);
     this.#rebalancer.change(placement, now);
   }
 
@@ -167,6 +168,21 @@ export class DhtCore implements TableCore<DhtMessage> {
     this.isLeaving = true;
     this.#refreshAt = now;
     this.refreshPlacement(now);
+  }
+
+  get absent(): readonly NodeId[] {
+    return this.#rebalancer.roster.absent;
+  }
+
+  acceptLoss(now: number): () => void {
+    this.#refreshAt = now;
+    this.refreshPlacement(now);
+    this.#rebalancer.acceptLoss(
+      `${this.#options.writer}/${this.#options.after}/${this.#calls.number()}`,
+      now,
+      true,
+    );
+    return () => this.#rebalancer.stopAnnouncing();
   }
 
   // --- Lookups -------------------------------------------------------------------------------------------------------
@@ -307,7 +323,7 @@ export class DhtCore implements TableCore<DhtMessage> {
 
   // --- Requests of other nodes ---------------------------------------------------------------------------------------
 
-  #answer(question: Question): Answer {
+  #answer(from: NodeId, question: Question, now: number): Answer {
     const { replica } = this;
     switch (question.$case) {
       case "write": {
@@ -321,12 +337,13 @@ export class DhtCore implements TableCore<DhtMessage> {
         return { $case: "held", value: { ...replica.read(status.stale ? [] : keys), status } };
       }
       case "compare":
-        return { $case: "compared", value: replica.compare(question.value) };
+        return { $case: "compared", value: this.#rebalancer.answer(from, question.value, now) };
     }
   }
 
   /** Whether this node is authoritative for a key. */
   #status(key: string | undefined): ReplicaStatus {
+    if (this.#rebalancer.isBehind) return this.replica.status(false);
     return this.replica.status(key !== undefined && this.replica.complete.has(identifierOf(key)));
   }
 

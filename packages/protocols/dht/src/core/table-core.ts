@@ -39,6 +39,8 @@ export type TableEffect =
   | { readonly type: "overloaded"; readonly call: QuorumCall }
   /** All owners have the entries that this node stores. */
   | { readonly type: "settled" }
+  /** All members have accepted a loss. */
+  | { readonly type: "accepted" }
   | ({ readonly type: "found"; readonly number: number } & Route)
   /** Look up the nodes that follow an identifier on the ring. */
   | { readonly type: "seek"; readonly number: number; readonly id: Identifier }
@@ -60,5 +62,9 @@ export interface TableCore<Message> extends Core<Message, DhtRecord, TableEffect
   /** Returns the number that the `found` effect will have. */
   lookup(key: string, now: number): number;
   leave(now: number): void;
+  /** Former members that may hold values. Undefined if this kind of table cannot know them. */
+  readonly absent?: readonly NodeId[];
+  /** Gives up the values of absent nodes. The returned function stops telling other members. */
+  acceptLoss?(now: number): () => void;
   metrics(): Readonly<Record<string, number>>;
 }

@@ -8,6 +8,7 @@ import {
   KademliaMessage,
   MulticastMessage,
   type Range,
+  type Span,
   type Stamp,
 } from "../gen/dht.ts";
 
@@ -51,8 +52,11 @@ export function dhtCodec(limits: WireLimits): Codec<DhtMessage> {
       case "read":
         return;
       case "compare":
+        kind.value.handoff?.spans.forEach(checkSpan);
         return kind.value.ranges.forEach(checkRange);
       case "compared":
+        kind.value.table?.complete.forEach(checkSpan);
+        kind.value.table?.inherited.forEach(checkSpan);
         for (const { parts, versions } of kind.value.differences) {
           parts.forEach(checkRange);
           for (const { stamp } of versions) checkStamp(stamp);
@@ -126,6 +130,10 @@ function checkEntry(entry: Entry, { keyLengthMax, valueBytesMax }: WireLimits): 
 function checkStamp(stamp: Stamp | undefined): void {
   const isInRange = stamp !== undefined && stamp.wallMs < 2 ** 48 && stamp.logical < 2 ** 16;
   demand(isInRange, "a timestamp is out of range");
+}
+
+function checkSpan({ from, to }: Span): void {
+  demand(from < to && to <= 2 ** identifierBits, "a span is out of range");
 }
 
 function checkRange({ after, upTo }: Range): void {

@@ -6,7 +6,7 @@ import { placementByNeighbours } from "../core/placement/ring-placement.ts";
 import type { DhtMessage } from "../gen/dht.ts";
 import { type DhtOptions, isRing, optionTable, tableSettings } from "../options.ts";
 import { dhtCodec } from "./codecs.ts";
-import type { Chord, Dht, Ring } from "./dht.ts";
+import type { Chord, DhtNode, Ring } from "./dht.ts";
 import { openTable } from "./open-table.ts";
 import { TableNode } from "./table-node.ts";
 import { membersOf } from "./validate-members.ts";
@@ -21,7 +21,7 @@ const retryIntervalMs = 250;
 export async function createDht<Value = unknown>(
   host: Host,
   options: DhtOptions<Value>,
-): Promise<Dht<Value>> {
+): Promise<DhtNode<Value>> {
   const settings = tableSettings("createDht", options, optionTable as OptionTable<DhtOptions<Value>>);
   const members = settings.members as Ring | Exclude<typeof settings.members, Chord>;
   const ring = isRing(members) ? members : undefined;
@@ -36,7 +36,8 @@ export async function createDht<Value = unknown>(
     folder: settings.name,
     hasCopies: settings.copies > 1 && !(Array.isArray(members) && members.every((id) => id === host.id)),
   });
-  const core = new DhtCore({ ...settings, ...forCore, currentPlacement, retryIntervalMs });
+  const canBeReplaced = !Array.isArray(members);
+  const core = new DhtCore({ ...settings, ...forCore, currentPlacement, retryIntervalMs, canBeReplaced });
   const node: TableNode<Value, DhtMessage> = new TableNode(host, {
     settings,
     journal,

@@ -70,6 +70,16 @@ export interface Dht<Value> extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
+/** A node of a table, with the calls for its operator. */
+export interface DhtNode<Value> extends Dht<Value> {
+  /**
+   * Continues with the values that the current members have. Keys without a remaining copy then count as missing. Call it on
+   * one node, and only if the absent nodes will not return. Resolves once the members that this node knows have been told, and
+   * this node is complete. Throws `TimeoutError`. It has no effect on a Kademlia table, which does not wait for lost nodes.
+   */
+  acceptLoss(wait?: Wait): Promise<void>;
+}
+
 /** A member of a Chord ring. Each member knows some others and can look up the owner of any key. */
 export interface Chord extends AsyncDisposable {
   /** Whether this node has joined the ring. Lookups work before that too. */

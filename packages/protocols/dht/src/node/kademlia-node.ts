@@ -3,7 +3,7 @@ import { KademliaCore } from "../core/kademlia/kademlia-core.ts";
 import type { KademliaMessage } from "../gen/dht.ts";
 import { type KademliaOptions, kademliaTable, tableSettings } from "../options.ts";
 import { kademliaCodec } from "./codecs.ts";
-import type { Dht } from "./dht.ts";
+import type { DhtNode } from "./dht.ts";
 import { openTable } from "./open-table.ts";
 import { TableNode } from "./table-node.ts";
 
@@ -14,7 +14,7 @@ import { TableNode } from "./table-node.ts";
 export async function createKademlia<Value = unknown>(
   host: Host,
   options: KademliaOptions<Value>,
-): Promise<Dht<Value>> {
+): Promise<DhtNode<Value>> {
   const table = kademliaTable as OptionTable<KademliaOptions<Value>>;
   const settings = tableSettings("createKademlia", options, table);
   const { channel, journal, forCore } = await openTable(host, settings, {

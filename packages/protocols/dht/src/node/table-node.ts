@@ -22,7 +22,7 @@ import { TableFullError, TooFewHoldersError, UndecodableValueError, ValueTooLarg
 import type { Contact, DhtRecord, Entry } from "../gen/dht.ts";
 import { laterWins } from "../options.ts";
 import { checkWait } from "./check-wait.ts";
-import type { Dht, Found, Kept, PutOptions, Route, WriteOptions } from "./dht.ts";
+import type { DhtNode, Found, Kept, PutOptions, Route, WriteOptions } from "./dht.ts";
 import { storedBytesMax, type TableSettings } from "./open-table.ts";
 import { seenAsText, seenFromText } from "./seen.ts";
 
@@ -38,7 +38,7 @@ interface Parts<Value, Message> {
 }
 
 /** Runs a table's core on a host, and serves its callers. */
-export class TableNode<Value, Message> implements Dht<Value> {
+export class TableNode<Value, Message> implements DhtNode<Value> {
   readonly #host: Host;
   readonly #settings: TableSettings<Value>;
   readonly #journal: CompactingJournal<DhtRecord>;
@@ -50,6 +50,8 @@ export class TableNode<Value, Message> implements Dht<Value> {
   readonly #routes: Waiting<Route>;
   readonly #leaving: Waiting<void>;
   readonly #dots: Dots;
+  readonly #accepting: Waiting<void>;
+  #acceptances = 0;
   #leavings = 0;
 
   constructor(host: Host, { settings, journal, core, channel, seek, seeds }: Parts<Value, Message>) {
@@ -62,6 +64,7 @@ export class TableNode<Value, Message> implements Dht<Value> {
     this.#calls = new Waiting(host.clock);
     this.#routes = new Waiting(host.clock);
     this.#leaving = new Waiting(host.clock);
+    this.#accepting = new Waiting(host.clock);
     this.#dots = new Dots(host.id, host.epoch, nextOpening(host, `${channel.name}/dots`).number);
     this.#driver = drive<Message, DhtRecord, TableEffect>(host, {
       name: channel.name,
@@ -74,7 +77,8 @@ export class TableNode<Value, Message> implements Dht<Value> {
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
       stopped: (error) => {
-        for (const waiting of [this.#calls, this.#routes, this.#leaving]) waiting.refuseAll(() => error);
+        for (const waiting of [this.#calls, this.#routes, this.#leaving, this.#accepting])
+          waiting.refuseAll(() => error);
       },
     });
   }
@@ -137,6 +141,25 @@ export class TableNode<Value, Message> implements Dht<Value> {
           { mayCommit: true },
         ),
     });
+  }
+
+  async acceptLoss(wait: Wait = {}): Promise<void> {
+    this.#demand("acceptLoss", wait);
+    const stop = this.#core.acceptLoss?.(this.#host.clock.now());
+    if (stop === undefined) return;
+    const number = ++this.#acceptances;
+    this.#driver.touch();
+    try {
+      await this.#accepting.wait(number, wait, wait.timeoutMs ?? 60_000, {
+        timedOut: (_, timeoutMs) =>
+          new TimeoutError(
+            `Not all members have accepted the loss within ${timeoutMs} ms. Remove the lost nodes from members, check that the others are connected, and call acceptLoss() again.`,
+            { mayCommit: true },
+          ),
+      });
+    } finally {
+      if (number === this.#acceptances) stop();
+    }
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -232,7 +255,13 @@ export class TableNode<Value, Message> implements Dht<Value> {
     const failures: WaitFailures = {
       timedOut: (number, timeoutMs) => {
         this.#core.abandon(number);
-        const about = { asked: call.asked, answered: call.sure, needed: call.needed, seeds: this.#seeds };
+        const about = {
+          asked: call.asked,
+          answered: call.sure,
+          needed: call.needed,
+          seeds: this.#seeds,
+          absent: this.#core.absent,
+        };
         return new TooFewHoldersError(about, timeoutMs, call.entry !== undefined);
       },
       aborted: (number) => void this.#core.abandon(number),
@@ -266,6 +295,7 @@ export class TableNode<Value, Message> implements Dht<Value> {
     } else if (effect.type === "seek") this.#seek?.(effect.number, effect.id);
     else if (effect.type === "connect") this.#connect(effect.contact);
     else if (effect.type === "disconnect") this.#host.transport.disconnect(effect.node);
+    else if (effect.type === "accepted") this.#accepting.answerUpTo(this.#acceptances);
     else this.#leaving.answerUpTo(this.#core.isLeaving ? this.#leavings : 0);
   }
 

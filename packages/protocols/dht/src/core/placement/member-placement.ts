@@ -43,6 +43,8 @@ export interface Placement {
   candidates(id: Identifier): readonly NodeId[] | undefined;
   /** The nodes that follow an arc's candidates. They may have its values if all candidates have joined at the same time. */
   beyond?(arc: Arc): readonly NodeId[];
+  /** On a ring: whether a node is too far away to be among `members`, even if it is alive. */
+  isDistant?(node: NodeId): boolean;
 }
 
 /** Computes the placement. A node that is leaving leaves out itself, and the other `leavers`. */

@@ -35,8 +35,17 @@ export class RangeSet {
   }
 
   with(after: Identifier, upTo: Identifier): RangeSet {
+    return this.union(straight(after, upTo));
+  }
+
+  /** The parts of this set in (after, upTo]. */
+  within(after: Identifier, upTo: Identifier): readonly Span[] {
+    return after === upTo ? this.spans : this.without(upTo, after).spans;
+  }
+
+  union(added: readonly Span[]): RangeSet {
     let { spans } = this;
-    for (const { from, to } of straight(after, upTo)) {
+    for (const { from, to } of added) {
       const touching = spans.filter((span) => span.from <= to && span.to >= from);
       const first = spans.findLastIndex((span) => span.to < from) + 1;
       const merged = {

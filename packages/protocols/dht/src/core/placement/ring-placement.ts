@@ -63,6 +63,13 @@ export class RingPlacement implements Placement {
     return this.arcOf(id)?.candidates;
   }
 
+  isDistant(node: NodeId): boolean {
+    // Without all its arcs, this node does not know all its neighbours yet.
+    if (this.arcs.length < this.copies) return false;
+    const id = identifierOf(node);
+    return !this.#places.some((place, i) => i > 0 && isUpTo(id, this.#places[i - 1]!, place));
+  }
+
   #arcAt(at: number): Arc {
     const [after, upTo] = [this.#places[at - 1]!, this.#places[at]!];
     const candidates = [...new Set(this.#line.slice(at))].slice(0, 2 * this.copies);

@@ -1,5 +1,14 @@
 import type { NodeId } from "@coterie/host";
-import type { DhtMessage, Difference, Entry, Range, Stamp, Version } from "../../gen/dht.ts";
+import type {
+  Compare,
+  DhtMessage,
+  Difference,
+  Entry,
+  Range,
+  Stamp,
+  TableStatus,
+  Version,
+} from "../../gen/dht.ts";
 import type { Arc } from "../placement/member-placement.ts";
 import type { Patience, Requests } from "../requests.ts";
 import { batches, bytesOf, isNewer, stampOf } from "../storage/entry.ts";
@@ -53,6 +62,8 @@ export class RangeSync {
   #at = Number.NEGATIVE_INFINITY;
   /** Nodes that did not reply or had no room. They are not asked again in this round. */
   silent: Set<NodeId> = new Set();
+  /** The status in each node's first reply of this round. */
+  tables: Map<NodeId, TableStatus> = new Map();
   /** Whether this node could not store a value that it has fetched in this round. */
   isShortOfRoom = false;
   /** Bytes copied in both directions. */
@@ -78,11 +89,17 @@ export class RangeSync {
   /** Starts a new round. Replies to earlier requests are ignored. */
   start(byPeer: ReadonlyMap<NodeId, readonly ArcComparison[]>): void {
     this.silent = new Set();
+    this.tables = new Map();
     this.isShortOfRoom = false;
     this.#asked = new Set();
     this.#window = new TransferWindow();
     const arcsOf = (of: readonly ArcComparison[]): Arc[] => of.map(({ arc }) => arc);
     this.#tasks = [...byPeer].map(([peer, of]) => this.#compare(peer, of, arcsOf(of)));
+  }
+
+  /** Adds a request without ranges to this round. */
+  notify(peer: NodeId, notice: Omit<Compare, "ranges">): void {
+    this.#tasks.push({ peer, of: [], question: { $case: "compare", value: { ...notice, ranges: [] } } });
   }
 
   advance(now: number): void {
@@ -122,7 +139,8 @@ export class RangeSync {
   #answered({ peer, of, question, wanted = [] }: Task, answer: Answer, now: number): void {
     if (answer.$case === "compared" && question.$case === "compare") {
       const { ranges } = question.value;
-      const { differences } = answer.value;
+      const { differences, table } = answer.value;
+      if (table && !this.tables.has(peer)) this.tables.set(peer, table);
       for (const [i, difference] of differences.slice(0, ranges.length).entries())
         this.#differ(peer, of[i]!, ranges[i]!, difference);
       const rest = ranges.slice(differences.length);

@@ -1,9 +1,11 @@
 import type { NodeId } from "@coterie/host";
+import type { Compare, Compared, Span, TableStatus } from "../../gen/dht.ts";
 import { type Identifier, isUpTo } from "../identifiers.ts";
 import { type Arc, majority, type Placement } from "../placement/member-placement.ts";
 import { RangeSet } from "../placement/range-set.ts";
 import type { Requests } from "../requests.ts";
 import type { Replica } from "../storage/replica.ts";
+import { type Copies, countCopies } from "./copies.ts";
 import {
   type Answer,
   type ArcComparison,
@@ -11,6 +13,7 @@ import {
   RangeSync,
   type RangeSyncOptions,
 } from "./range-sync.ts";
+import { Roster } from "./roster.ts";
 import { SyncedArcs } from "./synced-arcs.ts";
 
 export interface RebalancerOptions extends RangeSyncOptions {
@@ -18,6 +21,8 @@ export interface RebalancerOptions extends RangeSyncOptions {
   /** Pause after a round that did not reach all nodes or that changed the complete ranges. */
   readonly retryIntervalMs: number;
   readonly keepDeletedMs: number;
+  /** Whether the members can change, so that other nodes may have taken this node's place while it was stopped. */
+  readonly canBeReplaced?: boolean;
   readonly wall: () => number;
 }
 
@@ -26,7 +31,14 @@ export interface RebalancerCallbacks {
   readonly settled: () => void;
   /** This node has values whose owners are unknown. Look up the owners and pass them to `learn`. */
   readonly seek: (id: Identifier) => void;
+  /** All members know that a loss was accepted, and this node is complete again. */
+  readonly accepted: () => void;
 }
+
+/** Maximum number of members that a round asks only for their status. */
+const polledMax = 60;
+/** Number of calls of `acceptLoss` that a node remembers, so that it follows each only once. */
+const acceptedMax = 64;
 
 /**
  * Moves values when nodes join, leave or return. In each round a node compares every arc that it owns with the other owners,
@@ -60,6 +72,16 @@ export class Rebalancer {
   #rounds = 0;
   /** Number of consecutive rounds that had to be repeated soon. The pause doubles each time. */
   #retries = 0;
+  readonly roster: Roster;
+  /** Whether this node was stopped or cut off, and has not compared its values since. Callers must not count its replies. */
+  isBehind: boolean;
+  /** Whether the last round has found too few copies of an arc. */
+  lacksCopies = false;
+  #hasPolled = false;
+  #hasNotified = false;
+  #accepted: readonly string[] = [];
+  /** The accepted loss of which this node still has to tell the members. */
+  #announced: string | undefined;
 
   constructor(
     options: RebalancerOptions,
@@ -73,6 +95,9 @@ export class Rebalancer {
     this.#placement = placement;
     this.#sync = new RangeSync(options, replica, requests);
     this.#callbacks = callbacks;
+    this.roster = new Roster(replica, placement);
+    const hasPeers = replica.state.foundedAt > 0 && replica.state.members > 1;
+    this.isBehind = this.roster.isCutOff || (options.canBeReplaced === true && hasPeers);
   }
 
   get deadline(): number {
@@ -86,11 +111,61 @@ export class Rebalancer {
   /** The owners have changed, so a new round begins at once. */
   change(placement: Placement, now: number): void {
     this.#placement = placement;
+    this.roster.change(placement);
+    this.isBehind ||= this.roster.isCutOff;
     this.#synced.keepMembers(placement.members);
     this.#learned = [];
     this.#isRunning = false;
     this.#retries = 0;
     this.#at = now;
+  }
+
+  /** Gives up the absent nodes, and lets ranges without a copy begin empty. */
+  acceptLoss(id: string, now: number, tellsMembers: boolean): void {
+    if (this.#accepted.includes(id)) return;
+    this.#accepted = [...this.#accepted, id].slice(-acceptedMax);
+    if (tellsMembers) this.#announced = id;
+    this.roster.reset();
+    this.#replica.updateState({ founding: true });
+    this.change(this.#placement, now);
+  }
+
+  /** Stops telling members of an accepted loss, so that it does not apply to a later outage. */
+  stopAnnouncing(): void {
+    this.#announced = undefined;
+  }
+
+  /** Answers a request of another node's round. */
+  answer(from: NodeId, question: Compare, now: number): Compared {
+    const { handoff, acceptedLoss } = question;
+    const replica = this.#replica;
+    // On a ring, the sender reaches only its neighbours.
+    if (acceptedLoss) this.acceptLoss(acceptedLoss, now, this.#placement.isDistant !== undefined);
+    if (handoff) {
+      this.#adopt(handoff.foundedAt);
+      if (handoff.spans.length > 0 && handoff.foundedAt === replica.state.foundedAt)
+        replica.updateRanges(replica.complete, replica.inherited.union(handoff.spans));
+      if (handoff.left) this.roster.remove(from);
+      if (this.lacksCopies) this.#at = Math.min(this.#at, now + this.#options.retryIntervalMs);
+    }
+    const isPartial = question.ranges.some((range) => !this.#hasAll(range));
+    return { ...replica.compare(question), table: this.#status(isPartial) };
+  }
+
+  #status(withSpans: boolean): TableStatus {
+    const { foundedAt, founding = false, complete, inherited } = this.#replica.state;
+    const { arcs } = this.#placement;
+    return {
+      foundedAt,
+      founding,
+      inDoubt: arcs.length > 0 && this.roster.isInDoubt,
+      cutOff: this.roster.isCutOff,
+      rosterSize: this.roster.nodes.length,
+      // A node on a ring learns of its arcs one by one.
+      ready: arcs.length >= Math.max(1, this.#placement.holders) && arcs.every((arc) => this.#hasAll(arc)),
+      complete: withSpans ? complete : [],
+      inherited: withSpans ? (inherited?.spans ?? []) : [],
+    };
   }
 
   /** Handles the result of `seek`. `arc` is undefined if the owners could not be found. */
@@ -104,11 +179,17 @@ export class Rebalancer {
   advance(now: number): void {
     if (now < this.deadline) return;
     if (!this.#isRunning && this.#replica.isDiskFull) {
+      // It cannot catch up without room, but has to answer reads.
+      this.isBehind &&= this.roster.isInDoubt;
       this.#at = now + this.#options.retryIntervalMs;
       return;
     }
     if (!this.#isRunning) this.#begin(now);
     this.#sync.advance(now);
+    if (this.#sync.isOver && !this.#hasNotified) {
+      this.#notify();
+      this.#sync.advance(now);
+    }
     if (this.#sync.isOver) this.#end(now);
   }
 
@@ -131,14 +212,42 @@ export class Rebalancer {
         byPeer.set(peer, all);
         all.push(comparison);
       }
+    this.#hasNotified = false;
+    this.#hasPolled =
+      this.roster.absent.length > 0 || (this.#isOfAll && this.#replica.state.founding === true);
+    if (this.#hasPolled)
+      for (const peer of this.#peers.slice(0, polledMax)) if (!byPeer.has(peer)) byPeer.set(peer, []);
     this.#sync.start(byPeer);
+  }
+
+  get #peers(): readonly NodeId[] {
+    return this.#placement.members.filter((node) => node !== this.#placement.self);
+  }
+
+  /** After the values are sent, tells new owners which ranges they have received in full, and members of an accepted loss. */
+  #notify(): void {
+    this.#hasNotified = true;
+    const { held, state } = this.#replica;
+    const left = !this.#placement.members.includes(this.#placement.self);
+    const byPeer = new Map<NodeId, Span[]>(
+      left && held.spans.length > 0 ? this.#peers.map((peer) => [peer, []]) : [],
+    );
+    for (const { arc, isOwned, compared } of this.#comparisons) {
+      const spans = isOwned ? [] : held.within(arc.after, arc.upTo);
+      for (const [peer, foundedAt] of compared)
+        if (foundedAt === 0 && spans.length > 0) byPeer.set(peer, [...(byPeer.get(peer) ?? []), ...spans]);
+    }
+    for (const [peer, spans] of byPeer)
+      this.#sync.notify(peer, { handoff: { foundedAt: state.foundedAt, spans, left } });
+    if (this.#announced)
+      for (const peer of this.#peers) this.#sync.notify(peer, { acceptedLoss: this.#announced });
   }
 
   /** A complete arc is compared with its owners. For an incomplete arc, all nodes that may have its values are asked. */
   #peersOf({ arc, isOwned }: ArcComparison): readonly NodeId[] {
     if (!isOwned || this.#hasAll(arc)) return arc.owners.filter((node) => node !== this.#placement.self);
     const wasSilent = arc.others.some((node) => this.#sync.silent.has(node));
-    const needsMore = wasSilent || this.#intact.covers(arc.after, arc.upTo);
+    const needsMore = wasSilent || this.lacksCopies || this.#intact.covers(arc.after, arc.upTo);
     return needsMore ? [...arc.others, ...this.#beyond(arc)] : arc.others;
   }
 
@@ -147,7 +256,7 @@ export class Rebalancer {
     return this.#replica.isStale ? [] : (this.#placement.beyond?.(arc) ?? []);
   }
 
-  #hasAll({ after, upTo }: Arc): boolean {
+  #hasAll({ after, upTo }: Pick<Arc, "after" | "upTo">): boolean {
     return !this.#replica.isStale && this.#replica.complete.covers(after, upTo);
   }
 
@@ -164,7 +273,7 @@ export class Rebalancer {
       return arc;
     };
     const { ownedRanges, arcs: owned } = this.#placement;
-    const lost = owned.reduce((left, { after, upTo }) => left.without(after, upTo), this.#replica.complete);
+    const lost = owned.reduce((left, { after, upTo }) => left.without(after, upTo), this.#replica.held);
     for (const { from, to } of lost.spans)
       for (let id = from; id < to; ) {
         const upTo = add(id)?.upTo ?? to;
@@ -190,24 +299,69 @@ export class Rebalancer {
     const intact = this.#intact;
     const { wall, repairIntervalMs, retryIntervalMs } = this.#options;
     const foundedAt = oldest(this.#comparisons.flatMap(({ compared }) => [...compared.values()]));
-    // This table was founded separately from an older table, which may have values that are missing here.
-    if (foundedAt > 0 && state.foundedAt > foundedAt) {
-      for (const arc of this.#placement.arcs)
-        if (this.#hasAll(arc)) this.#intact = this.#intact.with(arc.after, arc.upTo);
-      this.#replica.updateState({ foundedAt }, new RangeSet());
-    }
+    this.#adopt(oldest([foundedAt, ...[...this.#sync.tables.values()].map((one) => one.foundedAt)]));
     // A node that lacks a value must not tell readers that the key has none.
-    if (!this.#sync.isShortOfRoom) this.#markComplete(foundedAt);
+    if (!this.#sync.isShortOfRoom) this.#markComplete();
+    this.#updateRoster();
     for (const comparison of this.#comparisons) this.#dropHandedOver(comparison);
     this.#recordContact(wall());
     if (this.#isOfAll) this.#allAt = now + repairIntervalMs;
     this.#synced.replace(this.#placement.arcs.filter((arc) => this.#isSynced(arc)));
     const isSame = this.#replica.state === state && this.#intact === intact;
-    const isCalm = this.#sync.silent.size === 0 && !this.#sync.isShortOfRoom && isSame;
+    const isCalm =
+      !this.lacksCopies &&
+      !this.isBehind &&
+      this.#sync.silent.size === 0 &&
+      !this.#sync.isShortOfRoom &&
+      isSame;
     this.#retries = isCalm ? 0 : this.#retries + 1;
     this.#at = isCalm ? this.#allAt : Math.min(this.#allAt, now + retryIntervalMs * 2 ** (this.#retries - 1));
     if (this.#learned.length > 0) this.#at = now;
     if (this.#sync.silent.size === 0 && !this.#isSeeking) this.#callbacks.settled();
+    if (
+      this.#announced &&
+      this.#sync.silent.size === 0 &&
+      this.#placement.arcs.every((arc) => this.#hasAll(arc))
+    ) {
+      this.stopAnnouncing();
+      this.#callbacks.accepted();
+    }
+  }
+
+  /** Joins the table with this founding date if it is the oldest. It may have values that a younger table lacks. */
+  #adopt(foundedAt: number): void {
+    const own = this.#replica.state.foundedAt;
+    if (foundedAt === 0 || (own > 0 && own <= foundedAt)) return;
+    for (const arc of this.#placement.arcs)
+      if (this.#hasAll(arc)) this.#intact = this.#intact.with(arc.after, arc.upTo);
+    const founding = ![...this.#sync.tables.values()].some(
+      (one) => one.foundedAt === foundedAt && !one.founding,
+    );
+    this.#replica.updateState({ foundedAt, founding, inherited: undefined }, new RangeSet());
+    this.roster.reset();
+  }
+
+  /** Forgets absent nodes once they have been replaced, and ends the founding once all members are complete. */
+  #updateRoster(): void {
+    const { roster } = this;
+    const { silent, tables } = this.#sync;
+    const { foundedAt, founding, members } = this.#replica.state;
+    for (const [node, table] of tables) if (table.ready) roster.restore(node);
+    const ready = [...tables.values()].filter((one) => one.ready && one.foundedAt === foundedAt);
+    const isReady = this.#status(false).ready;
+    if (this.#hasPolled && (silent.size === 0 || roster.tolerates(silent.size))) {
+      // The absent nodes may have been replaced while this node was away.
+      const current = ready.filter((one) => !one.inDoubt && one.rosterSize <= this.#placement.members.length);
+      const doubting = 1 + [...tables.values()].filter((one) => one.inDoubt).length;
+      const isOutdated = roster.isCutOff && doubting < members && current.length >= majority(members);
+      if (isOutdated || (isReady && !roster.isCutOff)) roster.reset();
+      if (founding && isReady && silent.size < majority(members) && ready.length === tables.size)
+        this.#replica.updateState({ founding: false });
+    }
+    // A peer may know a later roster, in which this node was replaced.
+    const isOvertaken =
+      [...tables.values()].some((one) => one.cutOff) || (this.isBehind && ready.some((one) => !one.inDoubt));
+    this.isBehind = roster.isCutOff || (roster.isInDoubt && isOvertaken);
   }
 
   /** Whether this node and all other owners have all values of the arc. */
@@ -220,18 +374,47 @@ export class Rebalancer {
     return others.every((node) => compared?.get(node) === foundedAt && !silent.has(node));
   }
 
-  #markComplete(foundedAt: number): void {
+  #markComplete(): void {
     const open = this.#comparisons.filter((of) => of.isOwned && !this.#hasAll(of.arc));
-    const copied = open.filter((of) => this.#isCopied(of));
+    const candidates = open.filter((of) => this.#isCopied(of));
+    const copied = this.#withEnoughCopies(candidates);
+    this.lacksCopies = copied.length < candidates.length;
     for (const of of open) {
       const { after, upTo } = of.arc;
       if (copied.includes(of)) this.#intact = this.#intact.without(after, upTo);
       else if (!this.#replica.isStale && this.#isUnfounded(of)) this.#intact = this.#intact.with(after, upTo);
     }
     if (copied.length === 0) return;
+    if (this.#replica.state.foundedAt === 0) this.#adopt(Math.max(1, this.#options.wall()));
     const complete = copied.reduce((all, { arc }) => all.with(arc.after, arc.upTo), this.#replica.complete);
-    const founded = this.#replica.state.foundedAt || foundedAt || Math.max(1, this.#options.wall());
-    this.#replica.updateState({ foundedAt: founded }, complete);
+    const inherited = copied.reduce(
+      (all, { arc }) => all.without(arc.after, arc.upTo),
+      this.#replica.inherited,
+    );
+    this.#replica.updateRanges(complete, inherited);
+  }
+
+  /**
+   * The members may omit the nodes that have the values, so their replies alone prove nothing. One copy is enough while fewer
+   * nodes are missing than a key has copies. Otherwise the missing nodes may be in use elsewhere, and only a majority counts.
+   */
+  #withEnoughCopies(candidates: readonly ArcComparison[]): readonly ArcComparison[] {
+    const own = this.#status(true);
+    if (own.foundedAt === 0) return candidates;
+    const { silent, tables } = this.#sync;
+    const all = [own, ...tables.values()].filter((one) => one.foundedAt === own.foundedAt);
+    const isInDoubt =
+      all.some((one) => one.inDoubt) ||
+      (this.roster.absent.length > 0 && !this.roster.tolerates(silent.size));
+    if (!isInDoubt && all.every((one) => one.founding)) return candidates;
+    const copies = candidates.map(({ arc, compared }): Copies => {
+      const replied = [...compared].filter(([node]) => !silent.has(node));
+      const sources = replied.map(([node, foundedAt]) => ({ foundedAt, table: tables.get(node) }));
+      return countCopies(arc, [{ foundedAt: 0, table: own }, ...sources], own.foundedAt);
+    });
+    // An arc without a copy shows that too many nodes are missing, also to a node that never knew them.
+    if (!isInDoubt && copies.every((one) => one.all > 0)) return candidates;
+    return candidates.filter((_, i) => copies[i]!.complete >= majority(this.#replica.state.members));
   }
 
   /**
@@ -270,11 +453,11 @@ export class Rebalancer {
   #dropHandedOver({ arc, isOwned, compared }: ArcComparison): void {
     const others = arc.owners.filter((node) => node !== this.#placement.self);
     if (!others.every((node) => !this.#sync.silent.has(node) && compared.get(node))) return;
-    const { store, state, complete } = this.#replica;
+    const { store, state, complete, inherited } = this.#replica;
     if (arc.owners.length < state.members) return;
     const { after, upTo } = arc;
-    if (!isOwned && complete.covers(after, upTo))
-      this.#replica.updateState({}, complete.without(after, upTo));
+    if (!isOwned && [complete, inherited].some((ranges) => ranges.within(after, upTo).length > 0))
+      this.#replica.updateRanges(complete.without(after, upTo), inherited.without(after, upTo));
     for (const { entry, order } of [...store.within(after, upTo)])
       if (order <= this.#order && (!isOwned || this.#replica.isDroppable(entry)))
         this.#replica.drop(entry.key);

@@ -80,6 +80,20 @@ export class Replica {
     this.#records.push({ kind: { $case: "state", value: this.state } });
   }
 
+  /** The ranges for which this node has the values of a complete copy, but does not answer. */
+  get inherited(): RangeSet {
+    return new RangeSet(this.state.inherited?.spans);
+  }
+
+  /** The complete and the inherited ranges. */
+  get held(): RangeSet {
+    return this.complete.union(this.inherited.spans);
+  }
+
+  updateRanges(complete: RangeSet, inherited: RangeSet): void {
+    this.updateState({ inherited: { spans: [...inherited.spans] } }, complete);
+  }
+
   /** The status sent with replies about a range. `isComplete`: this node has all values in the range. */
   status(isComplete: boolean): ReplicaStatus {
     const stale = this.isStale;
