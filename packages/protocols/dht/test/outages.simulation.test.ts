@@ -55,6 +55,8 @@ for (const [kind, start, nodes, early] of [
       };
       await restart();
       await act("start", late);
+      const rounds = Math.max(...world.ids.map((id) => world.node(id).metrics().repair_rounds));
+      t.true(rounds < 300, `${rounds} rounds`);
       t.is(await read("n1"), "old");
       await restart();
       await world.call("n1", (table) => table.acceptLoss());

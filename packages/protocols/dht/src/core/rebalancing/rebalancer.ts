@@ -54,6 +54,8 @@ export class Rebalancer {
   #placement: Placement;
   /** Arcs whose owners were looked up on the ring, for the next round. */
   #learned: readonly Arc[] = [];
+  /** Results of earlier lookups, kept until all owners are known. Otherwise two arcs would be looked up in turns without a pause. */
+  #retained: readonly Arc[] = [];
   #isSeeking = false;
   #comparisons: readonly ArcComparison[] = [];
   readonly #synced: SyncedArcs = new SyncedArcs();
@@ -115,6 +117,7 @@ export class Rebalancer {
     this.isBehind ||= this.roster.isCutOff;
     this.#synced.keepMembers(placement.members);
     this.#learned = [];
+    this.#retained = [];
     this.#isRunning = false;
     this.#retries = 0;
     this.#at = now;
@@ -171,7 +174,10 @@ export class Rebalancer {
   /** Handles the result of `seek`. `arc` is undefined if the owners could not be found. */
   learn(arc: Arc | undefined, now: number): void {
     this.#isSeeking = false;
-    if (arc === undefined) return;
+    if (arc === undefined) {
+      this.#retained = [];
+      return;
+    }
     this.#learned = [...this.#learned, arc];
     if (!this.#isRunning) this.#at = now;
   }
@@ -263,7 +269,7 @@ export class Rebalancer {
   /** The arcs that other nodes own now, but for which this node is still authoritative or has values. */
   #lost(): readonly Arc[] {
     const arcs = new Map<Identifier, Arc>();
-    const learned = this.#learned;
+    const learned = [...this.#learned, ...this.#retained];
     this.#learned = [];
     if (this.#placement.members.length === 0) return [];
     const add = (id: Identifier): Arc | undefined => {
@@ -283,6 +289,7 @@ export class Rebalancer {
     for (const span of ownedRanges.gaps())
       for (const { id } of this.#replica.store.in(span))
         if (last === undefined || !isUpTo(id, last.after, last.upTo)) last = add(id);
+    this.#retained = this.#isSeeking ? learned.filter((arc) => arcs.get(arc.upTo) === arc) : [];
     return [...arcs.values()];
   }
 
