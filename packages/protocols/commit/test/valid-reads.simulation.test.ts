@@ -74,3 +74,27 @@ for (const method of ["validateReads", "prepare"])
     else await t.throwsAsync(check("x"), { instanceOf: ConflictError });
     t.truthy(await check("y"));
   });
+
+test("a store that was only read keeps its locks until a replicated store has locked the writes [slow]", async (t) => {
+  const world = await cluster();
+  const outcomes = await world.call("n1", async ({ a, c, coordinator, pause }) => {
+    const prepare = a.prepare.bind(a);
+    a.prepare = async (...values) => {
+      a.prepare = prepare;
+      await pause(500);
+      return prepare(...values);
+    };
+    const copy = (from, to) =>
+      coordinator.transaction(
+        async (tx) => {
+          const value = ((await tx.on(from).get("x")) ?? 0) + 1;
+          await tx.on(to).put("x", value);
+          return value;
+        },
+        { attemptsMax: 5 },
+      );
+    return Promise.all([copy(c, a), pause(100).then(() => copy(a, c))]);
+  });
+  // With write skew, both results would be 1.
+  t.deepEqual(outcomes.map(({ result }) => result).sort(), [1, 2]);
+});

@@ -131,8 +131,7 @@ export class IncomingConnections {
     let current = this.#incarnations.get(from);
     if (current?.name !== incarnation) {
       if (current !== undefined) for (const former of current.connections.values()) fence(former);
-      const [oldest] = this.#incarnations.keys();
-      if (this.#incarnations.size >= this.#settings.max) this.#incarnations.delete(oldest!);
+      else this.#makeRoomForNode();
       current = { name: incarnation, connections: new Map(), contested: undefined };
       this.#incarnations.set(from, current);
     }
@@ -171,6 +170,14 @@ export class IncomingConnections {
       else if (this.now - heardAt <= crowdedTicks && rejected === undefined) active++;
     }
     this.isCrowded = active > crowdedConnections;
+  }
+
+  /** Discards a node without connections if there is one, and otherwise the oldest node. */
+  #makeRoomForNode(): void {
+    const nodes = this.#incarnations;
+    if (nodes.size < this.#settings.max) return;
+    for (const [id, { connections }] of nodes) if (connections.size === 0) return void nodes.delete(id);
+    nodes.delete(nodes.keys().next().value!);
   }
 
   /** Discards a rejected connection if there is one, and otherwise the oldest connection. */

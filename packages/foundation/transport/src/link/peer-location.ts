@@ -14,6 +14,11 @@ export class PeerLocation {
   /** The address for the next connection. */
   address = "";
 
+  /** Whether `connect` has named an address. */
+  get isConfigured(): boolean {
+    return this.#configured !== undefined;
+  }
+
   /** Sets the address that was passed to `connect`. */
   configure(address: string): void {
     this.#configured = address;

@@ -13,20 +13,10 @@ const togetherMs = 500;
 /** A peer without links counts as present for this long after it was added or heard. */
 const presentMs = 10_000;
 
-/** A location that shows whether `connect` has set it. */
-class TrackedLocation extends PeerLocation {
-  isConfigured = false;
-
-  override configure(address: string): void {
-    this.isConfigured = true;
-    super.configure(address);
-  }
-}
-
 /** What a transport knows about one peer. It outlasts the peer's links. */
 export class Peer implements Traffic {
   readonly id: NodeId;
-  readonly location: TrackedLocation = new TrackedLocation();
+  readonly location: PeerLocation = new PeerLocation();
   readonly #addedAt: number;
   /** Opened when needed. */
   readonly links: Partial<Record<"control" | "bulk", ZmqLink>> = {};

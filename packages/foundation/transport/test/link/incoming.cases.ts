@@ -113,3 +113,13 @@ test("of more nodes than can be remembered, the latest ones are known", (t) => {
   t.deepEqual([996, 997, 999].map(isKnown), [false, true, true]);
   t.deepEqual([incoming.find("996"), incoming.find("999")?.from], [undefined, "node999"]);
 });
+
+test("nodes that have left do not displace a connected node", (t) => {
+  const incoming = new IncomingConnections({ max: 3, silentTicks: 10 });
+  incoming.admit("old", connection("first"));
+  for (let i = 0; i < 10; i++) {
+    incoming.admit("new", connection("first", { from: `node${i}` }));
+    incoming.forget("new");
+  }
+  t.is(incoming.rivals(connection("second")).length, 1);
+});

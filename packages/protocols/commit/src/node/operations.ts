@@ -25,6 +25,7 @@ interface Response {
   readonly life: number;
   /** The participant has `validateReads`. */
   readonly validates?: boolean;
+  readonly shared?: boolean;
   /** The participant has `reportWaits`. */
   readonly reportsWaits?: boolean;
 }
@@ -102,16 +103,21 @@ export class Operations implements Disposable {
     const spans: Spans = () => core.coordinator.sitesAtWork(id).length > 1 || superiorSpans?.() === true;
     if (node === host.id) {
       const result = await this.#work(id, name, operation, leaseMs, spans);
-      core.coordinator.operationDone(id, site, incarnation, this.#validates(name));
+      core.coordinator.operationDone(id, site, incarnation, this.#validates(name), this.#isShared(name));
       return result;
     }
     const request: Request = { transaction: id, participant: name, operation, leaseMs, spans: spans() };
-    const { result, life, validates, reportsWaits } = await this.#rpc.call(node, workMethod, request, {
-      timeoutMs: leaseMs,
-      retryMs,
-    });
+    const { result, life, validates, shared, reportsWaits } = await this.#rpc.call(
+      node,
+      workMethod,
+      request,
+      {
+        timeoutMs: leaseMs,
+        retryMs,
+      },
+    );
     if (reportsWaits) this.#reporters.add(siteKey(site));
-    if (!core.coordinator.operationDone(id, site, life, validates))
+    if (!core.coordinator.operationDone(id, site, life, validates, shared))
       throw new UnavailableError(`${node}/${name}`);
     return result;
   }
@@ -124,7 +130,13 @@ export class Operations implements Disposable {
       );
     const result = await this.#work(transaction, participant, operation, leaseMs, () => spans === true);
     const reportsWaits = reporterOf(this.#parts.participants.get(participant)) !== undefined;
-    return { result, life: this.#parts.incarnation, validates: this.#validates(participant), reportsWaits };
+    return {
+      result,
+      life: this.#parts.incarnation,
+      validates: this.#validates(participant),
+      shared: this.#isShared(participant),
+      reportsWaits,
+    };
   }
 
   #reportsWaits(site: Site): boolean {
@@ -173,6 +185,10 @@ export class Operations implements Disposable {
     const reporter = reporterOf(participants.get(name));
     if (reporter === undefined || !core.participants.isWorking(name, transaction)) return { waiters: [] };
     return reporter.reportWaits(transaction, isOverdue);
+  }
+
+  #isShared(name: string): boolean {
+    return this.#parts.participants.get(name)?.shared === true;
   }
 
   #validates(name: string): boolean {

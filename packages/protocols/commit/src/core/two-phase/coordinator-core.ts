@@ -15,6 +15,7 @@ import {
 } from "../transaction-id.ts";
 import {
   acceptorsDecide,
+  awaitsFirstVotes,
   type Branch,
   committed,
   newTransaction,
@@ -124,11 +125,18 @@ export class CoordinatorCore {
   }
 
   /** Reports a successful operation. Returns false if the participant's node has restarted since the first operation. */
-  operationDone(id: TransactionId, site: Site, incarnation: number, validates: boolean = false): boolean {
+  operationDone(
+    id: TransactionId,
+    site: Site,
+    incarnation: number,
+    validates: boolean = false,
+    shared: boolean = false,
+  ): boolean {
     const branch = this.#open.get(id)?.branches.get(siteKey(site));
     if (branch === undefined) return true;
     branch.incarnation ??= incarnation;
     if (validates) branch.validates = true;
+    if (shared) branch.votesFirst = true;
     return branch.incarnation === incarnation;
   }
 
@@ -229,6 +237,14 @@ export class CoordinatorCore {
     const open = this.#open.get(transaction);
     if (open === undefined) return this.#receiveUnknown(site, transaction, kind);
     const branch = open.branches.get(siteKey(site));
+    if (
+      open.phase === "voting" &&
+      branch?.votesFirst &&
+      (kind?.$case === "yes" || kind?.$case === "readOnly")
+    ) {
+      branch.votesFirst = false;
+      if (!awaitsFirstVotes(open)) this.#sendPrepare(open, false);
+    }
     // A shared participant has voted through another node, because the node that prepared the work may have failed.
     if (branch === undefined && open.phase === "committing" && kind?.$case === "yes")
       return this.#sendDecision(site, transaction, true);
@@ -414,11 +430,14 @@ export class CoordinatorCore {
     }
   }
 
-  #sendPrepare(open: OpenTransaction): void {
+  #sendPrepare(open: OpenTransaction, repeats: boolean = true): void {
     const participants = [...open.branches.values()].map(({ site }) => site);
     const incarnations = [...open.branches.values()].map(({ incarnation = 0 }) => incarnation);
     for (const branch of open.branches.values()) {
       if (branch.state !== "working" && branch.state !== "asked") continue;
+      if (branch.state === "asked" && !repeats) continue;
+      // A read-only vote releases locks, which is safe only once the transaction has all its other locks.
+      if (!branch.votesFirst && awaitsFirstVotes(open)) continue;
       branch.state = "asked";
       const { operations, incarnation = 0 } = branch;
       this.#send(branch.site, open.id, {

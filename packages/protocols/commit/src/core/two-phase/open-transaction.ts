@@ -14,6 +14,8 @@ export interface Branch {
   incarnation: number | undefined;
   /** The participant has returned a result, and can check whether its results are still valid. */
   validates?: boolean;
+  /** A shared participant that has not voted. It may take its locks only when it prepares. */
+  votesFirst?: boolean;
   state: "working" | "asked" | "prepared" | "read-only" | "refused" | "committed" | "heuristic";
 }
 
@@ -39,6 +41,10 @@ export interface OpenTransaction {
 /** Whether the acceptors of Paxos Commit collect the votes instead of this coordinator. */
 export function acceptorsDecide({ id }: OpenTransaction): boolean {
   return arbiterOf(id) === "acceptors";
+}
+
+export function awaitsFirstVotes({ branches }: OpenTransaction): boolean {
+  return [...branches.values()].some(({ votesFirst }) => votesFirst);
 }
 
 /** The public name of each phase. */

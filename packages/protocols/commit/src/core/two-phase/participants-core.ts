@@ -403,6 +403,9 @@ export class ParticipantsCore {
   #sendVote(branch: Branch, now: number): void {
     this.#alarm.by(branch.backoff.at);
     this.#messages.vote(branch, now);
+    // The coordinator waits for this vote before it asks the other participants.
+    if (this.#options.shared.has(branch.name) && arbiterOf(branch.transaction) === "acceptors")
+      this.#messages.sendToCoordinator(branch.name, branch.transaction, { $case: "yes", value: false });
   }
 
   #commit(branch: Branch, now: number): void {
