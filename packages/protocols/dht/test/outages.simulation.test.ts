@@ -176,3 +176,11 @@ test.serial("worlds whose members fall into two sides return no old values [slow
     t.true(report.ok, report.story);
   }
 });
+
+test.serial("a loss can be accepted before gossip has noticed it [slow]", async (t) => {
+  const { world, act, read } = await filled(withGossip, 6);
+  await act("crash", ids(4, 5, 6), 0);
+  await world.call("n1", (table) => table.acceptLoss({ timeoutMs: 40_000 }));
+  await world.runFor(5_000);
+  for (const id of ids(1, 2, 3)) t.is(await read(id), "missing,old");
+});

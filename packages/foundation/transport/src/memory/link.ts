@@ -11,7 +11,7 @@ const pauseMsMax = 2_000;
 export interface MemoryPeer {
   /** Whether both ends have admitted each other. Called before each delivery. */
   admits(): boolean;
-  /** Whether nobody listens at the address. */
+  /** Whether no node listens at the address. */
   isAbsent?(): boolean;
   deliver(frame: SealedFrame): void;
 }

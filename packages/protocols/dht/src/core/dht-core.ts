@@ -52,6 +52,8 @@ export class DhtCore implements TableCore<DhtMessage> {
   #placement: Placement;
   #refreshAt = Number.NEGATIVE_INFINITY;
   isLeaving = false;
+  /** Whether a call of `acceptLoss` waits. */
+  #isAccepting = false;
   /** Other nodes that are leaving at the same time as this one, and therefore cannot take over its values. */
   readonly #leavers: Set<NodeId> = new Set();
   /** Number of requests to other nodes. */
@@ -150,6 +152,8 @@ export class DhtCore implements TableCore<DhtMessage> {
     if (placement.arcs.length === 0 && this.replica.state.complete.length > 0)
       this.replica.updateRanges(new RangeSet(), this.replica.held);
     this.#rebalancer.change(placement, now);
+    // The operator may have noticed the loss before the list of members did.
+    if (this.#isAccepting) this.#announceLoss(now);
   }
 
   /** Records the largest number of replicas seen, so that an isolated node does not count itself as a majority. */
@@ -177,12 +181,20 @@ export class DhtCore implements TableCore<DhtMessage> {
   acceptLoss(now: number): () => void {
     this.#refreshAt = now;
     this.refreshPlacement(now);
+    this.#isAccepting = true;
+    this.#announceLoss(now);
+    return () => {
+      this.#isAccepting = false;
+      this.#rebalancer.stopAnnouncing();
+    };
+  }
+
+  #announceLoss(now: number): void {
     this.#rebalancer.acceptLoss(
       `${this.#options.writer}/${this.#options.after}/${this.#calls.number()}`,
       now,
       true,
     );
-    return () => this.#rebalancer.stopAnnouncing();
   }
 
   // --- Lookups -------------------------------------------------------------------------------------------------------
