@@ -15,10 +15,9 @@ export function sourceOf(content: Content): SyncSource {
   return "root" in content ? documentSource(content as Document<Schema>) : sequenceSource(content);
 }
 
-/** Calls `run` after each local change; returns a function that stops it. */
-export function onOwnChange(content: Content, run: () => void): () => void {
-  const listener = ({ origin }: { readonly origin: string }): void => {
-    if (origin === "local") run();
-  };
-  return (content as Text).onChange(listener);
+export type ContentVersion = ReturnType<Content["version"]>;
+
+/** The number of operations by replica. */
+export function seenIn(version: ContentVersion): ReadonlyMap<string, number> {
+  return "seen" in version ? version.seen : version;
 }

@@ -13,3 +13,4 @@ import "./copy-timing.cases.ts";
 import "./full-disk.cases.ts";
 import "./saved-files.cases.ts";
 import "./thin-links.cases.ts";
+import "./saved.cases.ts";

@@ -182,7 +182,7 @@ test.serial(
     });
     const early = rawPage(world, server);
     await early.say(join(0, "notes"));
-    t.deepEqual(kinds(await early.say(updates[0], updates[2])), ["stored", "stored"]);
+    t.deepEqual(kinds(await early.say(updates[0], updates[2])), ["not-stored", "stored"]);
     const page = world.open("other");
     write(page, "x".repeat(70_000));
     t.true(await is(world, page, "isStored"));

@@ -81,7 +81,6 @@ test("an update that the program has taken itself does not count as stored until
   await turn();
   stored(numbers()[0]!);
   t.false(opened.status.isStored);
-  joined();
   stored(numbers()[1]!);
   t.true(opened.status.isStored);
 });

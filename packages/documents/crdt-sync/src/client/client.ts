@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@coterie/crdt";
-import { type Content, onOwnChange } from "../content.ts";
+import type { Content } from "../content.ts";
 import { RefusedError } from "../errors.ts";
 import { BrowserStore, type StoreLost } from "./browser-store.ts";
 import type { KeptDocument, RetryableRoom, Room } from "./interface.ts";
@@ -121,10 +121,6 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
           "A rich text can only be shared as part of a document. Use createDocument(schema.richText(marks)), and give the server the same schema as its content.",
         );
       const own = number++;
-      const stopWatching = onOwnChange(content, () => {
-        const isOnlyCopy = isStoring && link.isUnreachable;
-        if (isOnlyCopy && options.persist === undefined && !hasRequested) void checkPersistence(true);
-      });
       const room = new OpenRoom({
         number: own,
         name,
@@ -133,10 +129,11 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
         copy: store && isStoring ? new LocalCopy(store, name, account !== undefined) : undefined,
         channel: isStoring && typeof BroadcastChannel === "function" ? channelOf(name) : undefined,
         link,
-        closed() {
-          stopWatching();
-          rooms.delete(own);
+        written() {
+          const isOnlyCopy = isStoring && link.isUnreachable;
+          if (isOnlyCopy && options.persist === undefined && !hasRequested) void checkPersistence(true);
         },
+        closed: () => rooms.delete(own),
       });
       rooms.set(own, room);
       room.setPersistent(isPersistent);

@@ -6,7 +6,7 @@ export interface Status {
   /** Whether the client is connected to the server, and receives changes from other clients. */
   readonly isConnected: boolean;
   /**
-   * Whether all changes made in this tab, and those received from other tabs, are on the server's disk. Also false if the
+   * Whether the server has applied and stored all changes in this document, however they have entered it. Also false if the
    * server has rejected a change, for example because the client has lost the right to write.
    */
   readonly isStored: boolean;

@@ -1,4 +1,4 @@
-import type { Content } from "../content.ts";
+import { type Content, seenIn } from "../content.ts";
 import { SyncProblemError } from "../errors.ts";
 import type { LocalCopy } from "./local-copy.ts";
 
@@ -137,7 +137,5 @@ export function encodeAll(content: Content): Uint8Array | undefined {
 
 /** Whether the content has no history. */
 export function isEmpty(content: Content): boolean {
-  if (!("root" in content)) return content.version().size === 0;
-  const { epoch, seen } = content.version();
-  return epoch === 0 && seen.size === 0;
+  return seenIn(content.version()).size === 0;
 }

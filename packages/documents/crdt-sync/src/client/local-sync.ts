@@ -53,10 +53,9 @@ export class LocalSync {
     return this.#isLoaded && this.writer.isComplete;
   }
 
-  /** Stores a change made in this tab, and sends it to the other tabs. Undefined if the change's update is not available. */
-  addOwn(update: Uint8Array | undefined): void {
+  /** Stores a change made in this tab, and sends it to the other tabs. */
+  addOwn(update: Uint8Array): void {
     this.#hasWritten = true;
-    if (update === undefined) return this.writer.writeAll();
     this.#tabs?.send(update);
     this.writer.add(update);
   }

@@ -19,6 +19,11 @@ export class RemotePresences implements Presences<object> {
   own = "";
 
   /** Calls `send` when `own` has changed. */
+  /** Keeps Vue's proxies away from the private fields. */
+  get [Symbol.toStringTag](): string {
+    return "Presences";
+  }
+
   constructor(send: () => void) {
     this.#send = send;
   }

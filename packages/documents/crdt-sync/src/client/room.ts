@@ -1,7 +1,8 @@
 import type { SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
-import { type Content, onOwnChange, sourceOf } from "../content.ts";
+import { type Content, sourceOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
+import { UnsentChanges } from "../unsent.ts";
 import type { ToClient, ToServer } from "../wire/messages.ts";
 import type { User } from "./browser-store.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
@@ -21,6 +22,8 @@ export interface RoomParts {
   readonly copy: LocalCopy | undefined;
   readonly channel?: LocalParts["channel"];
   readonly link: Link;
+  /** Called when the program has changed the document. */
+  readonly written?: () => void;
   readonly closed: () => void;
 }
 
@@ -43,6 +46,7 @@ export class OpenRoom implements RetryableRoom {
   readonly #source: SyncSource;
   readonly #status = new StatusCell();
   readonly #unstored = new UnstoredUpdates();
+  readonly #unsent: UnsentChanges;
   readonly #joiner: Joiner;
   readonly #stop: () => void;
   /** `joining`: the client fetches a token, or waits for the reply. `refused`: the server has closed the room. */
@@ -64,19 +68,16 @@ export class OpenRoom implements RetryableRoom {
   #isRejoinScheduled = false;
   /** Whether the client has joined again because the last reply to joining could not be applied yet. */
   #hasRejoined = false;
-  /** Whether an update from another tab waits for updates that it depends on. */
-  #isTabUpdatePending = false;
   #isAccessQuery = false;
   /** Whether the user may not see this document. */
   #isForbidden = false;
   #isClosed = false;
-  /** The version at which the room was closed. */
-  #closedVersion: string | undefined;
 
   constructor(parts: RoomParts) {
     this.#parts = parts;
     this.#source = sourceOf(parts.content);
-    this.#stop = onOwnChange(parts.content, () => this.#scheduleSend());
+    this.#unsent = new UnsentChanges(parts.content);
+    this.#stop = parts.content.onChange(() => this.#scheduleSend());
     this.loaded = new Promise((resolve) => {
       this.#resolveLoaded = resolve;
     });
@@ -109,16 +110,22 @@ export class OpenRoom implements RetryableRoom {
     this.updateStatus();
   }
 
+  /** Vue puts no proxy, which cannot reach private fields, around an object with its own tag. */
+  get [Symbol.toStringTag](): string {
+    return "Room";
+  }
+
   get name(): string {
     return this.#parts.name;
   }
 
   get status(): Status {
     const { value } = this.#status;
-    // Changes made after the room was closed are neither sent nor stored.
-    if (this.#closedVersion === undefined || this.#closedVersion === String(this.#source.version()))
-      return value;
-    if (value.isStored || value.isKept) this.#status.value = { ...value, isStored: false, isKept: false };
+    // The room may not have heard of a change: it is closed, its listener comes later, or the change had no event.
+    if ((value.isStored || value.isKept) && this.#unsent.exist) {
+      this.#status.correct({ isStored: false, isKept: false });
+      queueMicrotask(() => this.#send());
+    }
     return this.#status.value;
   }
 
@@ -239,14 +246,13 @@ export class OpenRoom implements RetryableRoom {
     if (this.#isClosed) return;
     this.#send();
     this.#isClosed = true;
-    this.#closedVersion = String(this.#source.version());
     this.#stop();
     this.#joiner.cancel();
     this.local?.close();
     this.#leave();
     this.#parts.closed();
     this.#isConnected = false;
-    this.#status.value = { ...this.#status.value, isConnected: false };
+    this.#status.correct({ isConnected: false });
     this.onReply?.(undefined);
   }
 
@@ -335,20 +341,22 @@ export class OpenRoom implements RetryableRoom {
 
   /** Sends all changes of the current task as one update. */
   #scheduleSend(): void {
-    if (this.#isSendScheduled) return;
+    if (this.#isSendScheduled || !this.#unsent.exist) return;
     this.#isSendScheduled = true;
     this.updateStatus();
     queueMicrotask(() => this.#send());
   }
 
   #send(): void {
-    if (!this.#isSendScheduled || this.#isClosed) return;
+    if (this.#isClosed) return;
     this.#isSendScheduled = false;
-    const update = this.#source.take();
+    if (!this.#unsent.exist) return;
+    const update = this.#unsent.take();
+    this.#parts.written?.();
     this.local?.addOwn(update);
-    // The program, or another room with the same document, has already taken the update from the document.
-    if (update === undefined) this.#markBehind();
-    else this.#write(update);
+    // Only a join tells a reader whether the server has these changes from another client.
+    if (this.#mayWrite === false && !this.#isBehind) this.#scheduleRejoin();
+    this.#write(update);
   }
 
   #write(update: Uint8Array): void {
@@ -368,24 +376,22 @@ export class OpenRoom implements RetryableRoom {
   /** Applies an update from others. Also stores and forwards it: the tab that made the change may have been closed. */
   #receiveUpdate(update: Uint8Array, from: "server" | "tab"): Applied {
     const { pendingBytes } = this.#source;
-    const applied = this.#apply(update);
-    if (applied === "pending" && from === "tab") this.#isTabUpdatePending = true;
+    const applied = this.#apply(update, from === "tab");
+    // Another client has sent changes that this reader had before the server.
+    if (applied === "known" && this.#isBehind && this.#phase === "joined") this.#scheduleRejoin();
     if (applied !== "changed") return applied;
     // The update has also made pending updates applicable, which are not stored yet.
-    if (this.#source.pendingBytes < pendingBytes) {
-      this.local?.writer.writeAll();
-      if (this.#isTabUpdatePending) this.#markBehind();
-      this.#isTabUpdatePending = this.#source.pendingBytes > 0 && this.#isTabUpdatePending;
-    } else this.local?.writer.add(update);
+    if (this.#source.pendingBytes < pendingBytes) this.local?.writer.writeAll();
+    else this.local?.writer.add(update);
     if (from === "tab") this.#write(update);
     else this.updateStatus();
     return applied;
   }
 
-  #apply(update: Uint8Array): Applied {
+  #apply(update: Uint8Array, isLocal = true): Applied {
     const { content } = this.#parts;
     try {
-      const { applied, held } = content.apply(update);
+      const { applied, held } = this.#unsent.receive(update, isLocal);
       if (held > 0) this.#scheduleRejoin();
       return applied > 0 ? "changed" : held > 0 ? "pending" : "known";
     } catch (error) {
@@ -398,6 +404,8 @@ export class OpenRoom implements RetryableRoom {
       }
       reportListenerError(error);
       return "changed";
+    } finally {
+      this.#scheduleSend();
     }
   }
 
@@ -431,6 +439,8 @@ export class OpenRoom implements RetryableRoom {
     const mayBeOwnJoin = code === "replaced" && this.#lostJoins > 0;
     if (mayBeOwnJoin) this.#lostJoins--;
     if (!isFinal || presenceMax !== undefined || mayBeOwnJoin) {
+      // The browser's copy may lack the same changes as the server.
+      if (code === "not-stored") this.local?.writer.writeAll();
       const isProblem = code === "unavailable" || code === "not-stored";
       this.#joiner.startLater(code !== "unavailable");
       this.#joinProblem = isProblem ? new SyncProblemError("unavailable", reason) : undefined;

@@ -14,6 +14,8 @@ const PART_BYTES = 1 << 13;
 /** A client's ping waits behind its upload. So the server sends a pong unasked whenever this many bytes have arrived. */
 const PONG_BYTES = 1 << 11;
 
+const NOT_APPLIED = "The server cannot apply this page's changes yet. The page sends what the server lacks.";
+
 /** A client's rights to a document, and its user. */
 export interface AccessRights {
   readonly mayWrite: boolean;
@@ -61,6 +63,8 @@ export class Connection {
   readonly #latePresences = new Map<number, Map<string, ToClient>>();
   /** Rooms that were sent discarded history, and have not joined again since. */
   readonly #sentHistory = new Set<number>();
+  /** Each room's last update that may wait for a long one. With clients of early releases, short messages overtake long ones. */
+  readonly #early = new Map<number, ToServer>();
   readonly #held: HeldMessages;
   readonly #heartbeat: Heartbeat;
   #bytesSincePong = 0;
@@ -105,6 +109,9 @@ export class Connection {
     try {
       const whole = this.#inbox.receive(bytes);
       if (whole !== undefined) this.#handle(clientMessages.decode(whole));
+      if (this.#inbox.isReceiving || this.#early.size === 0) return;
+      for (const message of this.#early.values()) this.#handle(message);
+      this.#early.clear();
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
       this.close(POLICY, "Invalid message.");
@@ -320,9 +327,10 @@ export class Connection {
   }
 
   async #write(
-    { room, number, update }: ToServer & { readonly kind: "update" },
+    message: ToServer & { readonly kind: "update" },
     { shared, member, mayWrite }: NonNullable<Room["open"]>,
   ): Promise<void> {
+    const { room, number, update } = message;
     if (!mayWrite) return this.#refuse(room, true, "forbidden", `This page may only read ${shared.name}.`);
     if (this.#settings.hasRoom?.() === false)
       return this.#refuse(
@@ -331,13 +339,17 @@ export class Connection {
         "unavailable",
         "The server's disk is full. The page sends its changes later.",
       );
-    let stored: Promise<void>;
+    let stored: Promise<void> | undefined;
     try {
       stored = shared.write(member, update);
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
       return this.#refuse(room, true, "invalid", contentMismatch(error));
     }
+    // An acknowledgement would also cover the room's earlier updates.
+    if (this.#inbox.isReceiving && (stored === undefined || this.#early.has(room)))
+      return void this.#early.set(room, message);
+    if (stored === undefined) return this.#refuse(room, false, "not-stored", NOT_APPLIED);
     // If storing fails, the document is closed for all clients. They join again, and send what the server lacks.
     await stored.then(
       () => this.#send({ kind: "stored", room, number }),
@@ -377,6 +389,7 @@ export class Connection {
     const found = this.#rooms.get(room);
     this.#rooms.delete(room);
     this.#behind.delete(room);
+    this.#early.delete(room);
     this.#latePresences.delete(room);
     found?.cancelExpiry?.();
     found?.open?.shared.leave(found.open.member);

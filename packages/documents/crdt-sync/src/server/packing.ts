@@ -1,6 +1,7 @@
-import type { SyncSource } from "@coterie/crdt";
+import type { ApplyReport, SyncSource } from "@coterie/crdt";
 import type { Clock } from "@coterie/node-kit";
-import { type Content, onOwnChange, sourceOf } from "../content.ts";
+import { type Content, sourceOf } from "../content.ts";
+import { UnsentChanges } from "../unsent.ts";
 
 /** A document is packed when it has not been used for this long. */
 const QUIET_MS = 5_000;
@@ -25,8 +26,8 @@ export interface PackingHooks {
  * The content of an open document. Most open documents are only read, so a quiet one keeps just its encoded bytes, which take a
  * fraction of the memory. The next use decodes them.
  */
-export class PackedContent implements SyncSource {
-  /** Called after each change by the server's own program. */
+export class PackedContent {
+  /** Called when the server's own program may have changed the content. `take` returns the changes. */
   onOwnChange: () => void = () => {};
   usedMs = 0;
   readonly #packer: Packer;
@@ -34,6 +35,8 @@ export class PackedContent implements SyncSource {
   #open: { readonly content: Content; readonly source: SyncSource; readonly stop: () => void } | undefined;
   #packed: { readonly bytes: Uint8Array; readonly version: Uint8Array } | undefined;
   #mayPack = true;
+  /** Set once the program has the content, to which it can apply updates. */
+  #unsent: UnsentChanges | undefined;
 
   constructor(packer: Packer, content: Content, hooks: PackingHooks) {
     this.#packer = packer;
@@ -55,7 +58,8 @@ export class PackedContent implements SyncSource {
   }
 
   take(): Uint8Array | undefined {
-    return this.#open?.source.take();
+    if (this.#unsent === undefined) return this.#open?.source.take();
+    return this.#unsent.exist ? this.#unsent.take() : undefined;
   }
 
   since(version: Uint8Array): Uint8Array | undefined {
@@ -66,8 +70,8 @@ export class PackedContent implements SyncSource {
     return !this.#isPackedAt(version) && this.#use().source.lacks(version);
   }
 
-  apply(update: Uint8Array): number {
-    return this.#use().source.apply(update);
+  apply(update: Uint8Array): ApplyReport {
+    return this.#unsent?.receive(update) ?? this.content.apply(update);
   }
 
   /** Returns false if it should be tried again later. */
@@ -89,6 +93,7 @@ export class PackedContent implements SyncSource {
   pin(): Content {
     this.#mayPack = false;
     this.#packer.forget(this);
+    this.#unsent ??= new UnsentChanges(this.content);
     return this.content;
   }
 
@@ -109,7 +114,7 @@ export class PackedContent implements SyncSource {
   }
 
   #unpack(content: Content): void {
-    this.#open = { content, source: sourceOf(content), stop: onOwnChange(content, () => this.onOwnChange()) };
+    this.#open = { content, source: sourceOf(content), stop: content.onChange(() => this.onOwnChange()) };
     this.#packed = undefined;
     if (this.#mayPack) this.#packer.used(this);
   }

@@ -102,7 +102,14 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     upgrade: (request, socket, head) => clients.upgrade(request, socket, head),
     // The program may keep the content, for example to listen to its changes.
     use: async (document, act) =>
-      documents.use(checkedName(document, true), ({ source }) => act(source.pin() as never)),
+      documents.use(checkedName(document, true), async (shared) => {
+        try {
+          return await act(shared.source.pin() as never);
+        } finally {
+          // An update that changes nothing visible has no event.
+          shared.forwardOwnChanges();
+        }
+      }),
     async reauthorize(which = {}, wait = {}) {
       const selected = clientSelection(which);
       await Promise.all([

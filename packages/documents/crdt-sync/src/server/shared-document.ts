@@ -1,4 +1,4 @@
-import { decodeDocumentVersion, HistoryForgottenError } from "@coterie/crdt";
+import { type ApplyReport, decodeDocumentVersion, HistoryForgottenError } from "@coterie/crdt";
 import type { Content } from "../content.ts";
 import type { Recorder } from "../history/recorder.ts";
 import type { Sender } from "../history/witness.ts";
@@ -53,7 +53,7 @@ export class SharedDocument {
     this.name = name;
     this.source = source;
     this.#hooks = hooks;
-    source.onOwnChange = () => this.#forwardOwnChanges();
+    source.onOwnChange = () => this.forwardOwnChanges();
   }
 
   get content(): Content {
@@ -75,6 +75,7 @@ export class SharedDocument {
 
   /** Adds a client, and returns the changes that it lacks. Throws if the version is invalid, or older than the kept history. */
   join(member: Member, version: Uint8Array): Uint8Array | undefined {
+    this.forwardOwnChanges();
     const missing = this.#missingSince(version);
     const { replica } = member;
     // Usually this is the same client, whose old connection has not timed out yet.
@@ -107,13 +108,14 @@ export class SharedDocument {
     if (this.#members.size === 0) this.#hooks.membersChanged();
   }
 
-  /** Applies a member's update, and resolves once it is on disk. Throws if the update is invalid, and then changes nothing. */
-  write(member: Sender, update: Uint8Array): Promise<void> {
+  /**
+   * Applies a member's update, and resolves once it is on disk. Returns undefined if it depends on missing changes. Throws if the
+   * update is invalid, and then changes nothing.
+   */
+  write(member: Sender, update: Uint8Array): Promise<void> | undefined {
+    const { held, storing } = this.#apply(update, member);
     // All tabs of a browser send the same updates. Only the first copy of each is new.
-    if (!this.#apply(update, member).isNew) return this.whenStored() ?? Promise.resolve();
-    this.#broadcast(update, member);
-    this.#hooks.changed(member.user);
-    return this.#store(update);
+    return held > 0 ? undefined : (storing ?? this.whenStored() ?? Promise.resolve());
   }
 
   /** Resolves once all changes so far are on disk; rejects if that fails. Undefined if they already are. */
@@ -123,12 +125,7 @@ export class SharedDocument {
 
   /** Applies an update from another server, and returns the number of new changes. */
   applyFromServer(update: Uint8Array): number {
-    const { applied, isNew } = this.#apply(update);
-    if (isNew) {
-      this.#broadcast(update);
-      void this.#store(update);
-    }
-    return applied;
+    return this.#apply(update).applied;
   }
 
   setMemberPresence(member: Member, state: string): void {
@@ -157,8 +154,8 @@ export class SharedDocument {
   }
 
   /** Forwards changes made by the server's own program. */
-  #forwardOwnChanges(): void {
-    const update = this.source.take();
+  forwardOwnChanges(): void {
+    const update = this.isClosed ? undefined : this.source.take();
     if (update === undefined) return;
     this.recorder?.ownChange();
     this.#broadcast(update);
@@ -166,12 +163,30 @@ export class SharedDocument {
     void this.#store(update);
   }
 
-  #apply(update: Uint8Array, from?: Sender): { readonly applied: number; readonly isNew: boolean } {
-    const { pendingBytes } = this.source;
-    const apply = (): number => this.source.apply(update);
-    const applied = this.recorder === undefined ? apply() : this.recorder.observe(from, apply);
-    // Pending updates count as new, so that they are stored: they may not be sent again with the updates that they depend on.
-    return { applied, isNew: applied > 0 || this.source.pendingBytes > pendingBytes };
+  #apply(update: Uint8Array, from?: Sender): ApplyReport & { readonly storing: Promise<void> | undefined } {
+    const { source, recorder } = this;
+    // The update may depend on a change that had no event.
+    this.forwardOwnChanges();
+    const { pendingBytes } = source;
+    const before = pendingBytes > 0 ? source.version() : undefined;
+    let report!: ApplyReport;
+    const apply = (): number => {
+      report = source.apply(update);
+      return report.applied;
+    };
+    try {
+      const applied = recorder === undefined ? apply() : recorder.observe(from, apply);
+      const released = source.pendingBytes < pendingBytes ? source.since(before!) : undefined;
+      if (released !== undefined) this.#broadcast(released);
+      else if (applied > 0) this.#broadcast(update, from);
+      if (applied > 0 && from !== undefined) this.#hooks.changed(from.user);
+      // Pending updates are stored too: they may not be sent again with the updates that they depend on.
+      const isNew = applied > 0 || source.pendingBytes > pendingBytes;
+      return { ...report, storing: isNew ? this.#store(update) : undefined };
+    } finally {
+      // The program's listeners may have changed the document, or thrown after the update was applied.
+      this.forwardOwnChanges();
+    }
   }
 
   #store(update: Uint8Array): Promise<void> {
