@@ -21,6 +21,7 @@ type Role = "begins" | "continues" | "ignored";
 /** The undo history of a text, which all its editors share. With one history each, they would record each other's undos. */
 class SharedHistory {
   readonly undo: Undo;
+  /** The number of open editors. */
   editors = 0;
   /** The role of the text's next transaction. Undefined unless an editor is writing. */
   role: Role | undefined;
@@ -35,7 +36,12 @@ class SharedHistory {
       else this.role = "continues";
       return role === "continues";
     };
-    this.undo = text.trackUndo({ stepsMax: STEPS_MAX, joins, ignores: () => this.role === "ignored" });
+    this.undo = text.trackUndo({
+      stepsMax: STEPS_MAX,
+      joins,
+      ignores: () => this.role === "ignored",
+      isShown: () => this.editors > 0,
+    });
   }
 }
 
@@ -91,8 +97,9 @@ export class UndoHistory {
 
   /** Ends the history with the text's last editor. `setState` binds the editor again within the same task. */
   release(): void {
+    this.#shared.editors--;
     queueMicrotask(() => {
-      if (--this.#shared.editors > 0) return;
+      if (this.#shared.editors > 0 || histories.get(this.#text) !== this.#shared) return;
       histories.delete(this.#text);
       this.undo.stop();
     });

@@ -337,11 +337,13 @@ function inDocument(): string[] {
   here.apply(peer.updateSince(here.version()));
   here.root.done.enable();
   const seen = [title!.state.doc.toString(), notes!.state.doc.toString()];
-  for (const _ of [1, 2]) undo(title!);
-  seen.push(title!.state.doc.toString(), notes!.state.doc.toString(), String(here.root.done.value));
   undo(title!);
-  seen.push(title!.state.doc.toString());
-  return wants(seen.join("|"), "Milk|> two |Milk|> |false|");
+  seen.push(title!.state.doc.toString(), notes!.state.doc.toString(), String(here.root.done.value));
+  type(notes!, "kept");
+  notes!.destroy();
+  undo(title!);
+  seen.push(title!.state.doc.toString(), here.root.notes.toString());
+  return wants(seen.join("|"), "Milk|> two |Milk|> |true||> kept");
 }
 
 export const cases: Readonly<Record<string, () => string[] | Promise<string[]>>> = {

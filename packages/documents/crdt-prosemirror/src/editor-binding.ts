@@ -87,6 +87,10 @@ export class EditorBinding {
     queueMicrotask(() => this.sync());
   }
 
+  get isShown(): boolean {
+    return !this.#isDetached;
+  }
+
   /** Writes the user's transactions, and updates the editor if it may differ from the text. */
   sync(): void {
     if (this.#view.isDestroyed || this.#isDetached || this.#isWriting) return;

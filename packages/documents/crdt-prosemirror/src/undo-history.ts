@@ -1,4 +1,4 @@
-import type { EditableRichText, Undo } from "@coterie/crdt";
+import type { EditableRichText, EditorUndo } from "@coterie/crdt";
 import type { Transaction } from "prosemirror-state";
 import type { Bookmark } from "./selections.ts";
 import type { UndoRepairs } from "./undo-repairs.ts";
@@ -15,6 +15,10 @@ export type Turn = "undo" | "redo";
 /** How a transaction is recorded: as a new undo step, as part of the last step, or not at all. */
 export type Recording = "new" | "joined" | "ignored";
 
+interface Editor {
+  readonly isShown: boolean;
+}
+
 const histories = new WeakMap<EditableRichText, UndoHistory>();
 
 /**
@@ -23,9 +27,9 @@ const histories = new WeakMap<EditableRichText, UndoHistory>();
  */
 export class UndoHistory {
   readonly #text: EditableRichText;
-  readonly #undo: Undo;
+  readonly #undo: EditorUndo;
   readonly repairs: UndoRepairs;
-  readonly #editors = new Set<object>();
+  readonly #editors = new Set<Editor>();
   /** The selection before each undo step, by the step's depth. */
   readonly #bookmarks: (Bookmark | undefined)[] = [];
   /** The end of the last edit, if the next edit may continue its step. */
@@ -33,7 +37,7 @@ export class UndoHistory {
   /** Set while an editor writes. */
   #recording: Recording | undefined;
 
-  static open(text: EditableRichText, editor: object, repairs: UndoRepairs): UndoHistory {
+  static open(text: EditableRichText, editor: Editor, repairs: UndoRepairs): UndoHistory {
     const history = histories.get(text) ?? new UndoHistory(text, repairs);
     histories.set(text, history);
     history.#editors.add(editor);
@@ -44,10 +48,13 @@ export class UndoHistory {
     this.#text = text;
     this.repairs = repairs;
     const options = { stepsMax, joins: () => this.#joins(), ignores: () => this.#recording === "ignored" };
-    this.#undo = text.trackUndo(options);
+    this.#undo = text.trackUndo({
+      ...options,
+      isShown: () => [...this.#editors].some(({ isShown }) => isShown),
+    });
   }
 
-  close(editor: object): void {
+  close(editor: Editor): void {
     this.#editors.delete(editor);
     if (this.#last?.editor === editor) this.#last = undefined;
   }
@@ -57,9 +64,14 @@ export class UndoHistory {
     return turn === "undo" ? (undoDepth ?? Number(canUndo)) : (redoDepth ?? Number(canRedo));
   }
 
+  /** Unlike `depth`, this does not change when editors of other texts open or close. */
+  get #textDepth(): number {
+    return this.#undo.textDepth ?? this.depth("undo");
+  }
+
   /** The selection to restore with the next undo. */
   get bookmark(): Bookmark | undefined {
-    return this.#bookmarks[this.depth("undo")];
+    return this.#bookmarks[this.#textDepth];
   }
 
   run(turn: Turn): boolean {
@@ -98,12 +110,12 @@ export class UndoHistory {
 
   /** Runs the edits of one editor transaction. `bookmark` is the selection before them. */
   write(recording: Recording, bookmark: Bookmark | undefined, edits: () => void): void {
-    const [outer, before] = [this.#recording, this.depth("undo")];
+    const [outer, before] = [this.#recording, this.#textDepth];
     this.#recording = recording;
     try {
       this.repairs.follow(() => this.#text.transact(edits));
     } finally {
-      const depth = this.depth("undo");
+      const depth = this.#textDepth;
       const isNew = depth > before || (recording === "new" && this.#recording === "joined");
       // A full history discards its oldest step.
       if (isNew && depth === before) this.#bookmarks.shift();
@@ -124,7 +136,7 @@ export class UndoHistory {
 
   #onProgramEdit(): void {
     this.#last = undefined;
-    this.#bookmarks.splice(this.depth("undo") + 1);
+    this.#bookmarks.splice(this.#textDepth + 1);
     if (this.#editors.size > 0 || histories.get(this.#text) !== this) return;
     histories.delete(this.#text);
     queueMicrotask(() => this.#undo.stop());

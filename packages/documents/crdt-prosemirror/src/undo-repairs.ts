@@ -81,7 +81,7 @@ export class UndoRepairs {
 
   #note(index: number, name: string, keys: readonly string[], isIgnored: boolean): void {
     const cursor = cursorBehind(this.#text, index);
-    const id = `${cursor.seq} ${cursor.replica}`;
+    const id = JSON.stringify(cursor);
     const entry = this.#annotated.get(id) ?? { cursor, name, keys: new Set<string>() };
     for (const key of keys) entry.keys[isIgnored ? "add" : "delete"](key);
     this.#annotated.delete(id);

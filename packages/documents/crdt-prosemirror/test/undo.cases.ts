@@ -122,12 +122,12 @@ test("a document's button and its editor share one history", async (t) => {
   for (const letter of "word") editor.type(letter);
   document.root.title.insert(0, "title");
   editor.type("!");
-  t.is(undoDepth(editor.state), 3);
+  t.is(undoDepth(editor.state), 2);
   const states = [() => button.undo(), () => editor.run(undo), () => button.undo()].map((press) => {
     press();
     return `${document.root.title}/${linesIn(editor)}`;
   });
-  t.deepEqual(states, ["title/# word", "/# word", "/# "]);
+  t.deepEqual(states, ["title/# word", "title/# ", "/# "]);
   t.false(editor.run(undo));
 });
 
@@ -229,4 +229,18 @@ test("undo restores a selected node or everything, also in a full history", asyn
       [1_000, true, selection],
     );
   }
+});
+
+test("undo leaves the text of a closed editor until it is opened again", async (t) => {
+  const document = createDocument(shapes.record(shapes.richText(marksFor(schema))), { replica: "ann" });
+  const open = (name) => new Editor(textIn(document, document.root.at(name)));
+  const [shown, closed] = ["a", "b"].map(open);
+  await Promise.resolve();
+  shown.type("a");
+  closed.type("b");
+  closed.updateState(closed.state.reconfigure({ plugins: [] }));
+  t.deepEqual([shown.run(undo), shown.run(undo), linesIn(shown)], [true, false, ""]);
+  const again = open("b");
+  await Promise.resolve();
+  t.deepEqual([linesIn(again), again.run(undo), linesIn(again)], ["b", true, ""]);
 });

@@ -1,4 +1,4 @@
-import { type EditableText, InvalidArgumentError, type TextEvent } from "@coterie/crdt";
+import { type EditableText, InvalidArgumentError, type TextEvent, type Undo } from "@coterie/crdt";
 import { afterEdit, align, convert, editBetween, type Run, within } from "./alignment.ts";
 import type { Handle } from "./handle.ts";
 
@@ -17,6 +17,7 @@ export class FieldBinding {
   readonly #field: Field;
   readonly #text: EditableText;
   readonly #handle: Handle;
+  readonly #undo: Undo;
   readonly #stops: (() => void)[] = [];
   /** The field's value after the last edit or update. */
   #shown = "";
@@ -37,7 +38,11 @@ export class FieldBinding {
     this.#field = field;
     this.#text = text;
     this.#handle = handle;
-    handle.trackUndo();
+    if (handle.root === undefined) this.#undo = handle.trackUndo();
+    else {
+      this.#undo = text.trackUndo({ isShown: () => true });
+      this.#stops.push(() => this.#undo.stop());
+    }
     this.#stops.push(text.onChange((event) => this.#onTextChange(event)));
     this.#listen(field, "beforeinput", (event) => this.#beforeInput(event as InputEvent));
     this.#listen(field, "input", () => this.#write());
@@ -84,7 +89,7 @@ export class FieldBinding {
     if (this.#field.readOnly) return;
     event.preventDefault();
     this.#changeEnd = undefined;
-    this.#handle[turn]();
+    this.#handle.revert(turn, this.#undo);
     if (this.#changeEnd === undefined) return;
     const caret = convert(this.#runs, "text", this.#changeEnd);
     this.#field.setSelectionRange(caret, caret);

@@ -1,8 +1,16 @@
-import { type EditableText, type Text, type TextView, textIn, type Undo } from "@coterie/crdt";
+import {
+  type EditableText,
+  type GroupingUndo,
+  type Text,
+  type TextView,
+  textIn,
+  trackValue,
+  type Undo,
+} from "@coterie/crdt";
 import type { Content, DocumentConnection, RetryableRoom } from "@coterie/crdt-sync/client";
 import type { DocumentStatus, Shared } from "./interface.ts";
 import { MergedPresence } from "./presence.ts";
-import { Store } from "./store.ts";
+import { reuse, Store } from "./store.ts";
 
 const undoStepsMax = 1_000;
 
@@ -35,7 +43,7 @@ export class Handle implements Shared {
   readonly #changed: (handle: Handle) => void;
   #room: RetryableRoom | undefined;
   #stopStatus: (() => void) | undefined;
-  #undo: Undo | undefined;
+  #undo: GroupingUndo | undefined;
   #openError: Error | undefined;
   #users = 0;
   #isLoaded = false;
@@ -47,11 +55,9 @@ export class Handle implements Shared {
     this.content = content;
     this.#changed = changed;
     let count = 0;
-    const data: object = content;
-    const value = (): unknown =>
-      "root" in data ? (data as unknown as { value(): unknown }).value() : String(data);
+    const value = "root" in content ? trackValue(content, reuse) : (): unknown => String(content);
     this.changes = new Store(0, () => count);
-    this.value = new Store(value(), value);
+    this.value = new Store(value(), value, (_, next) => next);
     this.room = new Store<RetryableRoom | undefined>(undefined, () => this.#room);
     this.status = new Store(unopened, () => ({
       ...(this.#room?.status ?? { ...unopened, error: this.#openError }),
@@ -135,26 +141,28 @@ export class Handle implements Shared {
   }
 
   /** Starts the undo history, unless it has started already. */
-  trackUndo(): Undo {
+  trackUndo(): GroupingUndo {
     // A document has one undo history. `textIn` shares it with editors, whichever part of the document it is given.
     this.#undo ??= this.textOf({ path: [] } as unknown as TextView).trackUndo({
       stepsMax: undoStepsMax,
       joins: () => this.continuesStep,
-    });
+    }) as GroupingUndo;
     return this.#undo;
   }
 
-  readonly undo = (): boolean => this.#revert("undo");
-  readonly redo = (): boolean => this.#revert("redo");
+  readonly undo = (): boolean => this.revert("undo");
+  readonly redo = (): boolean => this.revert("redo");
+  readonly beginStep = (): void => this.trackUndo().beginStep();
+  readonly endStep = (): void => this.trackUndo().endStep();
 
   /** Returns a text of the document, or the content itself if that is a text. */
   textOf(view: TextView | undefined): EditableText {
     return "root" in this.content ? textIn(this.content, view!) : this.content;
   }
 
-  #revert(turn: "undo" | "redo"): boolean {
+  revert(turn: "undo" | "redo", history: Undo = this.trackUndo()): boolean {
     try {
-      return this.trackUndo()[turn]();
+      return history[turn]();
     } finally {
       // A step that other users have overwritten is removed without a change event.
       this.undoState.invalidate();

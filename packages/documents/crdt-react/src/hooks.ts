@@ -104,10 +104,19 @@ export interface UndoControls {
   readonly redo: () => boolean;
 }
 
+export interface GroupingUndoControls extends UndoControls {
+  /** Starts one undo step for all changes until the next `endStep` or `beginStep`, such as those of a drag. */
+  readonly beginStep: () => void;
+  readonly endStep: () => void;
+}
+
 /** Returns the undo history of this client's changes. All components, fields and editors of a document share it. */
-export function useUndo(shared: Shared): UndoControls {
+export function useUndo(shared: Shared): GroupingUndoControls {
   const handle = handleOf(shared);
   useEffect(() => void handle.trackUndo(), [handle]);
   const state = useStore(handle.undoState);
-  return useMemo(() => ({ ...state, undo: handle.undo, redo: handle.redo }), [state, handle]);
+  return useMemo(() => {
+    const { undo, redo, beginStep, endStep } = handle;
+    return { ...state, undo, redo, beginStep, endStep };
+  }, [state, handle]);
 }

@@ -1,6 +1,7 @@
 "use client";
 
 export {
+  type GroupingUndoControls,
   type Other,
   type UndoControls,
   useDocument,

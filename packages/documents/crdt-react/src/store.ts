@@ -5,18 +5,20 @@ export class Store<T> {
   /** The value for server rendering and hydration. */
   readonly initial: T;
   readonly #compute: () => T;
+  readonly #merge: (before: T, next: T) => T;
   readonly #listeners = new Set<() => void>();
   #value: T;
   #isStale = false;
 
-  constructor(initial: T, compute: () => T) {
+  constructor(initial: T, compute: () => T, merge: (before: T, next: T) => T = reuse) {
+    this.#merge = merge;
     this.initial = initial;
     this.#value = initial;
     this.#compute = compute;
   }
 
   get(): T {
-    if (this.#isStale) this.#value = reuse(this.#value, this.#compute());
+    if (this.#isStale) this.#value = this.#merge(this.#value, this.#compute());
     this.#isStale = false;
     return this.#value;
   }
@@ -53,14 +55,14 @@ export function useStore<T, R = T>(store: Store<T>, select?: (value: T) => R): R
 }
 
 /** Returns a value equal to `next` that uses the equal parts of `before`. Changes neither argument. */
-function reuse<T>(before: unknown, next: T): T {
+export function reuse<T>(before: unknown, next: T): T {
   if (Object.is(before, next)) return next;
   if (before instanceof Uint8Array && next instanceof Uint8Array)
     return before.length === next.length && before.every((byte, at) => byte === next[at])
       ? (before as T)
       : next;
   if (Array.isArray(before) && Array.isArray(next)) {
-    const items = next.map((item, at) => reuse(before[at], item));
+    const items = reuseItems(before, next);
     const isSame = before.length === items.length && items.every((item, at) => Object.is(item, before[at]));
     return (isSame ? before : items) as T;
   }
@@ -70,7 +72,22 @@ function reuse<T>(before: unknown, next: T): T {
   const isSame =
     oldKeys.length === keys.length &&
     keys.every((key, at) => key === oldKeys[at] && Object.is(values[at], before[key]));
-  return (isSame ? before : Object.fromEntries(keys.map((key, at) => [key, values[at]]))) as T;
+  if (isSame) return before as T;
+  if (keys.every((key, at) => values[at] === next[key])) return next;
+  return Object.fromEntries(keys.map((key, at) => [key, values[at]])) as T;
+}
+
+/** Items also keep their identity behind an insertion or removal. */
+function reuseItems(before: readonly unknown[], next: readonly unknown[]): unknown[] {
+  const shift = before.length - next.length;
+  let known: Set<unknown> | undefined;
+  return next.map((item, at) => {
+    if (item === before[at] || typeof item !== "object") return item;
+    known ??= new Set(before);
+    if (known.has(item)) return item;
+    const [here, moved] = [reuse(before[at], item), before[at + shift]];
+    return shift !== 0 && here !== before[at] && reuse(moved, item) === moved ? moved : here;
+  });
 }
 
 function isPlain(value: unknown): value is Record<string, unknown> {

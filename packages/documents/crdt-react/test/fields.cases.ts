@@ -1,6 +1,6 @@
 // biome-ignore-all lint/correctness/noComponentHookFactories: each test defines its components once.
 import "./dom.ts";
-import { createText } from "@coterie/crdt";
+import { createDocument, createText } from "@coterie/crdt";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { createElement as h } from "react";
@@ -269,4 +269,25 @@ test("undo follows the keys and the menu of each platform, but not in a read-onl
     field.dispatchEvent(event);
     t.deepEqual([String(text), event.defaultPrevented], [wanted, wanted !== "a"]);
   }
+});
+
+test("undo in a field leaves closed fields and flags to the document's undo", (t) => {
+  const content = createDocument(board, { replica: "a" });
+  const handle = new Handle("a", content, () => {});
+  const { what, done } = content.root.items.at("a");
+  const [shown, closed] = [content.root.title, what].map((view) => {
+    const field = document.createElement("textarea");
+    const binding = new FieldBinding(field, handle.textOf(view), handle);
+    edit(field, 0, 0, "a");
+    return { field, binding };
+  });
+  closed.binding.destroy();
+  handle.beginStep();
+  for (const turn of ["enable", "disable", "enable"]) done[turn]();
+  handle.endStep();
+  for (const _ of [1, 2])
+    shown.field.dispatchEvent(new window.KeyboardEvent("keydown", { key: "z", ctrlKey: true }));
+  t.deepEqual([shown.field.value, String(what), done.value], ["", "a", true]);
+  for (const _ of [1, 2]) handle.undo();
+  t.deepEqual([String(what), done.value], ["", false]);
 });

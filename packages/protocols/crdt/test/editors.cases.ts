@@ -1,6 +1,8 @@
 // What editors rely on: a text inside a document, and the undoing of formats that overlap.
 import test from "ava";
 import { createDocument, createRichText, Reader, schema, textIn } from "../src/index.ts";
+import "./editor-undo.cases.ts";
+import "./stored-cursors.cases.ts";
 
 const { text, richText } = schema;
 

@@ -7,6 +7,7 @@ import type { Cursor, CursorSide } from "../sequence/cursor.ts";
 import type { Text } from "../text/text.ts";
 import type { ListView, MovableListView, Path, RichTextView, TextView } from "./schema.ts";
 import type { AnySequence, SequenceCell } from "./sequences.ts";
+import { BASE } from "./version.ts";
 
 /** The view of a text or list. On each access, the view looks up the part. Edits are made in transactions. */
 class PartView<S extends AnySequence> {
@@ -33,11 +34,32 @@ class PartView<S extends AnySequence> {
   }
 
   cursorAt(index: number, side?: CursorSide): Cursor {
-    return this.sequence.cursorAt(index, side);
+    return this.stamped(this.sequence.cursorAt(index, side));
   }
 
   indexOf(cursor: Cursor): number | undefined {
-    return this.sequence.indexOf(cursor);
+    return this.sequence.indexOf(this.checked(cursor));
+  }
+
+  /** Adds the epoch to an element's id, because each epoch numbers the elements again. */
+  protected stamped<Id extends Partial<Cursor> | undefined>(id: Id): Id {
+    const { number, mark } = this.cell.epoch;
+    return number === 0 || id?.replica === undefined ? id : { ...id, epoch: number, mark };
+  }
+
+  /** Returns the id if it certainly still means the same element, and otherwise an id that no element has. */
+  protected checked<Id extends Partial<Cursor>>(id: Id): Id {
+    if (id?.replica === undefined) return id;
+    const { number, mark, base } = this.cell.epoch;
+    const { replica, epoch = -1 } = id;
+    // A writer keeps its numbers until some of its operations are discarded. `BASE` first appears in epoch 1.
+    const isUnchanged = replica === BASE ? number === 1 : !base.get(replica);
+    return (epoch < number ? isUnchanged : id.mark === mark) ? id : { ...id, replica: "" };
+  }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "View";
   }
 }
 
@@ -76,7 +98,7 @@ export class FormattedTextView extends PlainTextView<RichText> implements RichTe
   }
 
   formatBetween(from: Cursor, to: Cursor, attributes: Attributes): void {
-    this.edit(() => this.sequence.formatBetween!(from, to, attributes));
+    this.edit(() => this.sequence.formatBetween!(this.checked(from), this.checked(to), attributes));
   }
 
   runs(from?: number, to?: number): readonly FormattedText[] {
@@ -127,10 +149,10 @@ export class ItemsView extends ValuesView<MovableList<unknown>> implements Movab
   }
 
   itemAt(index: number): ElementId | undefined {
-    return this.sequence.itemAt(index);
+    return this.stamped(this.sequence.itemAt(index));
   }
 
   indexOfItem(item: ElementId): number | undefined {
-    return this.sequence.indexOfItem(item);
+    return this.sequence.indexOfItem(this.checked(item));
   }
 }

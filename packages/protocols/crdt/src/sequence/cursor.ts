@@ -10,6 +10,9 @@ export interface Cursor {
   readonly side: CursorSide;
   readonly replica?: string;
   readonly seq?: number;
+  /** Set in a document that has discarded history: the `epoch` and `mark` of its version. */
+  readonly epoch?: number;
+  readonly mark?: number;
 }
 
 export function cursorAt(sequence: Sequence, index: number, side: CursorSide): Cursor {

@@ -4,7 +4,7 @@ import type { ChangeListener, Changes, Joinable, Step } from "./changes.ts";
 import { type Cursor, type CursorSide, cursorAt, indexOfCursor } from "./cursor.ts";
 import type { ApplyReport, Engine } from "./engine.ts";
 import { contentAt, difference } from "./past.ts";
-import { type Undo, type Undoable, UndoHistory, type UndoOptions } from "./undo.ts";
+import { type GroupingUndo, type Undoable, UndoHistory, type UndoOptions } from "./undo.ts";
 import type { Version } from "./version.ts";
 import { type ShownContent, watch } from "./watch.ts";
 
@@ -54,10 +54,10 @@ export interface Editable<Inserted> {
    */
   onChange(listener: ChangeListener<Inserted>): () => void;
   /** Starts an undo history for local transactions. */
-  trackUndo(options?: UndoOptions): Undo;
+  trackUndo(options?: UndoOptions): GroupingUndo;
   /** A position that stays next to the same element while the sequence changes. */
   cursorAt(index: number, side?: CursorSide): Cursor;
-  /** The current index of a cursor; undefined if the cursor's element has not arrived yet. */
+  /** The current index of a cursor; undefined if the cursor's element has not arrived yet, or a document has since discarded its history. */
   indexOf(cursor: Cursor): number | undefined;
 }
 
@@ -178,7 +178,7 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
     return indexOfCursor(this.engine.sequence, cursor);
   }
 
-  trackUndo(options: UndoOptions = {}): Undo {
+  trackUndo(options: UndoOptions = {}): GroupingUndo {
     return new UndoHistory(this, this.engine, options, (recorder) => this.changes.record(recorder));
   }
 
@@ -199,6 +199,11 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
   protected checkStretch(from: number, count: number): void {
     if (typeof from !== "number" || typeof count !== "number") throw rangeError(from, count, this.length);
     this.checkRange(from, from + count);
+  }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "Replica";
   }
 }
 

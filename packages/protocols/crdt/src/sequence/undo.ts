@@ -21,6 +21,14 @@ export interface Undo {
   stop(): void;
 }
 
+/** An undo history that can combine the transactions of a gesture, such as a drag. */
+export interface GroupingUndo extends Undo {
+  /** Starts a new step, which all local transactions join until the next `endStep` or `beginStep`. */
+  beginStep(): void;
+  /** Ends the current step, so that the next transaction starts a new one. */
+  endStep(): void;
+}
+
 export interface UndoOptions {
   /** Maximum number of steps. Default 256. */
   readonly stepsMax?: number;
@@ -46,16 +54,20 @@ export function undoOptions(options: UndoOptions): Required<UndoOptions> {
 }
 
 /** The steps that can be undone and redone. Subclasses record and revert them. */
-export abstract class UndoSteps<Step> implements Undo {
+export abstract class UndoSteps<Step> implements GroupingUndo {
+  /** The rules of a document's editors, which apply in addition to `joins` and `ignores`. */
+  editors: Set<UndoOptions> | undefined;
   /** What the current transaction does. */
   protected mode: "edit" | "undo" | "redo" = "edit";
   /** 0 if transactions are not recorded. */
   protected stepsMax = 0;
   protected joins: () => boolean = never;
   protected ignores: () => boolean = never;
-  protected undoable: Step[] = [];
-  protected redoable: Step[] = [];
-  #lastWasUndo = false;
+  undoable: Step[] = [];
+  redoable: Step[] = [];
+  /** Whether the next transaction must start a new step. */
+  #isStepClosed = false;
+  #isGrouping = false;
 
   get canUndo(): boolean {
     return this.undoable.length > 0;
@@ -74,11 +86,20 @@ export abstract class UndoSteps<Step> implements Undo {
   }
 
   undo(): boolean {
-    return this.#revertLast("undo", this.undoable.pop());
+    return this.run("undo", this.undoable.pop());
   }
 
   redo(): boolean {
-    return this.#revertLast("redo", this.redoable.pop());
+    return this.run("redo", this.redoable.pop());
+  }
+
+  beginStep(): void {
+    this.#isStepClosed = this.#isGrouping = true;
+  }
+
+  endStep(): void {
+    this.#isStepClosed = true;
+    this.#isGrouping = false;
   }
 
   abstract stop(): void;
@@ -91,7 +112,8 @@ export abstract class UndoSteps<Step> implements Undo {
   /** Reverts a step in one transaction. */
   protected abstract revert(step: Step): void;
 
-  #revertLast(mode: "undo" | "redo", step: Step | undefined): boolean {
+  /** Reverts a step that was taken from `undoable` or `redoable`. */
+  run(mode: "undo" | "redo", step: Step | undefined): boolean {
     if (step === undefined) return false;
     this.mode = mode;
     try {
@@ -102,18 +124,32 @@ export abstract class UndoSteps<Step> implements Undo {
     return true;
   }
 
+  /** Whether any rule applies. Calls all of them, because editors follow the transactions in this way. */
+  protected asks(rule: "joins" | "ignores"): boolean {
+    let applies = this[rule]();
+    if (this.editors) for (const editor of this.editors) if (editor[rule]?.()) applies = true;
+    return applies;
+  }
+
   /** Whether the transaction that is ending joins the previous step. */
   protected joinsLast(): boolean {
-    return this.mode === "edit" && this.joins() && !this.#lastWasUndo && this.canUndo;
+    return (
+      this.mode === "edit" && (this.asks("joins") || this.#isGrouping) && !this.#isStepClosed && this.canUndo
+    );
   }
 
   /** Adds a step for the transaction that is ending. If `join` is set, its result replaces the previous step. */
   protected addStep(step: Step, join: ((last: Step, step: Step) => Step) | undefined): void {
     const steps = this.mode === "undo" ? this.redoable : this.undoable;
-    this.#lastWasUndo = this.mode !== "edit";
+    this.#isStepClosed = this.mode !== "edit";
     if (this.mode === "edit") this.redoable = [];
     steps.push(join === undefined ? step : join(steps.pop()!, step));
     if (steps.length > this.stepsMax) steps.shift();
+  }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "Undo";
   }
 }
 
