@@ -1,13 +1,13 @@
-// A typed document on two replicas: concurrent edits within a key win over its removal, and undo reverts only
+// A typed document on two replicas: the removal of a key wins over concurrent edits, and undo reverts only
 // local changes.
 import { createDocument, decodeDocument, schema } from "@coterie/crdt";
 
-const { map, record, text, orSet, counter, enableWinsFlag } = schema;
+const { map, removeWinsRecord, text, orSet, counter, enableWinsFlag } = schema;
 const notes = map({
   title: text(),
   tags: orSet<string>(),
   visits: counter(),
-  items: record(map({ what: text(), done: enableWinsFlag() })),
+  items: removeWinsRecord(map({ what: text(), done: enableWinsFlag() })),
 });
 
 const ann = createDocument(notes, { replica: "ann" });
@@ -20,7 +20,7 @@ const undo = ann.trackUndo();
 ann.transact((root) => {
   root.title.insert(0, "Trip");
   root.tags.add("travel");
-  root.items.at("pack").what.insert(0, "Socks");
+  root.items.add("pack").what.insert(0, "Socks");
 });
 bob.apply(ann.takeUpdate()!); // text title, text items.pack.what, record items, orSet tags
 
@@ -29,7 +29,7 @@ bob.root.items.delete("pack"); // while bob removes it
 bob.root.title.insert(4, " to Rome");
 bob.apply(ann.takeUpdate()!); // enableWinsFlag items.pack.done
 ann.apply(bob.updateSince(ann.version())); // everything that ann is missing
-console.log(ann.value().items); // { pack: { what: '', done: true } }
+console.log(ann.value().items); // {}
 
 undo.undo(); // reverts enable()
 undo.undo(); // reverts the first transaction, but not bob's changes

@@ -55,7 +55,9 @@ export type {
   ValueOf,
   ViewOf,
 } from "./document/schema.ts";
+export type { EditorUndo, EditorUndoOptions } from "./document/text-in.ts";
 export { type EditableRichText, type EditableText, textIn } from "./document/text-in.ts";
+export { trackValue } from "./document/track-value.ts";
 export { type DocumentVersion, decodeDocumentVersion, encodeDocumentVersion } from "./document/version.ts";
 export {
   CorruptBytesError,
@@ -124,7 +126,7 @@ export type { ApplyReport } from "./sequence/engine.ts";
 export type { SequenceLimits } from "./sequence/options.ts";
 export type { MissingCause } from "./sequence/replicas.ts";
 export type { Editable, Replicated, TimeTravel } from "./sequence/replicated.ts";
-export type { Undo, UndoOptions } from "./sequence/undo.ts";
+export type { GroupingUndo, Undo, UndoOptions } from "./sequence/undo.ts";
 export { decodeVersion, encodeVersion, type Version } from "./sequence/version.ts";
 export { type GSetType, gSet } from "./sets/g-set.ts";
 export { type ORSet, type ORSetType, orSet } from "./sets/or-set.ts";

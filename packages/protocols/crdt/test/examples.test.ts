@@ -13,7 +13,7 @@ text items.pack.what
 record items
 orSet tags
 enableWinsFlag items.pack.done
-{ pack: { what: '', done: true } }
+{}
 { title: ' to Rome', tags: [], visits: 0, items: {} }
  to Rome
 `,

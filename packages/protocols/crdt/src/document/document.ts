@@ -1,7 +1,7 @@
 import { CorruptBytesError } from "../errors.ts";
 import type { Compression } from "../sequence/body.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
-import type { Undo, UndoOptions } from "../sequence/undo.ts";
+import type { GroupingUndo, UndoOptions } from "../sequence/undo.ts";
 import { DocumentReplica } from "./document-replica.ts";
 import type { DocumentListener } from "./events.ts";
 import { checkOptions, type DocumentEncodeOptions, type DocumentOptions } from "./options.ts";
@@ -22,7 +22,10 @@ export interface Document<in out S extends Schema> {
    * or if a part cannot take it, such as a `gSet` that would lose an element.
    */
   assign(value: ValueOf<S>): void;
-  /** Like `assign`, for the part at a path of field names, record keys and indexes of a `listOf`. Adds missing record keys. */
+  /**
+   * Like `assign`, for the part at a path of field names, record keys and indexes of a `listOf`. Adds missing record keys, but
+   * a key of a `removeWinsRecord` only with its whole value.
+   */
   assignAt<const P extends readonly (string | number)[]>(path: P, value: ValueAt<S, P>): void;
   /**
    * Runs several changes and reports them as one event. There is no rollback: if `changes` throws, earlier changes are kept and
@@ -39,7 +42,7 @@ export interface Document<in out S extends Schema> {
    */
   onChange(listener: DocumentListener<ChangeOf<S>>): () => void;
   /** Starts an undo history for local transactions. */
-  trackUndo(options?: UndoOptions): Undo;
+  trackUndo(options?: UndoOptions): GroupingUndo;
 
   /**
    * Returns the local changes since the last call, to send to all other replicas, together with remote changes received in

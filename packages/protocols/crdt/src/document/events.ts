@@ -46,6 +46,7 @@ export class Events {
   }
 
   #collect(part: SequencePart, change: PartChange): void {
+    if (part.entry.isHidden) return;
     this.#sequences ??= new Map();
     this.#sequences.set(part, change);
   }
@@ -62,38 +63,53 @@ export class Events {
 
   /** Records that a lattice may have changed. */
   touch(entry: Entry): void {
-    if (this.#listeners.size === 0) return;
+    if (this.#listeners.size === 0 || entry.isHidden) return;
     this.#touched ??= new Set();
     this.#touched.add(entry);
   }
 
-  /** Reports the whole content as new. */
+  /** Reports the whole content as new. Most listeners never read these changes, so they are listed on demand. */
   documentLoaded({ sequences, lattices }: Contents): void {
     if (this.#listeners.size === 0) return;
     for (const part of sequences.values()) if (part.length > 0) this.#collect(part, part.inserted);
     for (const entry of lattices.entries()) this.touch(entry);
-    this.raise("remote");
+    this.raise("remote", true);
   }
 
   /** Queues an event with all changes since the previous event. The next `notify` delivers it. */
-  raise(origin: "local" | "remote"): void {
-    if (this.#touched === undefined && this.#sequences === undefined) return;
-    const sequences = [...(this.#sequences ?? [])].map(([{ path, schema }, change]) => ({
-      path,
-      kind: schema.kind,
-      ...change,
-    }));
-    const lattices = [...(this.#touched ?? [])].map((entry) => latticePlugin.required.change(entry));
+  raise(origin: "local" | "remote", isLazy = false): void {
+    const [sequences, touched] = [this.#sequences, this.#touched];
+    if (touched === undefined && sequences === undefined) return;
     this.#touched = this.#sequences = undefined;
-    const changes = [...sequences, ...lattices];
-    for (const change of changes) {
-      Object.freeze(change.path);
-      Object.freeze(change);
-    }
-    this.#listeners.enqueue(Object.freeze({ origin, changes: Object.freeze(changes) }));
+    let changes = isLazy ? undefined : changesOf(sequences, touched);
+    const event = changes
+      ? { origin, changes }
+      : {
+          origin,
+          get changes() {
+            changes ??= changesOf(sequences, touched);
+            return changes;
+          },
+        };
+    this.#listeners.enqueue(Object.freeze(event));
   }
 
   notify(): void {
     this.#listeners.notify();
   }
+}
+
+function changesOf(
+  sequences: Iterable<[SequencePart, PartChange]> = [],
+  touched: Iterable<Entry> = [],
+): readonly unknown[] {
+  const changes = [
+    ...[...sequences].map(([{ path, schema }, change]) => ({ path, kind: schema.kind, ...change })),
+    ...[...touched].map((entry) => latticePlugin.required.change(entry)),
+  ];
+  for (const change of changes) {
+    Object.freeze(change.path);
+    Object.freeze(change);
+  }
+  return Object.freeze(changes);
 }

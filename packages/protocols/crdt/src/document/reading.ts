@@ -4,7 +4,7 @@ import { KeyLookup, UnknownPartError } from "./key-lookup.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
 import { type AnyLattices, isBottom, isEmpty, opened } from "./lattices.ts";
 import { NoLattices } from "./no-lattices.ts";
-import type { Schema } from "./schema.ts";
+import type { RecordSchema, Schema } from "./schema.ts";
 import { shapeOf } from "./shape.ts";
 
 /** The content of a document at the current or an earlier version. */
@@ -95,17 +95,24 @@ function entriesOf(record: Entry): Entry[] {
   return isSorted ? there : there.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Whether a record key is present: it has a presence mark, or there is content under it. */
-export function isThere(entry: Entry): boolean {
-  const { madeMark } = entry;
-  return (madeMark !== undefined && !isBottom(madeMark)) || holds(entry, isSeen);
+/** Whether an entry is a key of a `removeWinsRecord`. Without its presence mark, the content under such a key is hidden. */
+export function needsMark(entry: Entry): boolean {
+  return entry.isKey && (entry.above!.shape.schema as RecordSchema<Schema>).removeWins === true;
 }
 
-/** The missing presence marks of the record keys above a part, outermost first. */
+/** Whether a record key is present: it has a presence mark, or there is visible content under it. */
+export function isThere(entry: Entry): boolean {
+  const { madeMark } = entry;
+  return (madeMark !== undefined && !isBottom(madeMark)) || (!needsMark(entry) && isSeen(entry));
+}
+
+/** The missing presence marks that a write to a part sets, outermost first. */
 export function marksOf(part: Entry): readonly Entry[] {
   const marks: Entry[] = [];
-  for (let at: Entry | undefined = part; at !== undefined; at = at.above)
+  for (let at: Entry | undefined = part; at !== undefined; at = at.above) {
+    if (needsMark(at)) break;
     if (at.isKey && !isThere(at)) marks.unshift(at.mark);
+  }
   return marks;
 }
 
@@ -132,7 +139,10 @@ export function partsOf(entry: Entry): Entry[] {
 }
 
 function isSeen(entry: Entry): boolean {
-  return entry.shape.leaf === undefined ? (entry.part?.length ?? 0) > 0 : !isEmpty(entry);
+  const { shape, fields, keys } = entry;
+  if (shape.isPart) return shape.leaf === undefined ? (entry.part?.length ?? 0) > 0 : !isEmpty(entry);
+  if (keys !== undefined) for (const below of keys.values()) if (isThere(below)) return true;
+  return fields?.some((field) => field !== undefined && !field.isHidden && isSeen(field)) === true;
 }
 
 /** Whether a part has content, visible or hidden, or was emptied by the current transaction. */

@@ -4,7 +4,7 @@ import { apply } from "../kernel/causal.ts";
 import { LatticeCell } from "./cells.ts";
 import type { Entry } from "./entry.ts";
 import { isBottom } from "./lattices.ts";
-import { idsOf, isThere, keysOf, partsOf } from "./reading.ts";
+import { idsOf, isThere, keysOf, marksOf, needsMark, partsOf } from "./reading.ts";
 import type { ListOfView, ListView, RecordView } from "./schema.ts";
 import type { SequencePart } from "./sequences.ts";
 import { mapView, viewOf } from "./views.ts";
@@ -19,14 +19,22 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
     at: (key) => viewOf(writing, under(key)),
     add(key) {
       const entry = under(key);
-      writing.transact(() => writing.mark(entry.mark));
+      writing.transact(() => {
+        const isNew = needsMark(entry) && !isThere(entry);
+        // Changes that lost against a removal are still stored, and must not appear in the new value.
+        const hidden = isNew ? partsOf(entry) : [];
+        const above = isNew ? marksOf(record.current()) : [];
+        writing.mark(entry.mark);
+        writing.markKeysAbove(above);
+        for (const part of hidden) reset(writing, part);
+      });
       return viewOf(writing, entry);
     },
     has: (key) => isThere(under(key)),
     keys: () => keysOf(record.current()),
     delete(key) {
       const entry = under(key);
-      if (!isThere(entry)) return;
+      if (!isThere(entry) && !needsMark(entry)) return;
       writing.transact(() => {
         for (const part of [...partsOf(entry), entry.mark]) reset(writing, part);
       });
@@ -106,26 +114,26 @@ export function checkedKey(key: string): string {
   throw new InvalidArgumentError("The key of a record must be well-formed text.");
 }
 
-/** If the entry is in a list of nested values, returns a function that throws if the value was removed from the list. */
+/** If the entry is in a value of a `listOf` or `removeWinsRecord`, returns a function that throws if that value is missing. */
 export function removalCheck(writing: Writing, entry: Entry): (() => void) | undefined {
   const items = itemsAbove(entry);
   if (items.length === 0) return undefined;
   return () => {
     if (!writing.isEdited) return;
-    for (const { list, item } of items) {
+    for (const item of items) {
       // The presence mark is cheap to check, and agrees with the list's order except while several changes are undone together.
       if (!isBottom(item.current().mark)) continue;
+      if (needsMark(item)) throw new RemovedValueError(item.above!.key);
+      const list = item.above!.above!;
       if (!idsOf(list.current()).includes(item.name as string)) throw new RemovedValueError(list.key);
     }
   };
 }
 
-/** The nested values of lists that contain a part, outermost first. The presence mark of a value is not inside that value. */
-function itemsAbove(part: Entry): { readonly list: Entry; readonly item: Entry }[] {
-  const found: { list: Entry; item: Entry }[] = [];
-  for (let at = part.name === 0 ? part.above!.above : part; at !== undefined; at = at.above) {
-    const list = at.above?.above;
-    if (at.isKey && list?.shape.isList) found.unshift({ list, item: at });
-  }
+/** The values above a part whose removal wins, outermost first. The presence mark of a value is not inside that value. */
+function itemsAbove(part: Entry): Entry[] {
+  const found: Entry[] = [];
+  for (let at = part.name === 0 ? part.above!.above : part; at !== undefined; at = at.above)
+    if (needsMark(at) || (at.isKey && at.above!.above?.shape.isList)) found.unshift(at);
   return found;
 }

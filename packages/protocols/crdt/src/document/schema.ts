@@ -25,6 +25,8 @@ export interface MapSchema<F extends Fields> {
 export interface RecordSchema<S extends Schema> {
   readonly kind: "record";
   readonly values: S;
+  /** Whether a removal wins over concurrent changes. */
+  readonly removeWins?: boolean;
 }
 
 /**
@@ -109,12 +111,15 @@ export interface MovableListView<T>
 
 export interface RecordView<V> {
   readonly size: number;
-  /** The value under a key, for reading and writing. The first write to it makes the key present. */
+  /**
+   * The value under a key, for reading and writing. Writing to a missing key makes it present in a `record`, and throws a
+   * RemovedValueError in a `removeWinsRecord`.
+   */
   at(key: string): V;
   /** Makes a key present, even if it is empty; returns its value. */
   add(key: string): V;
   has(key: string): boolean;
-  /** Removes a key and everything that this replica has seen under it. Concurrent changes to its value survive. */
+  /** Removes a key and everything that this replica has seen under it. In a `record`, concurrent changes bring it back. */
   delete(key: string): void;
   keys(): string[];
 }
@@ -227,7 +232,7 @@ export interface AnyChange {
  * other replicas are validated.
  *
  * All parts can be used in records. Removing a key removes everything that the replica has seen under it. Concurrent changes
- * survive, except in a `listOf` and a `boundedCounter`, where the removal wins. If the key is added again, the part starts
+ * survive, except in a `removeWinsRecord`, a `listOf` and a `boundedCounter`. If the key is added again, the part starts
  * empty: elements can be added to a `twoPhaseSet` again, and a `maxRegister` has no value.
  */
 export interface SchemaParts {
@@ -235,6 +240,8 @@ export interface SchemaParts {
   map<const F extends Fields>(fields: F): MapSchema<F>;
   /** Values by keys that can be added and removed. */
   record<const S extends Schema>(values: S): RecordSchema<S>;
+  /** A record in which a removal wins over concurrent changes. Only `add` and `assign` create a key. */
+  removeWinsRecord<const S extends Schema>(values: S): RecordSchema<S>;
   /** A list of nested values. */
   listOf<const S extends Schema>(values: S): ListOfSchema<S>;
   text(): TextSchema;

@@ -43,6 +43,11 @@ function mapViewOf({ names }: Shape): MapView {
       view.#made[at] ??= viewOf(view.#writing, view.#entry.field(at));
       return view.#made[at];
     }
+
+    /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+    get [Symbol.toStringTag](): string {
+      return "View";
+    }
   }
   for (const [at, name] of names.entries())
     Object.defineProperty(View.prototype, name, {

@@ -166,7 +166,7 @@ export class Writing extends UndoSteps<Step> {
   }
 
   trackUndo({ stepsMax, joins, ignores }: Required<UndoOptions>): void {
-    // A toolbar that asks for the history later must not remove the rules of the editors.
+    // A toolbar that asks for the history later must not remove the earlier rules.
     if (joins !== never || !this.isTracked) this.joins = joins;
     if (ignores !== never || !this.isTracked) this.ignores = ignores;
     this.stepsMax = stepsMax;
@@ -230,7 +230,7 @@ export class Writing extends UndoSteps<Step> {
     this.#edited = [];
     this.#inverses = [];
     this.#ids = 0;
-    this.#isIgnored = this.mode === "edit" && this.ignores();
+    this.#isIgnored = this.mode === "edit" && this.asks("ignores");
     this.#joinsLast = !this.#isIgnored && this.joinsLast();
     const sequences = new Set<SequencePart>();
     for (const part of edited) {

@@ -96,13 +96,20 @@ export class MoveLog implements Iterable<Move> {
     this.#settle();
     const end = this.#moves.findIndex(({ time }) => time > upTo);
     const later = end < 0 ? [] : this.#revert(end);
-    const last = new Map<string, Move>();
-    for (const move of this.#moves) if (move.done) last.set(move.node, move);
+    const last = this.lastMoves();
     const idle = this.#moves.filter(
       (move) => last.get(move.node) !== move || !this.#places.isBelow(move.node, treeRoot),
     );
     for (const move of later) this.#append(move);
     return idle;
+  }
+
+  /** For each node, the move that put it where it is. */
+  lastMoves(): Map<string, Move> {
+    this.#settle();
+    const last = new Map<string, Move>();
+    for (const move of this.#moves) if (move.done) last.set(move.node, move);
+    return last;
   }
 
   /** Applies the late moves. The moves after them are undone and applied again. */
@@ -141,6 +148,11 @@ export class MoveLog implements Iterable<Move> {
       else this.#places.put(node, before.parent, before.position);
     }
     return later;
+  }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "MoveLog";
   }
 }
 

@@ -3,7 +3,7 @@ import { isBytes } from "../../bytes/is-bytes.ts";
 import { hunksBetween } from "../../diff/hunks.ts";
 import { InvalidArgumentError, InvalidValueError } from "../../errors.ts";
 import { Entry } from "../entry.ts";
-import { idsOf, isThere, keysOf } from "../reading.ts";
+import { idsOf, isThere, keysOf, needsMark } from "../reading.ts";
 import { checkedKey } from "../record-views.ts";
 import type { ListOfView, RecordView } from "../schema.ts";
 import type { Target } from "../writing.ts";
@@ -21,9 +21,17 @@ export function planRecord(target: Target): Write<RecordView<never>> {
     for (const key of keysOf(entry)) if (!values.has(key)) writes.push((record) => record.delete(key));
   for (const [key, value] of values) {
     const below = entry.under(checkedKey(key));
-    const write = planBelow(target, key, below, value);
+    const isNew = needsMark(below) && !isThere(below);
+    if (isNew && rest.length > 1)
+      throw new InvalidArgumentError(
+        `The record has no key ${describe(key)}. Assign its whole value to add it.`,
+      );
+    // `add` clears hidden content, so a new value is compared with an empty one.
+    const old = isNew ? new Entry(undefined, key, below.shape, below.context) : below;
+    const write = planBelow(target, key, old, value);
     if (write === undefined && isThere(below)) continue;
     writes.push((record) => {
+      if (isNew) record.add(key);
       write?.(record.at(key));
       // An empty value does not make its key present.
       if (!record.has(key)) record.add(key);

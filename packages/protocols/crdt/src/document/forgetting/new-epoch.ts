@@ -1,4 +1,5 @@
 import type { Version } from "../../sequence/version.ts";
+import { Change } from "../change.ts";
 import { hasHistory } from "../document-format.ts";
 import type { DocumentState } from "../document-state.ts";
 import { epochAfter } from "../epoch.ts";
@@ -25,6 +26,20 @@ export function beginEpoch<T>(state: DocumentState, base: Version, check: () => 
     state.epoch = epoch;
     throw error;
   }
+}
+
+/**
+ * Starts the next epoch on the one replica that decides for all. Its first operation discards the old moves of trees. No value
+ * changes, so there is no event.
+ */
+export function beginEpochForAll(state: DocumentState, base: Version): void {
+  beginEpoch(state, base, () => {});
+  const { contents, history, replica } = state;
+  const deltas = contents.lattices.entries().flatMap((entry) => {
+    const delta = entry.shape.leaf!.compact?.(entry, replica);
+    return delta === undefined ? [] : [[entry, delta] as const];
+  });
+  if (deltas.length > 0) history.addLatticeChanges(replica, 1, Change.of(deltas));
 }
 
 /** Replaces all texts and lists with copies that lack the discarded history, and starts a new history. */
@@ -66,7 +81,7 @@ function discardReferences(state: DocumentState, base: Version): void {
 
 /**
  * Without a list of members, an unknown replica may still send an earlier tree move. Whether that move would create a cycle
- * depends on all other moves, so all moves are kept.
+ * depends on all other moves, so no replica may discard moves on its own.
  */
 function discardsMoves({ members }: DocumentState): boolean {
   return members !== undefined;

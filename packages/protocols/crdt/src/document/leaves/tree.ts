@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from "../../errors.ts";
 import { apply } from "../../kernel/causal.ts";
 import type { TreePlace } from "../../tree/chosen-place.ts";
+import { compact } from "../../tree/compact.ts";
 import { type MovableTree, movableTree, moveTo, put } from "../../tree/movable-tree.ts";
 import { type Destination, MoveLog, treeRoot } from "../../tree/move-log.ts";
 import { comparePositions, type Position } from "../../tree/position.ts";
@@ -90,6 +91,7 @@ export const treeLeaf: Leaf<TreeView, TreeNode> = {
       children: (node = treeRoot) => movableTree.children(cell.state, node),
     };
   },
+  compact,
   forget(state: MovableTree, upTo) {
     apply(movableTree.dots, state, new MoveLog(), state.store.idle(upTo));
   },

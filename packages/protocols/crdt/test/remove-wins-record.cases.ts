@@ -1,0 +1,88 @@
+import test from "ava";
+import { createDocument, decodeDocument, schema } from "../src/index.ts";
+
+const { map, record, removeWinsRecord, text, lwwRegister, counter } = schema;
+const shape = map({ x: lwwRegister(), label: text(), votes: record(counter()) });
+const shapes = removeWinsRecord(shape);
+const box = { x: 1, label: "Start", votes: { ann: 1 } };
+
+function pair(type, value) {
+  const [ann, bob] = ["ann", "bob"].map((replica) => createDocument(type, { replica, history: true }));
+  const sync = () => {
+    ann.apply(bob.updateSince(ann.version()));
+    bob.apply(ann.updateSince(bob.version()));
+  };
+  ann.assign(value);
+  sync();
+  return { ann, bob, sync, annUndo: ann.trackUndo(), bobUndo: bob.trackUndo() };
+}
+
+/** Ann deletes the box while Bob edits it. */
+function race(type = shapes) {
+  const world = pair(type, { s: box });
+  world.ann.root.delete("s");
+  world.bob.assign({ s: { x: 5, label: "Start now", votes: { ann: 1, bob: 2 } } });
+  world.sync();
+  return world;
+}
+
+test("a deleted item stays deleted, also when the concurrent edit is undone and redone", (t) => {
+  const { ann, bob, bobUndo, sync } = race();
+  for (const step of [() => {}, () => bobUndo.undo(), () => bobUndo.redo()]) {
+    step();
+    sync();
+    const loaded = decodeDocument(shapes, ann.encode(), { replica: "cy" });
+    t.deepEqual([ann.value(), bob.value(), loaded.value(), bob.at(bob.version())], [{}, {}, {}, {}]);
+  }
+});
+
+test("a drag that continues after the deletion is refused", (t) => {
+  const { bob } = race();
+  const [{ x, label, votes }, before] = [bob.root.at("s"), bob.encode()];
+  for (const write of [() => x.set(6), () => label.insert(0, "a"), () => votes.add("cy")])
+    t.throws(write, { code: "CRDT_REMOVED_VALUE" });
+  t.throws(() => bob.assignAt(["s", "x"], 6), { name: "InvalidValueError" });
+  t.deepEqual(bob.encode(), before);
+});
+
+test("undoing a deletion restores the whole item with its hidden changes", (t) => {
+  const { bob, annUndo, sync } = race();
+  annUndo.undo();
+  sync();
+  t.deepEqual(bob.value(), { s: { x: 5, label: "Start now", votes: { ann: 1, bob: 2 } } });
+  annUndo.redo();
+  sync();
+  t.deepEqual(bob.value(), {});
+});
+
+test("an item that is created again has none of the hidden changes", (t) => {
+  const { ann, annUndo, bob } = race();
+  ann.root.add("s");
+  t.deepEqual(ann.value(), { s: { x: undefined, label: "", votes: {} } });
+  annUndo.undo();
+  t.deepEqual(ann.value(), {});
+  const value = { s: { x: 5, label: " now", votes: { bob: 3 } } };
+  bob.assign(value);
+  t.deepEqual(bob.value(), value);
+});
+
+test("hidden changes bring back no key above them", (t) => {
+  for (const outer of [record, removeWinsRecord]) {
+    const { ann, bob, bobUndo, sync } = pair(outer(shapes), { page: { s: box } });
+    ann.root.delete("page");
+    bob.root.at("page").at("s").x.set(5);
+    sync();
+    bobUndo.undo();
+    bobUndo.redo();
+    t.deepEqual([ann.value(), bob.value()], [{}, {}]);
+  }
+});
+
+test("a stored record switches to the other rule", (t) => {
+  const { ann } = race(record(shape));
+  ann.root.at("t").x.set(1);
+  const keys = () => decodeDocument(shapes, ann.encode(), { replica: "cy" }).root.keys();
+  t.deepEqual(keys(), ["t"]);
+  for (const key of ann.root.keys()) ann.root.add(key);
+  t.deepEqual(keys(), ["s", "t"]);
+});
