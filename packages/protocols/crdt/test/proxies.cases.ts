@@ -15,7 +15,7 @@ test("documents, views, texts and undo histories work in reactive state", (t) =>
   const root = reactive(document.root);
   reactive(root.title).insert(0, "a");
   reactive(root.x).set(1);
-  reactive(root.votes).increment();
+  reactive(root.votes).add(1);
   reactive(root.done).enable();
   undo.undo();
   t.deepEqual(document.value(), { title: "a", x: 1, votes: 1, done: false });
