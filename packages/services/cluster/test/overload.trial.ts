@@ -63,10 +63,9 @@ function slowDownApply(t) {
   t.teardown(() => Object.assign(Replica.prototype, { step }));
 }
 
-for (const [limit, service, id, seed = 1] of [
+for (const [limit, service, id] of [
   ["link", "store", "a"],
-  // A known fault: in about 70 % of the seeds, this follower recovers too late or uses too little of the disk. Seed 1 shows it.
-  ["disk", "store", "b", 7],
+  ["disk", "store", "b"],
   ["CPU", "store", "client"],
   ["link", "queue", "client"],
   ["disk", "queue", "a"],
@@ -76,7 +75,7 @@ for (const [limit, service, id, seed = 1] of [
   test.serial(`locks, leases and jobs survive a burst: ${limit}, ${service}, ${id}`, async (t) => {
     const current = limit === "disk" ? { diskBytesPerMs: Infinity } : {};
     const world = new World({
-      seed,
+      seed: 1,
       nodes: [...founders, "client"],
       start: (host) => open(host, current),
     });

@@ -35,6 +35,8 @@ export interface Flight {
   readonly sentAt: number;
   /** The cost of this sender's commands on the way, including this one. */
   readonly load: number;
+  /** The latency of the last completed command, if that left together with commands that were still on the way. */
+  readonly aheadMs?: number;
   readonly train: Train;
   /** The train's cost up to this command. */
   readonly trainCost: number;
@@ -61,6 +63,8 @@ export class SendWindow {
   #passedCount = 0;
   #train: Train = { at: Number.NEGATIVE_INFINITY, cost: 0 };
   #lastTookMs = 0;
+  /** Whether a part of a train has completed, and the rest has not. */
+  #isTrainEnding = false;
   /** The `load` of the latest command. */
   #lastLoad = 0;
   /** The latency without a queue, and the load with which it was measured. */
@@ -117,6 +121,7 @@ export class SendWindow {
       cost,
       sentAt: now,
       load: this.#cost,
+      aheadMs: this.#isTrainEnding ? this.#lastTookMs : 0,
       train: this.#train,
       trainCost: this.#train.cost,
       passedCost: this.#passedCost,
@@ -149,13 +154,19 @@ export class SendWindow {
       this.#setBase(Math.min(tookMs, this.#distanceMs()), load);
     else if (tookMs > this.#targetMs) this.#reviewBase(flight, tookMs, load);
     this.#lastTookMs = tookMs;
+    this.#isTrainEnding = this.#count > 0 && flight.trainCost < flight.train.cost;
     if (this.baseMs > sharedBaseMsMax) this.#rate.add(flight.cost, now, this.baseMs);
     else this.#rate.reset();
     const share = shareMin * (this.#passedCost - flight.passedCost);
     // On a long way, the target is close to the base latency, and would open the window too slowly while it has met no limit.
     const scaleMin = tookMs < unqueuedFactor * this.baseMs && now - this.#shrunkAt > memoryMs ? 2 : 0;
     const scale = Math.min(growthMax, Math.max(scaleMin, this.#targetMs / tookMs));
-    if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * scale + flight.cost, now);
+    // A disk completes commands in batches. One that leaves while a batch ends is fast, but has not waited for that batch's work.
+    const growth =
+      (flight.aheadMs ?? 0) > 2 * tookMs
+        ? Math.max(1, Math.min(scale, this.#targetMs / flight.aheadMs!))
+        : scale;
+    if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * growth + flight.cost, now);
     // One delay makes all commands on the way late. If each shrank the window by what is left of them, the links would run dry.
     const scaled = Math.max(load, this.#lastLoad, share) * Math.min(scale, 0.7);
     // Less than a full way would shorten no queue, and a long way takes many seconds to fill again.
