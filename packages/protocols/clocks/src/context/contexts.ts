@@ -108,6 +108,11 @@ abstract class DotSet implements ReadonlyCausalContext {
     for (const id of idsOf(this)) json[id] = intervalsOf(this, id);
     return json;
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "CausalContext";
+  }
 }
 
 const noCloud: ReadonlyMap<ReplicaId, Intervals> = new Map();

@@ -124,6 +124,11 @@ abstract class Vector implements ReadonlyVersionVector {
     for (const { id, counter } of this) json[id] = counter;
     return json;
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "VersionVector";
+  }
 }
 
 class ImmutableVector extends Vector implements VersionVector {
