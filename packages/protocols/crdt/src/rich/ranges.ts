@@ -20,7 +20,8 @@ export function insertedRanges(steps: readonly Step<string>[]): [from: number, t
     shift += inserted.length - removed;
     if (inserted.length > 0) before.push([index, index + inserted.length]);
   }
-  return before.concat(after.reverse().map(([from, to]) => [from + shift, to + shift]));
+  for (const [from, to] of after.reverse()) before.push([from + shift, to + shift]);
+  return before;
 }
 
 /** Sorts ranges, and joins ranges that touch or overlap. */

@@ -308,17 +308,23 @@ class EngineRichText extends EngineText implements RichText {
   }
 
   /** Adds the formatting of inserted text and the effect of new marks to an event. */
-  #complete(event: ChangeEvent<string>): RichTextEvent | undefined {
-    const fresh = this.content.marks.slice(this.#reportedMarks);
-    this.#reportedMarks = this.content.marks.length;
-    if (!this.changes.hasListeners || (event.steps.length === 0 && fresh.length === 0)) return undefined;
-    const touched = insertedRanges(event.steps);
-    for (const applied of fresh) {
+  #complete({ origin, steps }: ChangeEvent<string>): RichTextEvent | undefined {
+    const { marks } = this.content;
+    const reported = this.#reportedMarks;
+    this.#reportedMarks = marks.length;
+    if (!this.changes.hasListeners || (steps.length === 0 && reported === marks.length)) return undefined;
+    const touched = insertedRanges(steps);
+    for (const applied of marks.slice(reported)) {
       const [from, to] = this.#formatting.rangeOf(applied);
       if (from < to) touched.push([from, to]);
     }
-    const formatted = union(touched).flatMap(([from, to]) => this.#formatting.ranges(from, to));
-    return { ...event, formatted: frozen(formatted) };
+    const formatted: FormattedRange[] = [];
+    for (const [from, to] of touched.length > 1 ? union(touched) : touched)
+      for (const range of this.#formatting.ranges(from, to)) {
+        frozen(range.attributes);
+        formatted.push(Object.freeze(range));
+      }
+    return { origin, steps, formatted: Object.freeze(formatted) };
   }
 
   /** Records the formatting of a range for undo. The range is identified by its elements. */

@@ -36,6 +36,7 @@ export class RichUnits extends Units {
 
   override unstage(length: number): void {
     super.unstage(length);
+    if (this.#onStage.size === 0) return;
     for (const at of this.#onStage.keys()) if (at >= length) this.#onStage.delete(at);
   }
 

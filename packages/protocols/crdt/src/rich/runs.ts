@@ -36,6 +36,7 @@ export function runsOf(
   to: number,
   replicas: Replicas,
 ): FormattedRange[] {
+  if (intervals.length === 0 && from < to) return [{ index: from, length: to - from, attributes: {} }];
   const edges: Edge[] = [];
   for (const { from: start, to: end, mark } of intervals) {
     if (Math.max(start, from) >= Math.min(end, to)) continue;

@@ -22,7 +22,7 @@ export interface OwnOperations {
   /** The lowest bits of the content's tag. */
   readonly kind: number;
   readonly seq: number;
-  readonly bytes: Uint8Array;
+  readonly bytes: Uint8Array | Reader;
 }
 
 /**
@@ -90,7 +90,8 @@ export class Stage {
     if (kind !== this.#content.tag % 4) throw new InvalidUpdateError("it is for another type of sequence");
     this.#staged.mark();
     const table = ids.map((id) => this.#intern(id));
-    return this.#added(this.#operations(new Reader(bytes), table, table[0]!, seq));
+    const reader = bytes instanceof Reader ? bytes : new Reader(bytes);
+    return this.#added(this.#operations(reader, table, table[0]!, seq));
   }
 
   #added(missing: MissingCause | undefined): MissingCause | undefined {
@@ -192,6 +193,17 @@ export class Stage {
       nexts.set(this.#id(this.#operation.replica), this.#operation.seq + this.#operation.size);
     }
     return nexts;
+  }
+
+  /** Whether exactly `size` operations are staged, all by one writer. */
+  isOnly(writer: string, size: number): boolean {
+    let left = size;
+    for (let row = 0; row < this.#staged.count; row++) {
+      this.#staged.read(row, this.#operation);
+      if (this.#id(this.#operation.replica) !== writer) return false;
+      left -= this.#operation.size;
+    }
+    return left === 0;
   }
 
   /** The number of replicas in the table of the last update. */

@@ -198,7 +198,7 @@ export class Staged {
   }
 
   clear(): void {
-    for (let row = 0; row < this.#count; row++) this.#rows[this.#cells[row * WIDTH + REPLICA]!]!.length = 0;
+    for (let row = 0; row < this.#count; row++) this.#rows[this.#cells[row * WIDTH + REPLICA]!]!.pop();
     // Memory for a large update is not kept, because the next update is usually a keystroke.
     if (this.#count > 1) this.#cells = [];
     this.#count = 0;

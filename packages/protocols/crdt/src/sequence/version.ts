@@ -32,6 +32,10 @@ export function encodeVersion(version: Version): Uint8Array {
 }
 
 export function writeVersion(writer: Writer, version: Version): void {
+  if (version.size === 0) {
+    writer.uint(0);
+    return;
+  }
   const entries = [...version].filter(([, count]) => count > 0).sort(([a], [b]) => (a < b ? -1 : 1));
   writer.uint(entries.length);
   for (const [replica, count] of entries) {

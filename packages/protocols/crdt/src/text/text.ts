@@ -49,7 +49,7 @@ export interface Text extends Replicated, Editable<string>, TimeTravel<string> {
 
 /** Creates an empty text. */
 export function createText(options: TextOptions): Text {
-  return new TextFactory(options).empty();
+  return openText({ text: "", writer: "" }, textOptions(options));
 }
 
 /**
@@ -63,7 +63,7 @@ export function decodeText(
   bytes: Uint8Array,
   options: TextOptions & { readonly compression?: Compression },
 ): Text {
-  return new TextFactory(options).decoded(bytes);
+  return loadText(bytes, textOptions(options));
 }
 
 /** Creates texts with the same options. The options are validated only once, because a document can have thousands of texts. */
@@ -71,8 +71,7 @@ export class TextFactory {
   readonly #options: TextOptions & EngineOptions;
 
   constructor(options: TextOptions & { readonly compression?: Compression }) {
-    this.#options = sequenceOptions(options);
-    checkReplicaId(options.replica);
+    this.#options = textOptions(options);
     this.nothing = { text: "", writer: options.replica };
   }
 
@@ -103,32 +102,42 @@ export class TextFactory {
   }
 
   /** Creates the full text object. Do not call `takeUpdate` on the text, because its insertion may be by another replica. */
-  open({ text, writer }: FirstInsertion): Text {
-    const units = new Units();
-    const open = (): Engine => {
-      const engine = Engine.create(units, this.#options);
-      if (text === "") return engine;
-      const replica = engine.sequence.replicas.intern(writer);
-      units.append(replica, text);
-      engine.sequence.insertAt(replica, 0, text.length);
-      return engine;
-    };
-    return new EngineText(open, units, this.#options.history);
+  open(first: FirstInsertion): Text {
+    return openText(first, this.#options);
   }
 
   decoded(bytes: Uint8Array): Text {
-    const [options, units] = [this.#options, new Units()];
-    const loaded = loadUnopened(bytes, options);
-    if (loaded !== undefined)
-      return new EngineText(
-        () => Engine.decode(loaded.bytes, units, options),
-        units,
-        options.history,
-        loaded,
-      );
-    const engine = Engine.decode(bytes, units, options);
-    return new EngineText(() => engine, units, options.history);
+    return loadText(bytes, this.#options);
   }
+}
+
+// These functions are outside the factory, so that a bundle without documents omits the factory.
+function textOptions(options: TextOptions): TextOptions & EngineOptions {
+  const settled = sequenceOptions(options);
+  checkReplicaId(options.replica);
+  return settled;
+}
+
+function openText({ text, writer }: FirstInsertion, options: TextOptions & EngineOptions): Text {
+  const units = new Units();
+  const open = (): Engine => {
+    const engine = Engine.create(units, options);
+    if (text === "") return engine;
+    const replica = engine.sequence.replicas.intern(writer);
+    units.append(replica, text);
+    engine.sequence.insertAt(replica, 0, text.length);
+    return engine;
+  };
+  return new EngineText(open, units, options.history);
+}
+
+function loadText(bytes: Uint8Array, options: TextOptions & EngineOptions): Text {
+  const units = new Units();
+  const loaded = loadUnopened(bytes, options);
+  if (loaded !== undefined)
+    return new EngineText(() => Engine.decode(loaded.bytes, units, options), units, options.history, loaded);
+  const engine = Engine.decode(bytes, units, options);
+  return new EngineText(() => engine, units, options.history);
 }
 
 /** Shared by all texts that have not been edited yet. */

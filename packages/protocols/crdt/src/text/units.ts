@@ -51,7 +51,8 @@ export class Units extends PlainContent implements ShownContent<string> {
   }
 
   read(replica: number, from: number, to: number): string {
-    return unitsToString(this.#columns[replica]!.subarray(from, to));
+    const column = this.#columns[replica]!;
+    return to - from === 1 ? String.fromCharCode(column[from]!) : unitsToString(column.subarray(from, to));
   }
 
   count(replica: number): number {
