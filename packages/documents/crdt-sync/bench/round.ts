@@ -1,11 +1,11 @@
-import { fork } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { start } from "./child.ts";
+import type { Memory } from "./memory.ts";
 import type { PagesOrder } from "./pages-process.ts";
-import type { Memory, ServerOrder } from "./server-process.ts";
+import type { ServerOrder } from "./server-process.ts";
 
 export interface Settings {
   readonly documents: number;
@@ -24,35 +24,6 @@ export const watchedRate = 200;
 const warmUpSeconds = 2;
 /** Longer than the 2 s after which Hocuspocus stores a changed document. */
 const settleMs = 3_000;
-const orderMsMax = 600_000;
-
-interface Child<Order> extends AsyncDisposable {
-  ask<Answer>(order: Order): Promise<Answer>;
-}
-
-function start<Order extends { do: string }>(program: string, args: readonly string[]): Child<Order> {
-  const execArgv = ["--conditions=@coterie/source", "--expose-gc", "--disable-warning=ExperimentalWarning"];
-  const child = fork(join(import.meta.dirname, program), args, {
-    execArgv,
-    stdio: ["ignore", "ignore", "inherit", "ipc"],
-  });
-  const ended = new AbortController();
-  const exit = once(child, "exit").finally(() => ended.abort());
-  return {
-    async ask(order) {
-      child.send(order);
-      const signal = AbortSignal.any([ended.signal, AbortSignal.timeout(orderMsMax)]);
-      const [answer] = await once(child, "message", { signal }).catch(() => {
-        throw new Error(`${program} has ended or timed out during "${order.do}"; check \`ulimit -n\``);
-      });
-      return answer;
-    },
-    async [Symbol.asyncDispose]() {
-      child.kill("SIGKILL");
-      await exit;
-    },
-  };
-}
 
 async function bytesIn(directory: string): Promise<number> {
   let bytes = 0;

@@ -11,6 +11,8 @@ export interface Server {
   readonly port: number;
   /** The sum of the lengths of the open documents. */
   characters(documents: number): Promise<number>;
+  /** The number of open documents. */
+  open?(): number;
   /** Resolves once writes that are queued without a bound have ended. */
   flush?(): Promise<unknown>;
 }
@@ -21,7 +23,7 @@ export type Load = (name: string) => Promise<any>;
 
 /** A server with its own client. Each process imports only the half that it runs. */
 export interface Contender {
-  serve(load: Load, directory: string, documents: number): Promise<Server>;
+  serve(load: Load, directory: string, documents: number, isBoard?: boolean): Promise<Server>;
   client(load: Load): Promise<() => Page>;
 }
 

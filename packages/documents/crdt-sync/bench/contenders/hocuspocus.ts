@@ -4,7 +4,7 @@ import { charactersIn, yjsPages } from "./yjs.ts";
 
 interface Payload {
   readonly documentName: string;
-  readonly document: unknown;
+  readonly document: { flush(): void };
 }
 
 export const contender: Contender = {
@@ -27,13 +27,19 @@ export const contender: Contender = {
       async onLoadDocument({ documentName, document }: Payload) {
         const row = read.get(documentName);
         if (row !== undefined) applyUpdate(document, row.data);
+        // Otherwise, the server would broadcast a loaded document of less than 1 MiB to its first page.
+        document.flush();
       },
       async onStoreDocument({ documentName, document }: Payload) {
         write.run(documentName, encodeStateAsUpdate(document));
       },
     });
     const { documents } = await server.listen();
-    return { port: server.address.port, characters: async () => charactersIn(documents.values()) };
+    return {
+      port: server.address.port,
+      open: () => documents.size,
+      characters: async () => charactersIn(documents.values()),
+    };
   },
 
   async client(load) {

@@ -1,0 +1,61 @@
+import { createDocument, decodeDocument, documentSource, schema } from "@coterie/crdt";
+import { connectDocuments } from "@coterie/crdt-sync/client";
+import { type Library, notes, titleOf } from "./library.ts";
+
+const { map, removeWinsRecord, text, richText, lwwRegister, enableWinsFlag } = schema;
+const card = map({
+  title: text(),
+  notes: text(),
+  x: lwwRegister<number>(),
+  y: lwwRegister<number>(),
+  done: enableWinsFlag(),
+});
+export const boardSchema = map({ body: richText(), cards: removeWinsRecord(card) });
+
+export function coterie(compact: boolean): Library {
+  return (bytes) => {
+    const options = { replica: crypto.randomUUID() };
+    const document = bytes
+      ? decodeDocument(boardSchema, bytes, options)
+      : createDocument(boardSchema, options);
+    const { body, cards } = document.root;
+    return {
+      add: (keys) =>
+        document.transact(() => {
+          for (const [at, key] of keys.entries())
+            document.assignAt(["cards", key], { title: titleOf(key), notes, x: at, y: at, done: false });
+        }),
+      tick: (key) => cards.at(key).done.enable(),
+      drag: (key, x, y) =>
+        document.transact(() => {
+          const card = cards.at(key);
+          card.x.set(x);
+          card.y.set(y);
+        }),
+      splice: (index, removed, inserted) =>
+        document.transact(() => {
+          if (removed > 0) body.remove(index, removed);
+          if (inserted !== "") body.insert(index, inserted);
+        }),
+      text: () => body.toString(),
+      cards: () => document.value().cards,
+      record() {
+        const source = documentSource(document);
+        return () => source.take({ compact })!;
+      },
+      apply: (update) => void document.apply(update),
+      encode: () => document.encode({ compact }),
+      connect(port) {
+        const client = connectDocuments(`ws://127.0.0.1:${port}/`);
+        const room = client.open("board", document);
+        return {
+          isSynced() {
+            if (room.status.error) throw room.status.error;
+            return room.status.isStored;
+          },
+          close: () => client[Symbol.dispose](),
+        };
+      },
+    };
+  };
+}
