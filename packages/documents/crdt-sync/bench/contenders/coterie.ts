@@ -19,7 +19,7 @@ export const contender: Contender = {
     await once(server, "listening");
     return {
       port: (server.address() as AddressInfo).port,
-      open: () => documents.metrics().documents,
+      open: () => documents.metrics().documents!,
       async characters(count) {
         let sum = 0;
         for (let i = 0; i < count; i++) sum += await documents.use(nameOf(i), (text) => String(text).length);

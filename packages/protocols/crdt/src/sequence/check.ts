@@ -15,11 +15,13 @@ export function checkReference(operation: Operation, staged: Staged): void {
   }
   const lowest = lowestRef(operation);
   const highest = highestRef(operation);
-  for (let seq = lowest; seq <= highest; seq = staged.lastOfRun(refReplica, seq) + 1)
+  for (let seq = lowest; seq <= highest; ) {
     if (!staged.isElement(refReplica, seq)) fail("refers to one that is not an insertion");
-  if (!staged.content.plain && kind > INSERT_LEFT)
-    for (let seq = lowest; seq <= highest; seq++)
-      if (!staged.removable(refReplica, seq)) fail("removes an element that cannot be removed");
+    const last = seq === highest ? seq : Math.min(highest, staged.lastOfRun(refReplica, seq));
+    if (kind > INSERT_LEFT && !staged.removable(refReplica, seq, last))
+      fail("removes an element that cannot be removed");
+    seq = last + 1;
+  }
   if (!staged.content.mayCut) return;
   if (kind !== INSERT_RIGHT) checkBorder(operation, lowest, staged);
   if (kind !== INSERT_LEFT) checkBorder(operation, highest + 1, staged);

@@ -1,7 +1,10 @@
 import { grown, noUints } from "./columns.ts";
 
-/** The parent of the first elements: the root of Fugue's tree. This number is never used for a replica. */
-export const ROOT = 0xffffffff;
+/**
+ * The parent of the first elements: the root of Fugue's tree. This number is never used for a replica, and never encoded. It is
+ * a small integer in V8, because a larger one would turn the numbers that are stored next to it into floats.
+ */
+export const ROOT = 0x3fffffff;
 
 /** The largest sequence number that fits into the 32-bit columns. */
 export const SEQ_MAX = 0xfffffffe;

@@ -161,11 +161,16 @@ export class Staged {
       : this.content.hidesStaged(this.#contentOf(replica, seq));
   }
 
-  removable(replica: number, seq: number): boolean {
+  /** Whether the elements from `seq` to `last`, which are in one run, can be removed. */
+  removable(replica: number, seq: number, last: number): boolean {
+    const { content } = this;
+    if (content.plain) return true;
     const { log } = this.#sequence;
-    return seq < log.next(replica)
-      ? this.content.removable(replica, log.contentOf(replica, seq))
-      : this.content.removableStaged(this.#contentOf(replica, seq));
+    const isKnown = seq < log.next(replica);
+    const first = isKnown ? log.contentOf(replica, seq) : this.#contentOf(replica, seq);
+    for (let at = first; at <= first + last - seq; at++)
+      if (!(isKnown ? content.removable(replica, at) : content.removableStaged(at))) return false;
+    return true;
   }
 
   #contentOf(replica: number, seq: number): number {
