@@ -92,11 +92,6 @@ export class TextFactory {
     return decodeFirstInsertion(bytes, this.#options);
   }
 
-  /** Decodes only the engine of a stored text, to read its operations. */
-  decodeEngine(bytes: Uint8Array): Engine {
-    return Engine.decode(bytes, new Units(), this.#options);
-  }
-
   encoded(fresh: FirstInsertion): Uint8Array {
     return encodeFirstInsertion(fresh);
   }
