@@ -9,7 +9,7 @@ import type { Figures, PageOrder } from "./page-process.ts";
 /** The name of a library, and the module that loads the peers. */
 export type Setup = readonly [name: string, loader: string];
 
-const orderMsMax = 60_000;
+const orderMsMax = 120_000;
 const edits = 50;
 
 const startPage = (setup: Setup): Child<PageOrder> => start("boards/page-process.ts", setup, orderMsMax);
