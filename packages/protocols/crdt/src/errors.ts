@@ -182,17 +182,17 @@ export class UnknownVersionError extends CrdtError {
 }
 
 /**
- * You wrote to a nested value that has been removed from its list.
+ * You wrote to a nested value that has been removed from its list, or to a key that a `removeWinsRecord` lacks.
  * - May have happened: no
- * - What to do: Get the value from the list again with `at(index)`.
+ * - What to do: Get the value from the list again with `at(index)`. In a record, check `has(key)`, or create the key with `add(key)`.
  */
 export class RemovedValueError extends CrdtError {
   readonly code = "CRDT_REMOVED_VALUE";
 
   constructor(list: string, options?: ErrorOptions) {
     super(
-      `The value was removed from the list at ${list}, so writing to it has no effect. Nothing was changed. ` +
-        "Get the value from the list again with at(index).",
+      `The value was removed from ${list}, or never added. Nothing was changed. ` +
+        "In a list, get the value again with at(index). In a record, check has(key) or call add(key).",
       options,
     );
     this.name = "RemovedValueError";

@@ -369,8 +369,8 @@ test("the new part of a whole document is applied, whatever history either repli
     fill(eve);
     t.throws(() => ann.apply(eve.encode({ history })), { code: "CRDT_HISTORY_FORGOTTEN" });
   }
-  const small = createDocument(map({ title: text() }), { replica: "eve" });
-  small.root.title.insert(0, "x");
+  const small = createDocument(text(), { replica: "eve" });
+  small.root.insert(0, "x");
   const ann = createDocument(everything, { replica: "ann" });
   fill(ann);
   const before = small.encode();

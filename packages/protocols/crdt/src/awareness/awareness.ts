@@ -195,6 +195,11 @@ class AwarenessReplica<T> implements Awareness<T> {
     reader.finish();
     return entries;
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "Awareness";
+  }
 }
 
 /** The id of the entry that contains all ages begins with this prefix. A replica id cannot begin with it. */

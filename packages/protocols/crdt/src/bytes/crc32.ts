@@ -2,8 +2,8 @@
  * CRC-32 (ISO-HDLC, the polynomial of zip and Ethernet), calculated four bytes at a time. It detects every error burst of up to
  * 32 bits. Implemented here because browsers have no `node:zlib`.
  */
-const tables: readonly Uint32Array[] = buildTables();
-const [t0, t1, t2, t3] = tables as [Uint32Array, Uint32Array, Uint32Array, Uint32Array];
+const tables: readonly Int32Array[] = buildTables();
+const [t0, t1, t2, t3] = tables as [Int32Array, Int32Array, Int32Array, Int32Array];
 
 /** Minimum number of bytes for which the native implementation of Node.js is faster, despite the overhead of calling it. */
 const NATIVE_FROM = 256;
@@ -16,7 +16,8 @@ export function crc32(bytes: Uint8Array, from: number, to: number): number {
     native ??= globalThis.process?.getBuiltinModule?.("node:zlib")?.crc32;
     if (native) return native(bytes.subarray(from, to));
   }
-  let crc = 0xffffffff;
+  // Signed, so that every value is a small integer for the engine.
+  let crc = -1;
   let at = from;
   for (; at + 4 <= to; at += 4) {
     crc ^= bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
@@ -26,8 +27,8 @@ export function crc32(bytes: Uint8Array, from: number, to: number): number {
   return ~crc >>> 0;
 }
 
-function buildTables(): Uint32Array[] {
-  const first = new Uint32Array(256);
+function buildTables(): Int32Array[] {
+  const first = new Int32Array(256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
@@ -36,7 +37,7 @@ function buildTables(): Uint32Array[] {
   const all = [first];
   for (let step = 1; step < 4; step++) {
     const before = all[step - 1]!;
-    all.push(Uint32Array.from(before, (crc) => (crc >>> 8) ^ first[crc & 0xff]!));
+    all.push(Int32Array.from(before, (crc) => (crc >>> 8) ^ first[crc & 0xff]!));
   }
   return all;
 }

@@ -126,6 +126,18 @@ export class Reader {
     return view;
   }
 
+  /** A reader for the next `length` bytes, which is cheaper than a view of a small array. */
+  take(length: number): Reader {
+    this.expect(length);
+    this.#at += length;
+    return new Reader(this.#bytes, this.#at - length, this.#at);
+  }
+
+  /** A reader for the same bytes, which leaves this one where it is. */
+  fork(): Reader {
+    return new Reader(this.#bytes, this.#at, this.#end);
+  }
+
   block(): Uint8Array {
     return this.raw(this.uint());
   }

@@ -70,7 +70,7 @@ export class Writer {
   #copy(bytes: Uint8Array, size: number): void {
     if (this.#at + size > this.#bytes.length) this.#grow(size);
     // For a few bytes, a loop is faster than a native call.
-    if (size < 24) for (let i = 0; i < size; i++) this.#bytes[this.#at + i] = bytes[i]!;
+    if (size <= SHORT) for (let i = 0; i < size; i++) this.#bytes[this.#at + i] = bytes[i]!;
     else this.#bytes.set(bytes.subarray(0, size), this.#at);
     this.#at += size;
   }

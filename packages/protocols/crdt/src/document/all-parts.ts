@@ -1,7 +1,10 @@
+import { withInferredKinds } from "./infer-kinds.ts";
 import * as parts from "./parts.ts";
+import { kindInference } from "./receive-update.ts";
 import type { SchemaParts } from "./schema.ts";
 import { formattedText, movableValues, plainText, values } from "./sequence-kinds.ts";
 import { useKind } from "./sequences.ts";
+import { type Maker, makers } from "./signature.ts";
 import { includeLattices } from "./with-lattices.ts";
 
 /** All parts of a schema. To keep a page's bundle small, import only the parts that you need from `@coterie/crdt/parts`. */
@@ -11,4 +14,6 @@ export const schema: SchemaParts = { ...parts };
 // `schema`. In a bundle, this only works if the program uses `schema`. Other bundled programs must call the functions they
 // need.
 for (const kind of [plainText, formattedText, values, movableValues]) useKind(kind);
+for (const [name, maker] of Object.entries(schema)) if (name !== "map") makers.set(name, maker as Maker);
 includeLattices();
+kindInference.provided = withInferredKinds;

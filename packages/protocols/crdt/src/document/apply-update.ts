@@ -2,15 +2,18 @@ import { HistoryForgottenError } from "../errors.ts";
 import { REPLICAS_MAX } from "../sequence/options.ts";
 import { findReplica, type MissingCause, nameOfDigest } from "../sequence/replicas.ts";
 import type { Contents } from "./contents.ts";
+import { encodeDocument } from "./document-format.ts";
 import { DocumentState } from "./document-state.ts";
 import { epochAfter } from "./epoch.ts";
 import { type Checked, check, commit, missingCause } from "./exchange.ts";
 import { beginEpoch } from "./forgetting/new-epoch.ts";
 import { countOf } from "./history.ts";
+import { applyKeystroke } from "./keystroke.ts";
 import { decodeLong } from "./lengths.ts";
-import { decodeShort, isShort, type UnknownReplica, writerOf } from "./short-format.ts";
-import { isStored, missingChangesIn, readStored } from "./stored-document.ts";
-import { type Section, type Update, withoutRuns } from "./update-format.ts";
+import { withLocalKeys } from "./local-keys.ts";
+import { decodeShort, isShort, startOf, type UnknownReplica } from "./short-format.ts";
+import { adoptStored, isStored, missingChangesIn, readStored } from "./stored-document.ts";
+import { COMPACT_FORMAT, type Section, type Update, withoutRuns } from "./update-format.ts";
 import { BASE } from "./version.ts";
 
 /**
@@ -20,9 +23,11 @@ import { BASE } from "./version.ts";
 export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
   const { contents, history, epoch, events } = state;
   const mayLoad = history.size + epoch.number === 0 && isStored(bytes);
+  // Loading is far cheaper than replaying, but only a replay gives a history that begins with the empty document.
+  if (mayLoad && !history.base) return replaceState(state, bytes);
   let read: Update | UnknownReplica;
   try {
-    read = isShort(bytes) ? decodeShort(bytes, contents.top, state.known) : decoded(state, bytes);
+    read = isShort(bytes) ? decodeShort(bytes, state) : decoded(state, bytes);
   } catch (error) {
     // A new replica can load a whole document, even if history has been discarded.
     if (error instanceof HistoryForgottenError && mayLoad) return replaceState(state, bytes);
@@ -37,6 +42,11 @@ export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
   // Merging would leave a gap in the history. Loading also takes the state at which the stored history begins.
   if (read.lattices && history.base && mayLoad) return replaceState(state, bytes);
   const update = contents.lattices.skipsUnknown ? withoutUnknown(read, contents) : read;
+  const typed = applyKeystroke(state, update);
+  if (typed > 0) {
+    events.raise("remote");
+    return typed;
+  }
   const missing = missingDependency(state, update);
   if (missing !== undefined) return waitFor(state, bytes, missing);
   if (update.epoch.number < epoch.number) {
@@ -55,9 +65,18 @@ export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
  * the update contains nothing new.
  */
 export function waitForLengths(state: DocumentState, bytes: Uint8Array): number {
-  const replica = isShort(bytes)
-    ? writerOf(bytes, state.known)
-    : replicaWithNews(state, decoded(state, bytes));
+  if (isStored(bytes) && bytes[1] === COMPACT_FORMAT) {
+    state.awaitsLengths = true;
+    return -1;
+  }
+  const start = isShort(bytes) ? startOf(bytes, state.known) : undefined;
+  if (start && start.from < state.history.next(start.replica) && bytes[1] === COMPACT_FORMAT) return 0;
+  const replica =
+    start?.replica ??
+    replicaWithNews(
+      state,
+      isStored(bytes) ? readStored(bytes, state.options.compression) : decodeLong(bytes),
+    );
   if (replica === undefined) return 0;
   const from = state.history.next(replica);
   waitFor(state, bytes, { replica, from, to: from + 1 });
@@ -83,20 +102,38 @@ function waitFor({ pending }: DocumentState, bytes: Uint8Array, missing: Missing
 
 /** Replaces the state of a new replica with a whole document. */
 function replaceState(state: DocumentState, bytes: Uint8Array): number {
-  const { contents, options, events } = state;
-  // Load the document into a temporary state first, because invalid bytes must not change anything.
-  new DocumentState(contents.root, options, contents.lattices.skipsUnknown).load(bytes);
-  state.load(bytes);
+  const { contents, events } = state;
+  try {
+    state.load(bytes, replicasMaxOf(state));
+  } catch (error) {
+    contents.lattices.clear();
+    contents.replaceSequences(new Map());
+    throw error;
+  }
   events.documentLoaded(contents);
   return state.history.size;
 }
 
 /** Decodes an update in any format except the short one. For a whole document, returns what is new in it. */
 function decoded(state: DocumentState, bytes: Uint8Array): Update {
-  const { options } = state;
-  return isStored(bytes)
-    ? missingChangesIn(readStored(bytes, options.compression), state, options)
-    : decodeLong(bytes);
+  const { options, contents } = state;
+  if (!isStored(bytes)) return withLocalKeys(decodeLong(bytes), contents.lattices);
+  const stored = readStored(
+    bytes[1] === COMPACT_FORMAT ? expanded(state, bytes) : bytes,
+    options.compression,
+  );
+  return missingChangesIn(adoptStored(stored, contents), state, options);
+}
+
+/** A compact document in the default format. */
+export function expanded({ contents, options }: DocumentState, bytes: Uint8Array): Uint8Array {
+  const copy = new DocumentState(contents.root, options, contents.lattices.skipsUnknown);
+  copy.load(bytes);
+  return encodeDocument(copy, {});
+}
+
+function replicasMaxOf({ options }: DocumentState): number {
+  return Math.min(options.replicasMax ?? REPLICAS_MAX, REPLICAS_MAX);
 }
 
 /** The update without the texts and lists that the schema lacks. */
@@ -108,7 +145,10 @@ function withoutUnknown(update: Update, contents: Contents): Update {
 }
 
 /** A replica with new operations in the update; undefined if the update contains no new operations. */
-function replicaWithNews({ history }: DocumentState, { sections }: Update): string | undefined {
+function replicaWithNews(
+  { history }: DocumentState,
+  { sections }: Pick<Update, "sections">,
+): string | undefined {
   const isNew = ({ replica, from, runs }: Section): boolean => from + countOf(runs) > history.next(replica);
   return sections.find(isNew)?.replica;
 }
@@ -133,7 +173,6 @@ function missingDependency(state: DocumentState, update: Update): MissingCause |
 /** Validates an update. If the update begins a new epoch, it is validated against the state at the start of that epoch. */
 function validated(state: DocumentState, update: Update): Checked {
   const { number, base } = update.epoch;
-  const replicasMax = Math.min(state.options.replicasMax ?? REPLICAS_MAX, REPLICAS_MAX);
-  const checked = (): Checked => check(state, update, replicasMax);
+  const checked = (): Checked => check(state, update, replicasMaxOf(state));
   return number === state.epoch.number ? checked() : beginEpoch(state, base, checked);
 }

@@ -1,5 +1,6 @@
 import type { Causal } from "../kernel/causal.ts";
 import type { Entry } from "./entry.ts";
+import type { Epoch } from "./epoch.ts";
 import { isBottom, opened } from "./lattices.ts";
 import type { Cell } from "./leaves/leaf.ts";
 import { marksOf } from "./reading.ts";
@@ -15,6 +16,10 @@ export class PartCell implements SequenceCell {
     this.#writing = writing;
     this.#entry = entry;
     this.#checkNotRemoved = writing.removalCheck(entry);
+  }
+
+  get epoch(): Epoch {
+    return this.#writing.contents.epoch();
   }
 
   get part(): SequencePart {

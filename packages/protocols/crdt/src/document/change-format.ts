@@ -28,15 +28,19 @@ export function writeChange(writer: Writer, places: PathWriter, change: Change, 
 export function readChange(reader: Reader, places: PathReader, count: number): Change {
   const from = reader.at;
   const deltas: [Entry, Causal<unknown>][] = [];
+  let isSorted = true;
   let before: Entry | undefined;
   for (let left = count; left > 0; left--) {
     const entry = places.read();
     const { dots } = entry.shape;
     if (dots === undefined) throw new CorruptBytesError("a text or list is encoded as a lattice");
-    if (before !== undefined && !isBefore(before, entry)) throw new CorruptBytesError("keys are not sorted");
+    isSorted &&= before === undefined || isBefore(before, entry);
     before = entry;
     deltas.push([entry, readDelta(reader, dots)]);
   }
+  // The local names of hidden fields may have another order than the writer's.
+  if (!isSorted && (!places.isCompact || new Set(deltas.map(([{ key }]) => key)).size < count))
+    throw new CorruptBytesError("keys are not sorted");
   if (count === 0) throw new InvalidUpdateError("a change of lattices is empty");
   return Change.of(deltas, reader.at - from + KEPT_BYTES * count);
 }

@@ -1,11 +1,13 @@
 import { LimitExceededError } from "../errors.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
+import type { FirstInsertion } from "../text/unopened-text.ts";
 import type { Entry } from "./entry.ts";
+import { type Epoch, FIRST_EPOCH } from "./epoch.ts";
 import { Reading } from "./reading.ts";
 import type { Schema } from "./schema.ts";
-import { emptyPart, type SequencePart, sequenceOptionsOf } from "./sequences.ts";
+import { emptyPart, insertedPart, type SequencePart, sequenceOptionsOf } from "./sequences.ts";
 
-const PARTS_MAX = 65_536;
+const PARTS_MAX = 1 << 20;
 /** Maximum number of texts and lists created since history was last discarded. Even emptied ones take some memory. */
 const TRACES_MAX = 1 << 20;
 
@@ -15,6 +17,8 @@ interface ContentsOptions extends SequenceOptions {
 
 /** The current content of a document, for reading and writing. */
 export class Contents extends Reading<SequencePart> {
+  /** The epoch in which the elements of texts and lists are numbered. */
+  epoch: () => Epoch = () => FIRST_EPOCH;
   readonly #options: SequenceOptions;
   readonly #partsMax: number;
   /** The number of empty texts and lists at the last count. */
@@ -80,6 +84,11 @@ export class Contents extends Reading<SequencePart> {
     const part = this.#empty(entry);
     this.#watch(part);
     return part;
+  }
+
+  /** Creates a text with one insertion, if possible, without adding it to the document. */
+  newText(entry: Entry, first: FirstInsertion): SequencePart | undefined {
+    return insertedPart(entry, first, this.#options);
   }
 
   #empty(entry: Entry): SequencePart {

@@ -1,20 +1,34 @@
-import { Reader } from "../bytes/reader.ts";
+import { openSealed, Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { areEqual } from "../collections.ts";
-import { InvalidUpdateError } from "../errors.ts";
-import { type Compression, type EncodeOptions, sealBody } from "../sequence/body.ts";
+import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
+import { type Compression, inflate, sealBody } from "../sequence/body.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import { writeVersion } from "../sequence/version.ts";
+import { compactParts } from "./compact-parts.ts";
 import type { Contents } from "./contents.ts";
 import type { Epoch } from "./epoch.ts";
 import type { Replica } from "./exchange.ts";
-import { type Base, countOf, History, type Run } from "./history.ts";
-import { KeyLookup } from "./key-lookup.ts";
+import { addHidden } from "./hidden-fields.ts";
+import { type Base, countOf, History, withoutDeltas } from "./history.ts";
+import { KeyLookup, UnknownPartError } from "./key-lookup.ts";
+import { allKinds, decodeKinds, encodeKinds, type Kinds, kindsOf } from "./kinds.ts";
+import { documentWithLengths } from "./lengths.ts";
+import type { DocumentEncodeOptions } from "./options.ts";
 import { Reading } from "./reading.ts";
 import { decodedPart, type SequencePart, sequenceOptionsOf } from "./sequences.ts";
-import { COMPRESSED, DOCUMENT, FORMAT, readStored, WITH_HISTORY } from "./stored-document.ts";
-import { type Section, withoutRuns, writeSections } from "./update-format.ts";
-import { BASE } from "./version.ts";
+import { isCustom } from "./signature.ts";
+import {
+  adoptStored,
+  COMPRESSED,
+  DOCUMENT,
+  FORMAT,
+  readStored,
+  type StoredDocument,
+  WITH_HISTORY,
+} from "./stored-document.ts";
+import { COMPACT_FORMAT, readSections, type Section, withoutRuns, writeSections } from "./update-format.ts";
+import { BASE, readVersion } from "./version.ts";
 
 /**
  * Encodes a whole document. Equal states have equal bytes.
@@ -22,45 +36,62 @@ import { BASE } from "./version.ts";
  * Layout: DOCUMENT, format, flags, then the (optionally compressed) body: epoch, lattices, texts and lists [key, document], and
  * the operations since history was last discarded; finally a checksum. With history, the body starts with the version at which
  * the history begins, and the lattices at that version. Lattice changes then include their deltas, unless these were discarded.
+ * All this is wrapped with the lengths and the kinds of the parts.
+ *
+ * A compact body has the epoch, the lattices without entries, the kinds, the tree of all parts, and the operations.
  */
-export function encodeDocument(
-  replica: Replica,
-  { history = false, compression }: EncodeOptions,
-): Uint8Array {
-  const withHistory = history && replica.history.base !== undefined;
-  const flags = (compression === undefined ? 0 : COMPRESSED) | (withHistory ? WITH_HISTORY : 0);
-  return sealBody([DOCUMENT, FORMAT, flags], bodyOf(replica, withHistory), compression);
-}
-
-function bodyOf({ contents, history, epoch }: Replica, withHistory: boolean): Uint8Array {
+export function encodeDocument(replica: Replica, options: DocumentEncodeOptions): Uint8Array {
+  const { contents, history, epoch } = replica;
+  const { compression } = options;
+  const base = options.history ? history.base : undefined;
+  const parts = [...contents.sequences.values()].filter(hasHistory);
+  const entries = contents.lattices.entries();
+  const used = [...entries, ...parts.map(({ entry }) => entry.current())];
+  const kinds = encodeKinds(base ? allKinds(contents.top.shape) : kindsOf(contents.top, used));
+  const isCompact =
+    options.compact && !contents.top.context.isEmpty && !base && !hasCustomCodec(decodeKinds(kinds));
   const writer = new Writer(1024);
-  if (withHistory) {
-    writeVersion(writer, history.base!.seen);
-    writer.block(history.base!.lattices ?? new Uint8Array(0));
+  if (base) {
+    writeVersion(writer, base.seen);
+    writer.block(base.lattices ?? new Uint8Array(0));
   }
   writer.uint(epoch.number);
   writer.uint(epoch.mark);
   writeVersion(writer, epoch.base);
-  const lattices = new Writer();
-  contents.lattices.write(lattices);
-  writer.block(lattices.bytes());
-  const parts = [...contents.sequences]
-    .filter(([, part]) => hasHistory(part))
-    .sort(([a], [b]) => (a < b ? -1 : 1));
-  writer.uint(parts.length);
-  for (const [key, part] of parts) {
-    writer.text(key);
-    writer.block(part.encode({ history: withHistory }));
-  }
-  const numbers = new Map(parts.map(([key], at) => [key, at + 1]));
+  const { lattices, lengths } = contents.lattices.state(isCompact ? [] : entries);
+  writer.block(lattices);
+  if (isCompact) writer.block(kinds);
+  const numbers = isCompact
+    ? compactParts.required.writeParts(writer, contents.top, decodeKinds(kinds), used)
+    : writeSequences(writer, parts, base !== undefined);
+  if (numbers === undefined) return encodeDocument(replica, { ...options, compact: false });
   const sections = [...history.replicas()].sort().flatMap((replica) => {
     const from = epoch.base.get(replica) ?? 0;
     const all = history.since(replica, from);
-    const runs = withHistory ? all : withoutDeltas(all);
-    return runs.length === 0 ? [] : [{ replica, from, runs }];
+    return all.length === 0 ? [] : [{ replica, from, runs: base ? all : withoutDeltas(all) }];
   });
-  writeSections(writer, sections, (part) => numbers.get(part)!, withHistory ? "some" : "none");
-  return writer.bytes();
+  writeSections(writer, sections, (part) => numbers.get(part)!, base ? "some" : "none");
+  const flags = (compression === undefined ? 0 : COMPRESSED) | (base ? WITH_HISTORY : 0);
+  const document = sealBody(
+    [DOCUMENT, isCompact ? COMPACT_FORMAT : FORMAT, flags],
+    writer.bytes(),
+    compression,
+  );
+  return isCompact ? document : documentWithLengths(document, lengths, kinds);
+}
+
+/** A reader without such a codec needs the lengths of the parts. */
+function hasCustomCodec({ signature, fields }: Kinds): boolean {
+  return isCustom(signature) || [...fields.values()].some(hasCustomCodec);
+}
+
+function writeSequences(writer: Writer, parts: SequencePart[], history: boolean): Map<string, number> {
+  writer.uint(parts.length);
+  for (const part of parts.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+    writer.text(part.key);
+    writer.block(part.encode({ history }));
+  }
+  return new Map(parts.map(({ key }, at) => [key, at + 1]));
 }
 
 /** Whether a text or list has any operations that were not discarded. */
@@ -79,7 +110,26 @@ export function decodeInto(
   bytes: Uint8Array,
   options: DecodeOptions,
 ): { readonly history: History; readonly epoch: Epoch } {
-  const stored = readStored(bytes, options.compression);
+  const load = bytes?.[1] === COMPACT_FORMAT ? loadCompact : loadKeyed;
+  const { base: storedBase, epoch, sections } = load(contents, bytes, options);
+  const base = options.history ? (storedBase ?? baseHere(contents, sections, epoch)) : undefined;
+  const history = new History(options.historyBytesMax, epoch.base, base);
+  for (const { replica, from, runs } of sections) {
+    if (from !== history.next(replica)) throw new InvalidUpdateError("its operations are not consecutive");
+    for (const { delta } of runs) delta?.readIn(contents.lattices);
+    history.add(replica, runs);
+  }
+  checkNexts(contents, history, epoch);
+  // If unknown parts were skipped, the history does not result in the stored lattices, so there is nothing to check.
+  if (storedBase !== undefined && !contents.lattices.skipsUnknown)
+    checkHistory(contents, storedBase, sections);
+  return { history, epoch };
+}
+
+type Loaded = Pick<StoredDocument, "base" | "epoch" | "sections">;
+
+function loadKeyed(contents: Contents, bytes: Uint8Array, options: DecodeOptions): Loaded {
+  const stored = adoptStored(readable(readStored(bytes, options.compression), contents), contents);
   const { base: storedBase, epoch, lattices, keys, parts, sections: all } = stored;
   if (storedBase?.lattices !== undefined) contents.lattices.read(new Reader(storedBase.lattices));
   contents.lattices.load(new Reader(lattices), stored.lengths);
@@ -98,18 +148,40 @@ export function decodeInto(
     contents.adopt(part, key);
   }
   const sections = unknown.size === 0 ? all : withoutRuns(all, (key) => unknown.has(key));
-  const base = options.history ? (storedBase ?? baseHere(contents, sections, epoch)) : undefined;
-  const history = new History(options.historyBytesMax, epoch.base, base);
-  for (const { replica, from, runs } of sections) {
-    if (from !== history.next(replica)) throw new InvalidUpdateError("its operations are not consecutive");
-    for (const { delta } of runs) delta?.readIn(contents.lattices);
-    history.add(replica, runs);
+  return { base: storedBase, epoch, sections };
+}
+
+/** The document without its history, if that has unknown lattices. They have no lengths there. */
+function readable(stored: StoredDocument, contents: Contents): StoredDocument {
+  const { lattices } = contents;
+  if (!lattices.skipsUnknown || stored.base === undefined) return stored;
+  try {
+    const { base, sections } = adoptStored(stored, contents);
+    if (base?.lattices) lattices.read(new Reader(base.lattices));
+    for (const { runs } of sections) for (const { delta } of runs) delta?.readIn(lattices);
+    return stored;
+  } catch (error) {
+    if (!(error instanceof UnknownPartError)) throw error;
+    const sections = stored.sections.map((one) => ({ ...one, runs: withoutDeltas(one.runs) }));
+    return { ...stored, base: undefined, sections };
   }
-  checkNexts(contents, history, epoch);
-  // If unknown parts were skipped, the history does not result in the stored lattices, so there is nothing to check.
-  if (storedBase !== undefined && !contents.lattices.skipsUnknown)
-    checkHistory(contents, storedBase, sections);
-  return { history, epoch };
+}
+
+function loadCompact(contents: Contents, bytes: Uint8Array, options: DecodeOptions): Loaded {
+  if (contents.lattices.skipsUnknown || !compactParts.provided)
+    throw new UnknownPartError("a type of part in a compact document");
+  const reader = openSealed(bytes, DOCUMENT, COMPACT_FORMAT, "they are not a document");
+  const flags = reader.byte();
+  if (flags > COMPRESSED) throw new CorruptBytesError("they have unknown flags");
+  const body = flags === COMPRESSED ? inflate(reader, options.compression) : reader;
+  const epoch = { number: body.uint(), mark: body.uint(), base: readVersion(body) };
+  contents.lattices.load(body.section());
+  const kinds = decodeKinds(body.block());
+  addHidden(contents.lattices, kinds);
+  const keys = compactParts.provided.readParts(body, contents, kinds, sequenceOptionsOf(options));
+  const sections = readSections(body, (number) => keys[number - 1], "none");
+  body.finish();
+  return { base: undefined, epoch, sections };
 }
 
 /** Checks that a stored history leads from its initial state to the stored lattices. */
@@ -149,15 +221,4 @@ function checkNexts({ sequences }: Contents, history: History, epoch: Epoch): vo
   }
   for (const part of sequences.values()) listed -= part.writers - (part.next(BASE) > 0 ? 1 : 0);
   if (listed !== 0) throw new InvalidUpdateError("its history lacks writers of its texts and lists");
-}
-
-function withoutDeltas(runs: readonly Run[]): Run[] {
-  const kept: Run[] = [];
-  for (const run of runs) {
-    const last = kept[kept.length - 1];
-    if (run.part === undefined && last?.part === undefined && last !== undefined)
-      kept[kept.length - 1] = { ...last, size: last.size + run.size };
-    else kept.push({ ...run, delta: undefined });
-  }
-  return kept;
 }

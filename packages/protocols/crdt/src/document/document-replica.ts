@@ -1,22 +1,26 @@
 import { checkFunction, checkReturned } from "../arguments.ts";
+import { isBytes } from "../bytes/is-bytes.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
 import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo.ts";
 import { covers } from "../sequence/version.ts";
+import { expanded } from "./apply-update.ts";
 import type { ValuePath } from "./assign/assignment.ts";
 import { assign } from "./assign/plan.ts";
 import { encodeDocument } from "./document-format.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
-import { ownUpdate, updateFrom, updateSince } from "./exchange.ts";
-import { beginEpoch } from "./forgetting/new-epoch.ts";
+import { missingCause, ownUpdate, updateFrom, updateSince } from "./exchange.ts";
+import { beginEpoch, beginEpochForAll } from "./forgetting/new-epoch.ts";
+import { countOf, isDiscarded } from "./history.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
 import type { DocumentEncodeOptions } from "./options.ts";
 import { changesBetween, readingAt } from "./past.ts";
 import { applyWaiting, openState, receiveUpdate } from "./receive-update.ts";
 import type { Schema } from "./schema.ts";
+import { decodeShort } from "./short-format.ts";
 import { DOCUMENT } from "./stored-document.ts";
-import { UPDATE } from "./update-format.ts";
+import { COMPACT_FORMAT, UPDATE } from "./update-format.ts";
 import { checkDocumentVersion, type DocumentVersion, isLengthsNeeded, needsLengths } from "./version.ts";
 import { viewOf } from "./views.ts";
 
@@ -75,7 +79,7 @@ export class DocumentReplica {
     return writing;
   }
 
-  takeUpdate(): Uint8Array | undefined {
+  takeUpdate(options?: { readonly compact?: boolean }): Uint8Array | undefined {
     this.#assertClosed();
     const state = this.#state;
     const { replica, history, epoch, taken: from, raw } = state;
@@ -86,7 +90,8 @@ export class DocumentReplica {
     state.taken = next;
     if (own === next) {
       if (raw?.lacksOwnDeltas(from)) return raw.encode(UPDATE);
-      return ownUpdate(state, replica, from, causes, state.options.shortUpdates ? state.known : undefined);
+      const format = state.options.shortUpdates ? "short" : undefined;
+      return ownUpdate(state, replica, from, causes, options?.compact && !raw ? "compact" : format);
     }
     // The remote operations may depend on the first of these local operations, and the last local operation may depend on the
     // remote ones. In separate updates, each side would wait for the other, so the update includes both.
@@ -107,14 +112,36 @@ export class DocumentReplica {
     return { own: history.next(replica), causes };
   }
 
-  updateSince(version: DocumentVersion): Uint8Array {
+  updateSince(version: DocumentVersion, summary?: Uint8Array): Uint8Array {
     this.#assertClosed();
     checkDocumentVersion(version);
     const { raw } = this.#state;
     if (raw?.isNeededAt(version.seen)) return raw.encode(UPDATE);
-    const update = updateSince(this.#state, version);
+    const update = updateSince(this.#state, version, isBytes(summary) ? summary : undefined);
     const plugin = isLengthsNeeded(version) ? latticePlugin.provided : undefined;
     return plugin?.withLengths(update, this.#state.contents.lattices) ?? update;
+  }
+
+  summary(): Uint8Array | undefined {
+    this.#assertClosed();
+    return latticePlugin.provided?.summaryOf(this.#state.contents.lattices, this.#state.history);
+  }
+
+  portable(bytes: Uint8Array): Uint8Array {
+    if (bytes[1] !== COMPACT_FORMAT) return bytes;
+    const state = this.#state;
+    if (bytes[0] === DOCUMENT) return expanded(state, bytes);
+    const update = decodeShort(bytes, state);
+    if ("digest" in update || missingCause(state, update))
+      throw new InvalidArgumentError("Only an update that this replica has applied can be converted.");
+    const { replica, from, runs } = update.sections[0]!;
+    if (
+      from + countOf(runs) === state.history.next(replica) &&
+      !state.history.since(replica, from).some(isDiscarded)
+    )
+      return updateFrom(state, new Map([[replica, from]]), update.causes);
+    // Later operations may depend on any others, and these on the update. Only the whole document is sure to apply.
+    return this.encode();
   }
 
   apply(bytes: Uint8Array): ApplyReport {
@@ -145,9 +172,7 @@ export class DocumentReplica {
     this.#assertClosed();
     const { raw } = this.#state;
     if (raw !== undefined) return raw.encode(DOCUMENT, options.compression);
-    const document = encodeDocument(this.#state, options);
-    const plugin = options.lengths ? latticePlugin.provided : undefined;
-    return plugin?.documentWithLengths(document, this.#state.contents.lattices) ?? document;
+    return encodeDocument(this.#state, options);
   }
 
   at(version: DocumentVersion): unknown {
@@ -191,7 +216,8 @@ export class DocumentReplica {
     // Always add lengths. The recipient may have an older schema, and cannot request the lengths later, because all replicas
     // will have discarded this history.
     const forgotten = latticePlugin.provided?.withLengths(update, this.#state.contents.lattices) ?? update;
-    return beginEpoch(this.#state, version, () => forgotten);
+    beginEpochForAll(this.#state, version);
+    return forgotten;
   }
 
   /** Whether there is history to discard. False if the document has parts that this program's schema lacks. */
@@ -203,5 +229,10 @@ export class DocumentReplica {
   #assertClosed(): void {
     if (this.#state.writing.isOpen)
       throw new InvalidArgumentError("This is not allowed within a transaction: call it afterwards.");
+  }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "Document";
   }
 }

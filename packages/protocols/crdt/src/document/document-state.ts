@@ -1,3 +1,4 @@
+import { LimitExceededError } from "../errors.ts";
 import type { Compression } from "../sequence/body.ts";
 import { Pending } from "../sequence/pending.ts";
 import type { Replicas } from "../sequence/replicas.ts";
@@ -58,6 +59,7 @@ export class DocumentState implements Replica {
       },
     );
     this.contents.lattices.skipsUnknown = skipsUnknown;
+    this.contents.epoch = () => this.epoch;
     this.events.contents = this.contents;
     const nothing = { seen: new Map(), lattices: undefined };
     this.history = new History(historyBytesMax, undefined, history ? nothing : undefined);
@@ -75,9 +77,11 @@ export class DocumentState implements Replica {
     return this.history.known;
   }
 
-  /** Loads a stored document. If this throws, discard the state. */
-  load(bytes: Uint8Array): void {
+  /** Loads a stored document. If this throws, discard the contents. */
+  load(bytes: Uint8Array, replicasMax: number = Number.POSITIVE_INFINITY): void {
     const { history, epoch } = decodeInto(this.contents, bytes, this.options);
+    if (history.writers > replicasMax)
+      throw new LimitExceededError(`The document would have more than ${replicasMax} replicas.`);
     this.history = history;
     this.epoch = epoch;
     this.taken = history.next(this.replica);

@@ -22,7 +22,7 @@ export class Entry implements Causal<unknown> {
   readonly above: Entry | undefined;
   /** The field name or record key; 0 for the presence mark of the record key above. */
   readonly name: string | 0;
-  readonly shape: Shape;
+  shape: Shape;
   readonly context: MutableCausalContext;
   /** The dot store of a lattice; undefined if it is empty. */
   store: unknown = undefined;
@@ -56,10 +56,16 @@ export class Entry implements Causal<unknown> {
 
   field(number: number): Entry {
     const { shape } = this;
-    this.fields ??= new Array(shape.names.length);
+    this.fields ??= new Array(shape.fields.length);
     let field = this.fields[number];
     if (field === undefined) {
-      field = new Entry(this, shape.names[number]!, shape.fields[number]!, this.context, shape.ends[number]!);
+      field = new Entry(
+        this,
+        shape.storedNames[number]!,
+        shape.fields[number]!,
+        this.context,
+        shape.ends[number]!,
+      );
       this.fields[number] = field;
     }
     return field;
@@ -80,6 +86,7 @@ export class Entry implements Causal<unknown> {
     this.keys ??= new Map();
     this.keys.set(key, entry);
     entry.#isAttached = true;
+    entry.reshape(this.shape.values!);
     return entry;
   }
 
@@ -108,7 +115,7 @@ export class Entry implements Causal<unknown> {
       return there.keys?.get(name as string) ?? (there === above ? this : there.under(name as string));
     }
     if (there === above) return this;
-    return name === 0 ? there.mark : there.field(there.shape.numberOf(name)!);
+    return name === 0 ? there.mark : there.field(there.shape.slotOf(name)!);
   }
 
   /** The entry that now has this path, stored in its record, for writing. */
@@ -118,7 +125,7 @@ export class Entry implements Causal<unknown> {
     const there = above.attached();
     if (!this.isKey) {
       if (there === above) return this;
-      return name === 0 ? there.mark : there.field(there.shape.numberOf(name)!);
+      return name === 0 ? there.mark : there.field(there.shape.slotOf(name)!);
     }
     if (this.#isAttached && there === above) return this;
     const entry = there === above ? (there.keys?.get(name as string) ?? this) : there.under(name as string);
@@ -129,6 +136,25 @@ export class Entry implements Causal<unknown> {
     const entry = this.keys!.get(key)!;
     this.keys!.delete(key);
     entry.#isAttached = false;
+  }
+
+  /** Whether the entry is in a field that this program's schema lacks. */
+  get isHidden(): boolean {
+    const { above, name } = this;
+    if (above === undefined) return false;
+    const { names, fields } = above.shape;
+    return (
+      (name !== 0 && fields.length > names.length && above.shape.numberOf(name) === undefined) ||
+      above.isHidden
+    );
+  }
+
+  /** Changes to a shape with more hidden fields. An entry that its record does not store follows when it is stored. */
+  reshape(shape: Shape): void {
+    if (shape === this.shape) return;
+    this.shape = shape;
+    for (const [at, field] of this.fields?.entries() ?? []) field?.reshape(shape.fields[at]!);
+    for (const below of this.keys?.values() ?? []) below.reshape(shape.values!);
   }
 
   get path(): Path {

@@ -51,6 +51,12 @@ export class Events {
     this.#sequences.set(part, change);
   }
 
+  /** Reports the whole content of a part that was empty and not observed. */
+  filled(part: SequencePart): void {
+    this.#sequences?.delete(part);
+    if (this.hasListeners && part.length > 0) this.#collect(part, part.inserted);
+  }
+
   /** Stops observing texts and lists that are no longer in the document. */
   unfollowOthers(): void {
     const here = new Set(this.contents?.sequences.values());

@@ -6,19 +6,24 @@ import {
   LimitExceededError,
   ReplicaReusedError,
 } from "../errors.ts";
-import type { Engine } from "../sequence/engine.ts";
-import type { MissingCause, Replicas } from "../sequence/replicas.ts";
+import type { MissingCause } from "../sequence/replicas.ts";
 import { covers, type Version } from "../sequence/version.ts";
 import { Change } from "./change.ts";
 import type { Contents } from "./contents.ts";
 import type { Epoch } from "./epoch.ts";
 import type { Events } from "./events.ts";
-import { countOf, type History, isDiscarded, type Run } from "./history.ts";
-import type { Deltas, ForeignLattices } from "./lattices.ts";
+import { countOf, type History, isDiscarded, type Run, withoutDeltas } from "./history.ts";
+import { encodeKinds, kindsOf } from "./kinds.ts";
+import { latticePlugin } from "./lattice-plugin.ts";
+import type { Deltas, ForeignLattices, LatticeState } from "./lattices.ts";
+import { readNew, updateOfNew } from "./new-texts.ts";
 import type { SequencePart } from "./sequences.ts";
 import { encodeShort } from "./short-format.ts";
-import { encodeUpdate, type Section, type Update } from "./update-format.ts";
+import { encodeUpdate, type Operations, type Section, type Update } from "./update-format.ts";
 import type { DocumentVersion } from "./version.ts";
+
+/** A replica that lacks more lattice changes, and has sent a summary, gets only their result. */
+const DELTAS_MAX = 64;
 
 /** The parts of a document that the exchange of updates needs. */
 export interface Replica {
@@ -29,7 +34,7 @@ export interface Replica {
 
 /**
  * Encodes a replica's own operations from `from` on. `news` contains new operations by other replicas on which the own
- * operations may depend: all operations that arrived since the last such update. If `known` is set, the short format is used
+ * operations may depend: all operations that arrived since the last such update. The given format is used
  * where possible.
  */
 export function ownUpdate(
@@ -37,44 +42,59 @@ export function ownUpdate(
   self: string,
   from: number,
   news: Version,
-  known: Replicas | undefined,
+  format: "short" | "compact" | undefined,
 ): Uint8Array {
   const { contents, history, epoch } = replica;
   const runs = history.since(self, from);
   const withState = runs.some(isDiscarded);
-  if (known !== undefined && !withState) {
-    const short = encodeShort({ epoch, causes: news, replica: self, from, runs }, contents, known);
+  if (format !== undefined && !withState) {
+    const short = encodeShort(
+      { epoch, causes: news, replica: self, from, runs },
+      replica,
+      format === "compact",
+    );
     if (short !== undefined) return short;
   }
   const parts = new Map<string, Uint8Array>();
   for (const { part, seq } of runs)
-    if (part !== undefined && !parts.has(part))
-      parts.set(part, contents.sequences.get(part)!.engine.ownSince(seq));
+    if (part !== undefined && !parts.has(part)) {
+      const own = contents.sequences.get(part)!;
+      parts.set(part, own.first ? updateOfNew(own.first) : own.engine.ownSince(seq));
+    }
   // If deltas were discarded, the update contains the whole lattice state, which also depends on changes by other replicas.
   const causes = withState ? new Map([...history.version()].filter(([id]) => id !== self)) : news;
   const sections = [{ replica: self, from, runs }];
-  return encodeUpdate(withLattices(asSource(replica), { epoch, withBase: false, causes, parts, sections }));
+  return encoded(contents, { epoch, withBase: false, causes, lattices: undefined, parts, sections });
 }
 
 /** Something from which an update can be created: a document, or its encoded form. */
 export interface Source {
   readonly epoch: Epoch;
   readonly history: History;
-  engineAt(key: string): Engine;
-  lattices(): Uint8Array;
+  partAt(key: string): SequencePart;
 }
 
 /** Encodes the operations that a replica at a version lacks. Throws the same errors as `missingAt`. */
-export function updateSince(replica: Replica, version: DocumentVersion): Uint8Array {
-  return encodeUpdate(missingAt(asSource(replica), version));
+export function updateSince(replica: Replica, version: DocumentVersion, summary?: Uint8Array): Uint8Array {
+  const { contents } = replica;
+  const update = missingAt(asSource(replica), version);
+  const hasDeltas = !lacksDeltas(update);
+  const isFew =
+    hasDeltas &&
+    update.sections.flatMap(({ runs }) => runs.filter(({ delta }) => delta)).length <= DELTAS_MAX;
+  const state =
+    summary && !isFew && !contents.lattices.skipsUnknown
+      ? latticePlugin.provided?.stateSince(contents.lattices, version.seen, summary, hasDeltas)
+      : undefined;
+  // The state omits what the reader has, so a replica to which the update is forwarded needs all of that.
+  return encoded(contents, state ? { ...update, causes: version.seen } : update, state);
 }
 
 function asSource({ contents, history, epoch }: Replica): Source {
   return {
     epoch,
     history,
-    engineAt: (key) => contents.sequences.get(key)!.engine,
-    lattices: () => contents.lattices.encoded(),
+    partAt: (key) => contents.sequences.get(key)!,
   };
 }
 
@@ -104,7 +124,7 @@ export function missingAt(source: Source, version: DocumentVersion): Update<Uint
 
 /** Encodes the operations of some replicas, each from the given number on. */
 export function updateFrom(replica: Replica, firsts: Version, causes: Version): Uint8Array {
-  return encodeUpdate(operationsFrom(asSource(replica), firsts, causes));
+  return encoded(replica.contents, operationsFrom(asSource(replica), firsts, causes));
 }
 
 function operationsFrom(source: Source, firsts: Version, causes: Version): Update<Uint8Array> {
@@ -114,15 +134,35 @@ function operationsFrom(source: Source, firsts: Version, causes: Version): Updat
     return { replica, from, runs: history.since(replica, from) };
   });
   const parts = new Map<string, Uint8Array>();
-  for (const [key, seqs] of history.firstSeqs(firsts, firsts.keys()))
-    parts.set(key, source.engineAt(key).updateFrom(seqs));
-  return withLattices(source, { epoch, withBase: false, causes, parts, sections });
+  for (const [key, seqs] of history.firstSeqs(firsts, firsts.keys())) {
+    const part = source.partAt(key);
+    parts.set(key, part.first ? updateOfNew(part.first) : part.engine.updateFrom(seqs));
+  }
+  return { epoch, withBase: false, causes, lattices: undefined, parts, sections };
 }
 
-/** Adds the whole lattice state if deltas in the update were discarded. */
-function withLattices(source: Source, update: Omit<Update<Uint8Array>, "lattices">): Update<Uint8Array> {
-  const isLacking = update.sections.some(({ runs }) => runs.some(isDiscarded));
-  return { ...update, lattices: isLacking ? source.lattices() : undefined };
+export function lacksDeltas({ sections }: Update): boolean {
+  return sections.some(({ runs }) => runs.some(isDiscarded));
+}
+
+/** Encodes an update with its kinds, and with the state of the lattices if deltas were discarded. */
+function encoded(
+  { top, lattices, sequences }: Contents,
+  update: Update<Uint8Array>,
+  state: LatticeState | undefined = lacksDeltas(update) ? lattices.state() : undefined,
+): Uint8Array {
+  const { epoch, withBase, causes, parts } = update;
+  const sections = state
+    ? update.sections.map((one) => ({ ...one, runs: withoutDeltas(one.runs) }))
+    : update.sections;
+  const used = state ? [...state.entries] : [];
+  for (const { runs } of sections)
+    for (const { delta } of runs) if (delta) for (const [entry] of delta.deltasIn(lattices)) used.push(entry);
+  for (const key of parts.keys()) used.push(sequences.get(key)!.entry);
+  const only = used.length === 1 ? (used[0]!.part as SequencePart | undefined) : undefined;
+  const kinds = only?.kinds ?? encodeKinds(kindsOf(top, used));
+  if (only) only.kinds = kinds;
+  return encodeUpdate({ epoch, withBase, causes, lattices: state?.lattices, parts, sections, kinds });
 }
 
 /** A validated update, which can be applied without failing. */
@@ -132,6 +172,8 @@ export interface Checked {
   readonly news: readonly { readonly replica: string; readonly runs: readonly Run[] }[];
   readonly deltas: readonly Deltas[];
   readonly lattices: ForeignLattices | undefined;
+  /** New texts with a single insertion, which need no engine. */
+  readonly texts: readonly SequencePart[];
   readonly staged: ReadonlyMap<string, SequencePart>;
 }
 
@@ -151,6 +193,7 @@ export function missingCause({ history }: Replica, update: Update): MissingCause
 export function check(replica: Replica, update: Update, replicasMax: number): Checked {
   const { contents } = replica;
   const staged = new Map<string, SequencePart>();
+  const texts: SequencePart[] = [];
   let [fresh, nonEmpty] = [0, 0];
   try {
     const news = newRuns(replica, update.sections, replicasMax);
@@ -159,6 +202,12 @@ export function check(replica: Replica, update: Update, replicasMax: number): Ch
       const bytes = update.parts.get(key);
       if (bytes === undefined) throw new InvalidUpdateError(`it has no operations for ${key}`);
       const known = contents.sequences.get(key);
+      const text = known ? undefined : newText(replica, key, bytes, nexts);
+      if (text !== undefined) {
+        contents.admitParts(++fresh, ++nonEmpty);
+        texts.push(text);
+        continue;
+      }
       const part = known ?? contents.newSequence(contents.at(key));
       if (part.engine.stage(bytes) !== undefined)
         throw new InvalidUpdateError(`operations for ${key} depend on missing ones`);
@@ -177,15 +226,30 @@ export function check(replica: Replica, update: Update, replicasMax: number): Ch
       runs.flatMap(({ delta }) => (delta === undefined ? [] : [delta.deltasIn(contents.lattices)])),
     );
     const size = countOf(news.flatMap(({ runs }) => runs));
-    return { size, news, deltas, lattices, staged };
+    return { size, news, deltas, lattices, texts, staged };
   } catch (error) {
     for (const { engine } of staged.values()) engine.staging.clear();
     throw error;
   }
 }
 
+/** In later epochs, a new text begins with a placeholder, and needs an engine. */
+function newText(
+  { contents, epoch }: Replica,
+  key: string,
+  operations: Operations,
+  nexts: Version,
+): SequencePart | undefined {
+  const first = epoch.number === 0 && nexts.size === 1 ? readNew(operations, ...[...nexts][0]!) : undefined;
+  return first && contents.newText(contents.at(key), first);
+}
+
 export function commit({ contents, history }: Replica, checked: Checked, events: Events): void {
   const { staged, deltas, lattices, news } = checked;
+  for (const text of checked.texts) {
+    contents.adopt(text);
+    events.filled(text);
+  }
   for (const [key, part] of staged) {
     if (!contents.sequences.has(key)) contents.putSequence(part.entry, part);
     part.changes.begin("remote");

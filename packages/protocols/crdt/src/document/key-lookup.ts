@@ -130,11 +130,11 @@ function isPlain(name: string): boolean {
 export function below(entry: Entry, name: string | 0): Entry | undefined {
   if (name === 0) return entry.isKey ? entry.mark : undefined;
   if (entry.shape.values !== undefined) return entry.under(name);
-  const number = entry.shape.numberOf(name);
+  const number = entry.shape.slotOf(name);
   return number === undefined ? undefined : entry.field(number);
 }
 
-function namesOf(key: string): readonly (string | 0)[] {
+export function namesOf(key: string): readonly (string | 0)[] {
   let path: unknown;
   try {
     path = JSON.parse(key);

@@ -81,7 +81,7 @@ export class KeyReader extends KeyLookup {
     const { shape } = this.above;
     this.#stemSize = 0;
     if (shape.values !== undefined) return;
-    const number = name === 0 ? undefined : shape.numberOf(name);
+    const number = name === 0 ? undefined : shape.slotOf(name);
     const end = number === undefined ? MARK : shape.endBytes[number]!;
     this.#stemAt = from;
     this.#stemSize = size - end.length;

@@ -26,7 +26,9 @@ export function latticeChanges(was: AnyLattices, is: AnyLattices): AnyChange[] {
   const keys = new Set([was, is].flatMap((lattices) => lattices.entries().map(({ key }) => key)));
   return [...keys].sort().flatMap((key) => {
     const [before, after] = [new KeyLookup(was.top).at(key), new KeyLookup(is.top).at(key)];
-    return isSameValue(currentValue(before), currentValue(after)) ? [] : [latticeChange(after)];
+    return after.isHidden || isSameValue(currentValue(before), currentValue(after))
+      ? []
+      : [latticeChange(after)];
   });
 }
 

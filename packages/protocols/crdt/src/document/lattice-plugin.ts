@@ -7,6 +7,7 @@ import type { AnyLattices } from "./lattices.ts";
 import type { PathReader, PathWriter } from "./relative-paths.ts";
 import type { AnyChange } from "./schema.ts";
 import type { Shape } from "./shape.ts";
+import type { stateSince, summaryOf } from "./summary.ts";
 
 /** The code that documents need for flags, counters, registers, sets, trees, and the presence marks of record keys. */
 export interface LatticePlugin {
@@ -16,7 +17,8 @@ export interface LatticePlugin {
   writeChange(writer: Writer, places: PathWriter, change: Change, lattices: AnyLattices): void;
   readChange(reader: Reader, places: PathReader, count: number): Change;
   withLengths(update: Uint8Array, lattices: AnyLattices): Uint8Array;
-  documentWithLengths(document: Uint8Array, lattices: AnyLattices): Uint8Array;
+  readonly summaryOf: typeof summaryOf;
+  readonly stateSince: typeof stateSince;
   /** The value of a record, or of a list of nested values. */
   recordValue(entry: Entry): unknown;
   /** The current value of a lattice, as a change. */

@@ -2,10 +2,9 @@ import {
   type CausalContext,
   type Dot,
   encodeCausalContext,
-  type MutableCausalContext,
   type ReadonlyCausalContext,
 } from "@coterie/clocks";
-import type { Reader } from "../bytes/reader.ts";
+import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError } from "../errors.ts";
 import { type Causal, Delta, eventsOf } from "../kernel/causal.ts";
@@ -39,7 +38,7 @@ export interface ForeignLattices {
 export class Lattices {
   /** The root of the document. */
   readonly top: Entry;
-  readonly #context: MutableCausalContext = new SharedContext();
+  readonly #context: SharedContext = new SharedContext();
   /** Whether to skip parts that the schema lacks, if their lengths are known. */
   skipsUnknown = false;
 
@@ -76,8 +75,10 @@ export class Lattices {
     const touched: Entry[] = [];
     const theirs = context.toMutable();
     const join = (entry: Entry, store: unknown): void => {
-      entry.store = entry.shape.dots!.join(entry.store, this.#context, store, theirs);
-      touched.push(entry);
+      const dots = entry.shape.dots!;
+      const size = dots.size(entry.store);
+      entry.store = dots.join(entry.store, this.#context, store, theirs);
+      if (!dots.isBottom(store) || dots.size(entry.store) !== size) touched.push(entry);
     };
     let ownValues = 0;
     visit(this.top, (entry) => {
@@ -118,14 +119,15 @@ export class Lattices {
     return found;
   }
 
-  write(writer: Writer): void {
-    writer.block(encodeCausalContext(this.#context));
-    const entries = this.entries();
-    writer.uint(entries.length);
-    for (const entry of entries) {
-      writer.text(entry.key);
-      entry.shape.dots!.write(writer, entry.store);
-    }
+  /** Encodes the context with the given entries. */
+  state(entries: readonly Entry[] = this.entries()): LatticeState {
+    return stateOf(this.#context, entries);
+  }
+
+  /** Reverts a failed `load`. */
+  clear(): void {
+    this.#context.clear();
+    for (const entry of this.entries()) entry.store = undefined;
   }
 
   /** Discards data that is no longer needed once the writers of all later changes have seen `operations` operations. */
@@ -134,9 +136,7 @@ export class Lattices {
   }
 
   encoded(): Uint8Array {
-    const writer = new Writer();
-    this.write(writer);
-    return writer.bytes();
+    return this.state().lattices;
   }
 
   read(reader: Reader, lengths?: readonly number[]): ForeignLattices {
@@ -155,13 +155,36 @@ export class Lattices {
   lengths(reader: Reader, isState: boolean): number[] {
     if (isState) reader.block();
     const lengths: number[] = [];
-    this.#readByKey(reader, undefined, (entry) => {
-      const from = reader.at;
-      if (!isState) for (let left = reader.count(3); left > 0; left--) readDot(reader);
-      entry.shape.dots!.read(reader);
-      lengths.push(reader.at - from);
-    });
+    this.#readByKey(reader, undefined, (entry) => lengths.push(skipContent(reader, entry.shape, isState)));
     return lengths;
+  }
+
+  /** An encoded state or change with other keys. */
+  renamed(
+    bytes: Uint8Array,
+    lengths: readonly number[] | undefined,
+    isState: boolean,
+    rename: (key: string) => string,
+  ): Omit<LatticeState, "entries"> {
+    const [reader, writer, places] = [new Reader(bytes), new Writer(), new KeyReader(this.top)];
+    if (isState) writer.block(reader.block());
+    const count = reader.count(2);
+    const parts = Array.from({ length: count }, (_, at) => {
+      const key = rename(reader.text());
+      const length =
+        lengths?.[at] ??
+        (at === count - 1
+          ? reader.left
+          : skipContent(new Reader(bytes, reader.at), places.at(key).shape, isState));
+      return { key, content: reader.raw(length) };
+    }).sort((a, b) => (a.key < b.key ? -1 : 1));
+    reader.finish();
+    writer.uint(count);
+    for (const { key, content } of parts) {
+      writer.text(key);
+      writer.raw(content);
+    }
+    return { lattices: writer.bytes(), lengths: parts.map(({ content }) => content.length) };
   }
 
   readDeltas(reader: Reader, lengths?: readonly number[]): Deltas {
@@ -205,6 +228,40 @@ export class Lattices {
 
 /** The lattices of a document, or the substitute for documents without lattices. */
 export type AnyLattices = Pick<Lattices, keyof Lattices>;
+
+/** Encoded lattices, with the length of each entry's content. */
+export interface LatticeState {
+  readonly lattices: Uint8Array;
+  readonly lengths: readonly number[];
+  readonly entries: readonly Entry[];
+}
+
+/** Encodes a context and sorted entries, with their own stores or the given ones. */
+export function stateOf(
+  context: ReadonlyCausalContext,
+  entries: readonly Entry[],
+  stores?: ReadonlyMap<Entry, unknown>,
+): LatticeState {
+  const writer = new Writer();
+  writer.block(encodeCausalContext(context));
+  writer.uint(entries.length);
+  const lengths = entries.map((entry) => {
+    writer.text(entry.key);
+    const from = writer.length;
+    entry.shape.dots!.write(writer, stores?.get(entry) ?? entry.store);
+    return writer.length - from;
+  });
+  return { lattices: writer.bytes(), lengths, entries };
+}
+
+/** Skips the content of an entry in a state or a change; returns its length. */
+export function skipContent(reader: Reader, { dots }: Shape, isState: boolean): number {
+  if (dots === undefined) throw new CorruptBytesError("a text or list is encoded as a lattice");
+  const from = reader.at;
+  if (!isState) for (let left = reader.count(3); left > 0; left--) readDot(reader);
+  dots.read(reader);
+  return reader.at - from;
+}
 
 /** Creates the state of an entry if needed; returns the entry. */
 export function opened(entry: Entry): Entry {

@@ -18,15 +18,24 @@ export function withLengths(update: Uint8Array, lattices: AnyLattices): Uint8Arr
   for (const { runs } of sections)
     for (const { delta } of runs)
       if (delta !== undefined) all.push(lattices.lengths(new Reader(delta.bytes), false));
+  return updateWithLengths(update, all);
+}
+
+export function updateWithLengths(update: Uint8Array, all: readonly (readonly number[])[]): Uint8Array {
   if (all.every(({ length }) => length <= 1)) return update;
   const writer = wrapperOf(update);
   for (const lengths of all) writeLengths(writer, lengths);
   return writer.sealed();
 }
 
-export function documentWithLengths(document: Uint8Array, lattices: AnyLattices): Uint8Array {
+/** The kinds follow the lengths after a 0, which no length is. Version 0.3.0 ignores these further numbers. */
+export function documentWithLengths(
+  document: Uint8Array,
+  lengths: readonly number[],
+  kinds: Uint8Array,
+): Uint8Array {
   const writer = wrapperOf(document);
-  writeLengths(writer, lattices.lengths(new Reader(lattices.encoded()), true));
+  writeLengths(writer, [...lengths, 0, ...kinds]);
   return writer.sealed();
 }
 

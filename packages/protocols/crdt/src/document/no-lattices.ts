@@ -1,9 +1,8 @@
 import type { MutableCausalContext } from "@coterie/clocks";
 import type { Reader } from "../bytes/reader.ts";
-import type { Writer } from "../bytes/writer.ts";
 import { Entry } from "./entry.ts";
 import { UnknownPartError } from "./key-lookup.ts";
-import type { AnyLattices, Deltas, ForeignLattices } from "./lattices.ts";
+import type { AnyLattices, Deltas, ForeignLattices, LatticeState } from "./lattices.ts";
 import type { Shape } from "./shape.ts";
 
 /** The encoded state of a document without lattices: an empty causal context and no entries. */
@@ -37,9 +36,15 @@ export class NoLattices implements AnyLattices {
     return [];
   }
 
-  write(writer: Writer): void {
-    writer.raw(EMPTY);
+  state(): LatticeState {
+    return this.renamed(EMPTY);
   }
+
+  renamed(lattices: Uint8Array): LatticeState {
+    return { lattices, lengths: [], entries: [] };
+  }
+
+  clear(): void {}
 
   forget(): void {}
 

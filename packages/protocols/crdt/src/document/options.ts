@@ -25,15 +25,17 @@ export interface DocumentOptions extends SequenceOptions {
    * whole lattice state. Default 1 MiB, or 256 MiB with `history`.
    */
   readonly historyBytesMax?: number;
-  /** Maximum number of texts and lists in the document. Default 65,536. */
+  /** Maximum number of texts and lists in the document. Default 1,048,576. */
   readonly partsMax?: number;
 }
 
 export interface DocumentEncodeOptions extends EncodeOptions {
   /**
-   * Include the length of each part, so that programs with an older schema can open the document. Builds that predate this option
-   * cannot read the result. Default false.
+   * Use a format that is several times smaller and opens faster, but that versions up to 0.3.0 cannot read. It has no effect if
+   * history is included, or if a part has a custom codec. Default false.
    */
+  readonly compact?: boolean;
+  /** Has no effect: the lengths of the parts are always included. */
   readonly lengths?: boolean;
 }
 

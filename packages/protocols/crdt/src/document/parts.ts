@@ -1,8 +1,9 @@
 /** The parts of a schema as separate exports, so that bundlers can omit unused ones. */
+
 import { describe } from "../arguments.ts";
-import { CorruptBytesError, InvalidArgumentError } from "../errors.ts";
+import { InvalidArgumentError } from "../errors.ts";
 import { disableWinsFlag as disableWins, enableWinsFlag as enableWins } from "../flags/flags.ts";
-import { type Codec, checkedCodec, json, type Key, text as textCodec } from "../kernel/codec.ts";
+import { anyKey, type Codec, checkedCodec, json, type Key, text as textCodec } from "../kernel/codec.ts";
 import { checkedRules } from "../rich/mark.ts";
 import { orSet as addWins } from "../sets/or-set.ts";
 import { removeWinsSet as removeWins } from "../sets/remove-wins-set.ts";
@@ -27,6 +28,7 @@ import type {
 import { formattedText, movableValues, plainText, values } from "./sequence-kinds.ts";
 import { type SequenceKind, useKind } from "./sequences.ts";
 import { checkSchema } from "./shape.ts";
+import { includeCodecs, type Maker, makers } from "./signature.ts";
 import { includeLattices } from "./with-lattices.ts";
 
 /** A map with fixed fields. */
@@ -49,6 +51,12 @@ export function record<const S extends Schema>(schema: S): RecordSchema<S> {
   return { kind: "record", values: schema };
 }
 
+/** A record in which a removal wins over concurrent changes. Only `add` and `assign` create a key. */
+export const removeWinsRecord: SchemaParts["removeWinsRecord"] = (schema) => ({
+  ...record(schema),
+  removeWins: true,
+});
+
 /** A list of nested values. */
 export function listOf<const S extends Schema>(schema: S): ListOfSchema<S> {
   checkSchema(schema, "the values of a list");
@@ -59,82 +67,74 @@ export function listOf<const S extends Schema>(schema: S): ListOfSchema<S> {
   };
 }
 
-export const text: SchemaParts["text"] = () => sequence(plainText, { kind: "text" });
+export const text: SchemaParts["text"] = () => sequence(text, plainText, { kind: "text" });
 
 export const richText: SchemaParts["richText"] = (marks = {}) =>
-  sequence(formattedText, { kind: "richText", marks: checkedRules(marks) });
+  sequence(richText, formattedText, { kind: "richText", marks: checkedRules(marks) });
 
 export const list: SchemaParts["list"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  sequence(values, { kind: "list", codec: checkedCodec(codec) });
+  sequence(list, values, { kind: "list", codec: listCodec(codec) });
 
 export const movableList: SchemaParts["movableList"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  sequence(movableValues, { kind: "movableList", codec: checkedCodec(codec) });
+  sequence(movableList, movableValues, { kind: "movableList", codec: listCodec(codec) });
 
 export const gSet: SchemaParts["gSet"] = <T extends Key>(codec: Codec<T> = anyKey as Codec<T>) =>
-  leafSchema("gSet", growingSetLeaf(checkedCodec(codec)), codec);
+  leafSchema(gSet, "gSet", growingSetLeaf(checkedCodec(codec)), codec);
 
 export const twoPhaseSet: SchemaParts["twoPhaseSet"] = <T extends Key>(
   codec: Codec<T> = anyKey as Codec<T>,
-) => leafSchema("twoPhaseSet", twoPhaseSetLeaf(checkedCodec(codec)), codec);
+) => leafSchema(twoPhaseSet, "twoPhaseSet", twoPhaseSetLeaf(checkedCodec(codec)), codec);
 
 export const orSet: SchemaParts["orSet"] = <T extends Key>(codec: Codec<T> = anyKey as Codec<T>) =>
-  leafSchema("orSet", setLeaf(addWins(checkedCodec(codec))), codec);
+  leafSchema(orSet, "orSet", setLeaf(addWins(checkedCodec(codec))), codec);
 
 export const removeWinsSet: SchemaParts["removeWinsSet"] = <T extends Key>(
   codec: Codec<T> = anyKey as Codec<T>,
-) => leafSchema("removeWinsSet", strictSetLeaf(removeWins(checkedCodec(codec))), codec);
+) => leafSchema(removeWinsSet, "removeWinsSet", strictSetLeaf(removeWins(checkedCodec(codec))), codec);
 
 export const enableWinsFlag: SchemaParts["enableWinsFlag"] = () =>
-  leafSchema("enableWinsFlag", flagLeaf(enableWins));
+  leafSchema(enableWinsFlag, "enableWinsFlag", flagLeaf(enableWins));
 
 export const disableWinsFlag: SchemaParts["disableWinsFlag"] = () =>
-  leafSchema("disableWinsFlag", flagLeaf(disableWins));
+  leafSchema(disableWinsFlag, "disableWinsFlag", flagLeaf(disableWins));
 
-export const counter: SchemaParts["counter"] = () => leafSchema("counter", counterLeaf);
+export const counter: SchemaParts["counter"] = () => leafSchema(counter, "counter", counterLeaf);
 
 export const boundedCounter: SchemaParts["boundedCounter"] = () =>
-  leafSchema("boundedCounter", boundedCounterLeaf);
+  leafSchema(boundedCounter, "boundedCounter", boundedCounterLeaf);
 
-export const maxRegister: SchemaParts["maxRegister"] = () => leafSchema("maxRegister", highestLeaf);
+export const maxRegister: SchemaParts["maxRegister"] = () =>
+  leafSchema(maxRegister, "maxRegister", highestLeaf);
 
-export const minRegister: SchemaParts["minRegister"] = () => leafSchema("minRegister", lowestLeaf);
+export const minRegister: SchemaParts["minRegister"] = () =>
+  leafSchema(minRegister, "minRegister", lowestLeaf);
 
 export const lwwRegister: SchemaParts["lwwRegister"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  leafSchema("lwwRegister", registerLeaf(checkedCodec(codec)), codec);
+  leafSchema(lwwRegister, "lwwRegister", registerLeaf(checkedCodec(codec)), codec);
 
 export const mvRegister: SchemaParts["mvRegister"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  leafSchema("mvRegister", siblingsLeaf(checkedCodec(codec)), codec);
+  leafSchema(mvRegister, "mvRegister", siblingsLeaf(checkedCodec(codec)), codec);
 
-export const movableTree: SchemaParts["movableTree"] = () => leafSchema("movableTree", treeLeaf);
+export const movableTree: SchemaParts["movableTree"] = () => leafSchema(movableTree, "movableTree", treeLeaf);
 
-function sequence<S extends SequenceSchema>(kind: SequenceKind, schema: S): S {
+function listCodec<T>(codec: Codec<T>): Codec<T> {
+  includeCodecs();
+  return checkedCodec(codec);
+}
+
+function sequence<S extends SequenceSchema>(maker: Maker, kind: SequenceKind, schema: S): S {
+  makers.set(kind.name, maker);
   useKind(kind);
   return schema;
 }
 
 function leafSchema<const Kind extends string, View, Value>(
+  maker: Maker,
   kind: Kind,
   leaf: Leaf<View, Value>,
   codec?: Codec<unknown>,
 ): LeafSchema<Kind, View, Value> {
   includeLattices();
+  makers.set(kind, maker);
   return { kind, leaf: codec === undefined ? leaf : { ...leaf, codec } };
-}
-
-/** JSON values that a set can contain: text, numbers and booleans. */
-const anyKey: Codec<Key> = {
-  write(writer, value) {
-    if (!isKey(value))
-      throw new InvalidArgumentError("Set elements must be text, finite numbers or booleans.");
-    json.write(writer, value);
-  },
-  read(reader) {
-    const value = json.read(reader);
-    if (!isKey(value)) throw new CorruptBytesError("an element of a set is not text, a number or a boolean");
-    return value;
-  },
-};
-
-function isKey(value: unknown): value is Key {
-  return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
 }

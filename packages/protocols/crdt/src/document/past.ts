@@ -75,6 +75,7 @@ export function changesBetween(
   const [was, is] = [readingAt(replica, before), readingAt(replica, after)];
   const changes: AnyChange[] = [];
   for (const [key, part] of replica.contents.sequences) {
+    if (part.entry.isHidden) continue;
     const [from, to] = [was.sequences.get(key)!.version, is.sequences.get(key)!.version];
     const { path, schema } = part;
     const change = part.changesBetween(from, to);

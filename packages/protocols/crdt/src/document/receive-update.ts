@@ -3,6 +3,8 @@ import { applyUpdate, takeReadyUpdates, waitForLengths } from "./apply-update.ts
 import { encodeDocument } from "./document-format.ts";
 import { DocumentState, type OpenOptions } from "./document-state.ts";
 import { updateSince } from "./exchange.ts";
+import { Feature } from "./feature.ts";
+import type { withInferredKinds } from "./infer-kinds.ts";
 import { UnknownPartError } from "./key-lookup.ts";
 import { type RawData, RawDocument, readRaw } from "./raw-document.ts";
 import type { Schema } from "./schema.ts";
@@ -11,6 +13,9 @@ import { UPDATE } from "./update-format.ts";
 
 /** Maximum nesting of raw documents. A level is added by each program with an older schema that forwards the document. */
 const DEPTH_MAX = 32;
+
+/** Only a program with all types of parts can tell which of them old bytes fit. */
+export const kindInference: Feature<typeof withInferredKinds> = new Feature();
 
 /** Creates or decodes a document. If the document has parts that the schema lacks, its bytes are kept for other replicas. */
 export function openState(
@@ -31,12 +36,14 @@ function rebuilt(schema: Schema, options: OpenOptions, raw: RawData, depth = 0):
   return state;
 }
 
-function loaded(schema: Schema, options: OpenOptions, document: Uint8Array): DocumentState {
+function loaded(schema: Schema, options: OpenOptions, document: Uint8Array, infers = true): DocumentState {
   const state = new DocumentState(schema, options);
   try {
     state.load(document);
     return state;
   } catch (error) {
+    const inferred = infers && kindInference.provided?.(document, state.contents.top, options.compression);
+    if (inferred) return loaded(schema, options, inferred, false);
     if (!(error instanceof UnknownPartError)) throw error;
   }
   const passing = new DocumentState(schema, options, true);
@@ -76,15 +83,17 @@ export function applyWaiting(state: DocumentState): number {
 }
 
 /** Applies an update. The first update with unknown parts and all later updates are also kept as received. */
-function take(state: DocumentState, bytes: Uint8Array, depth = 0): number {
+function take(state: DocumentState, bytes: Uint8Array, depth = 0, infers = true): number {
   const raw = readRaw(bytes, UPDATE) ?? readRaw(bytes, DOCUMENT, state.options.compression);
   if (raw !== undefined) return applyRaw(state, bytes, raw, depth);
   const apply = (): number => applyUpdate(state, bytes);
-  if (state.raw !== undefined) return state.raw.take(bytes, apply);
   try {
-    return apply();
+    return state.raw === undefined ? apply() : state.raw.take(bytes, apply);
   } catch (error) {
     if (!(error instanceof UnknownPartError)) throw error;
+    const inferred = infers && kindInference.provided?.(bytes, state.contents.top, state.options.compression);
+    if (inferred) return take(state, inferred, depth, false);
+    if (state.raw !== undefined) throw error;
     return keep(state, bytes, apply);
   }
 }
@@ -97,7 +106,7 @@ function applyRaw(state: DocumentState, bytes: Uint8Array, raw: RawData, depth: 
   if (depth === DEPTH_MAX) throw new CorruptBytesError("raw documents are nested too deeply");
   const there = rebuilt(state.contents.root, { replica: state.replica }, raw, depth + 1);
   const update = missingFrom(there, state);
-  if (there.raw === undefined) return take(state, update);
+  if (there.raw === undefined && state.raw === undefined) return take(state, update);
   return keep(state, bytes, () => {
     try {
       return applyUpdate(state, update);

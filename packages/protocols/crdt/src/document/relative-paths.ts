@@ -1,8 +1,12 @@
+import { readName, writeName } from "../bytes/names.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
 import type { Entry } from "./entry.ts";
+import { addHidden, checkRoot, localName } from "./hidden-fields.ts";
 import { below, UnknownPartError } from "./key-lookup.ts";
+import { addKinds, bareKinds } from "./kinds.ts";
+import type { AnyLattices } from "./lattices.ts";
 
 /** The kinds of steps. A step is written as one number: the kind in the lowest bits, and the length of the following name. */
 const PART = 0;
@@ -18,20 +22,33 @@ export class PathWriter {
   readonly #writer: Writer;
   #at: Entry;
 
-  constructor(writer: Writer, top: Entry) {
+  readonly #isCompact: boolean;
+  #isFirst = true;
+
+  /** Compact paths have shorter UUIDs, begin with the root's signature, and have a signature after the name of each field. */
+  constructor(writer: Writer, top: Entry, isCompact: boolean) {
+    this.#isCompact = isCompact;
     this.#writer = writer;
     this.#at = top;
   }
 
   write(part: Entry): void {
     const { above, name } = part;
+    if (this.#isCompact && this.#isFirst) this.#writer.uint(this.#at.shape.signature);
+    this.#isFirst = false;
     if (above === undefined) {
       this.#writer.uint(TOP);
       return;
     }
     this.#go(above);
     if (name === 0) this.#writer.uint(HERE);
-    else this.#writer.kindOfText(name, PART);
+    else this.#step(part, PART);
+  }
+
+  #step({ name, isKey, shape }: Entry, kind: number): void {
+    if (this.#isCompact) writeName(this.#writer, name as string, kind);
+    else this.#writer.kindOfText(name as string, kind);
+    if (this.#isCompact && !isKey) this.#writer.uint(shape.signature);
   }
 
   /** Writes the steps from the previous part to `to`: first up to the common ancestor, then down. */
@@ -44,7 +61,7 @@ export class PathWriter {
       common = common.above!;
     }
     for (let at = this.#at; at.stem !== common.stem; at = at.above!) this.#writer.uint(LEAVE);
-    for (let at = down.length - 1; at >= 0; at--) this.#writer.kindOfText(down[at]!.name as string, ENTER);
+    for (let at = down.length - 1; at >= 0; at--) this.#step(down[at]!, ENTER);
     this.#at = to;
   }
 }
@@ -59,7 +76,14 @@ export class PathReader {
   readonly #top: Entry;
   #at: Entry;
 
-  constructor(reader: Reader, top: Entry) {
+  readonly #lattices: AnyLattices;
+  readonly isCompact: boolean;
+  #isFirst = true;
+
+  constructor(reader: Reader, lattices: AnyLattices, isCompact: boolean) {
+    const { top } = lattices;
+    this.#lattices = lattices;
+    this.isCompact = isCompact;
     this.#reader = reader;
     this.#top = top;
     this.#at = top;
@@ -68,6 +92,8 @@ export class PathReader {
   /** Throws CorruptBytesError for an invalid path, and InvalidUpdateError if the schema has no part there. */
   read(): Entry {
     const reader = this.#reader;
+    if (this.isCompact && this.#isFirst) checkRoot(this.#lattices, reader.uint());
+    this.#isFirst = false;
     for (;;) {
       const step = reader.uint();
       const kind = step % KINDS;
@@ -78,7 +104,7 @@ export class PathReader {
         this.#at = this.#at.above;
         continue;
       }
-      const name = reader.textOf((step - kind) / KINDS);
+      const name = this.isCompact ? this.#compactName(step) : reader.textOf((step - kind) / KINDS);
       const next = below(this.#at, name);
       if (next === undefined) throw new UnknownPartError(`${JSON.stringify(name)} in ${this.#at.key}`);
       if (kind === PART && !next.shape.isPart)
@@ -88,9 +114,31 @@ export class PathReader {
     }
   }
 
+  /** Reads a name, and adds a hidden field if the schema lacks it. */
+  #compactName(step: number): string {
+    const at = this.#at;
+    const written = readName(this.#reader, step);
+    if (at.shape.values !== undefined || at.shape.isPart) return written;
+    const signature = this.#reader.uint();
+    const name = localName(at.shape, written, signature);
+    if (at.shape.slotOf(name) !== undefined) return name;
+    const kinds = bareKinds(this.#top.shape.signature);
+    addKinds(kinds, at).fields.set(name, bareKinds(signature));
+    addHidden(this.#lattices, kinds);
+    followShape(at);
+    return name;
+  }
+
   #here(step: number): Entry {
     if (step === HERE && this.#at.isKey) return this.#at.mark;
     if (step === TOP && this.#top.shape.isPart) return this.#top;
     throw new CorruptBytesError("a relative path leads nowhere");
   }
+}
+
+/** Gives the current shapes to an entry whose record keys may not be stored yet. */
+function followShape(entry: Entry): void {
+  if (entry.above === undefined) return;
+  followShape(entry.above);
+  if (entry.isKey) entry.reshape(entry.above.shape.values!);
 }

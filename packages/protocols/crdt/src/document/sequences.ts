@@ -14,6 +14,7 @@ import type { Text, TextFactory } from "../text/text.ts";
 import type { FirstInsertion } from "../text/unopened-text.ts";
 import type { Assignment, Write } from "./assign/assignment.ts";
 import type { Entry } from "./entry.ts";
+import type { Epoch } from "./epoch.ts";
 import { notIncluded } from "./feature.ts";
 import type { Path, SequenceSchema } from "./schema.ts";
 
@@ -31,6 +32,10 @@ export class SequencePart {
   undo: Undo | undefined = undefined;
   /** The first sequence number of the current transaction; negative if the transaction has not edited this part. */
   editedFrom = -1;
+  /** Whether the current transaction has made the first edit, without an engine. */
+  isFilling = false;
+  /** The encoded kinds of an update that changes only this part. */
+  kinds: Uint8Array | undefined = undefined;
   readonly #texts: TextFactory | undefined;
   #first: FirstInsertion | undefined;
   #sequence: AnySequence | undefined;
@@ -117,6 +122,18 @@ export class SequencePart {
     return isWhole ? this.#texts!.encoded(this.#first!) : this.sequence.encode(options);
   }
 
+  /** The content of a text that has at most one insertion, and no engine yet. */
+  get first(): FirstInsertion | undefined {
+    return this.#first;
+  }
+
+  /** The single insertion of a text, or else the encoding. */
+  stored(): FirstInsertion | Uint8Array {
+    if (this.#first !== undefined) return this.#first;
+    const bytes = this.encode({});
+    return this.#texts?.readFirstInsertion(bytes) ?? bytes;
+  }
+
   get text(): string {
     return this.#first === undefined ? this.sequence.toString() : this.#first.text;
   }
@@ -140,15 +157,14 @@ export class SequencePart {
   /** The whole content, as a change to an empty part. */
   get inserted(): PartChange {
     const value = this.value();
-    if (this.schema.kind !== "richText")
-      return { steps: [{ index: 0, removed: 0, inserted: value as Joinable }] };
+    if (this.schema.kind !== "richText") return { steps: insertion(value as Joinable) };
     const formatted: FormattedRange[] = [];
     let text = "";
     for (const { insert, attributes } of value as readonly FormattedText[]) {
       formatted.push({ index: text.length, length: insert.length, attributes });
       text += insert;
     }
-    return { steps: [{ index: 0, removed: 0, inserted: text }], formatted };
+    return { steps: insertion(text), formatted };
   }
 
   changesBetween(before: Version, after: Version): PartChange {
@@ -167,6 +183,10 @@ export class SequencePart {
   }
 }
 
+function insertion(inserted: Joinable): readonly Step<Joinable>[] {
+  return Object.freeze([Object.freeze({ index: 0, removed: 0, inserted })]);
+}
+
 export interface PartChange {
   readonly steps: readonly Step<Joinable>[];
   readonly formatted?: readonly FormattedRange[];
@@ -174,6 +194,7 @@ export interface PartChange {
 
 /** Gives a view access to its text or list. */
 export interface SequenceCell {
+  readonly epoch: Epoch;
   readonly part: SequencePart;
   edit(change: (part: SequencePart) => void): void;
 }
@@ -241,10 +262,15 @@ export function decodedPart(entry: Entry, bytes: Uint8Array, options: SequenceOp
     : new SequencePart(entry, schema, undefined, texts, first);
 }
 
-/** Decodes only the engine, to read operations. */
-export function decodedEngine(entry: Entry, bytes: Uint8Array, options: SequenceOptions): Engine {
-  const texts = kindOf(sequenceSchema(entry)).factory?.(options);
-  return texts === undefined ? decodedPart(entry, bytes, options).engine : texts.decodeEngine(bytes);
+/** A text with one insertion; undefined if the part or the insertion is unsuitable for that form. */
+export function insertedPart(
+  entry: Entry,
+  first: FirstInsertion,
+  options: SequenceOptions,
+): SequencePart | undefined {
+  const schema = sequenceSchema(entry);
+  const texts = kindOf(schema).factory?.(options);
+  return texts?.firstInsertion(first.text) && new SequencePart(entry, schema, undefined, texts, first);
 }
 
 function sequenceSchema(entry: Entry): SequenceSchema {

@@ -44,6 +44,11 @@ export class SharedContext implements MutableCausalContext {
     return this.#whole;
   }
 
+  clear(): void {
+    this.#main = NOTHING;
+    this.#newcomers = undefined;
+  }
+
   add(id: string, counter: number): boolean {
     if (this.#main === NOTHING) return this.#writable.add(id, counter);
     const writers = this.#main.vector.size;

@@ -7,17 +7,18 @@ import { AMBIGUOUS, type Replicas, readDigest, writeDigest } from "../sequence/r
 import type { OwnOperations } from "../sequence/stage.ts";
 import type { Version } from "../sequence/version.ts";
 import type { Contents } from "./contents.ts";
-import type { Entry } from "./entry.ts";
 import type { Epoch } from "./epoch.ts";
-import type { Run } from "./history.ts";
+import type { History, Run } from "./history.ts";
 import { UnknownPartError } from "./key-lookup.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
+import { writeNew } from "./new-texts.ts";
 import { PathReader, PathWriter } from "./relative-paths.ts";
-import { type Operations, UPDATE, type Update } from "./update-format.ts";
+import { COMPACT_FORMAT, type Operations, UPDATE, type Update } from "./update-format.ts";
 import { BASE, checkReceivedReplica } from "./version.ts";
 
 /** The format for a replica's own changes, in which each id and name appears only once. */
 const SHORT_FORMAT = 5;
+const SAME_PART = 2;
 
 /** Reused for all updates, which are returned as copies. */
 const writer = new Writer(256);
@@ -33,8 +34,13 @@ export interface OwnChanges {
   readonly runs: readonly Run[];
 }
 
+interface Known {
+  readonly contents: Contents;
+  readonly history: History;
+}
+
 export function isShort(bytes: Uint8Array): boolean {
-  return isBytes(bytes) && bytes[0] === UPDATE && bytes[1] === SHORT_FORMAT;
+  return isBytes(bytes) && bytes[0] === UPDATE && (bytes[1] === SHORT_FORMAT || bytes[1] === COMPACT_FORMAT);
 }
 
 /**
@@ -46,11 +52,14 @@ export function isShort(bytes: Uint8Array): boolean {
  * history was discarded; in that case, epoch and mark; dependencies; the first operation's number; the runs; checksum. A run in
  * a text or list begins with twice the number of a part that was already named, or with 0, the part's path and its operations.
  * The run's size follows. A lattice change begins with twice the number of its deltas plus one.
+ *
+ * COMPACT_FORMAT has compact paths. If its first text or list is that of the writer's previous operation, the run begins with
+ * SAME_PART and has no path.
  */
 export function encodeShort(
   { epoch, causes, replica, from, runs }: OwnChanges,
-  contents: Contents,
-  known: Replicas,
+  { contents, history }: Known,
+  isCompact: boolean,
 ): Uint8Array | undefined {
   body.reset();
   body.isExact = true;
@@ -68,7 +77,7 @@ export function encodeShort(
     body.uint(count);
   }
   body.uint(from);
-  const places = new PathWriter(body, contents.top);
+  const places = new PathWriter(body, contents.top, isCompact);
   const parts = new Map<string, number>();
   for (const { part, size, seq, delta } of runs) {
     if (part === undefined) {
@@ -76,37 +85,52 @@ export function encodeShort(
       continue;
     }
     const number = parts.get(part);
-    body.uint(2 * (number ?? 0));
+    const isSame = isCompact && parts.size === 0 && part === partBefore(history, replica, from);
+    body.uint(isSame ? SAME_PART : 2 * (number ?? 0));
     if (number === undefined) {
       parts.set(part, parts.size + 1);
-      const { entry, engine } = contents.sequences.get(part)!;
-      places.write(entry);
-      engine.writeOwn(body, seq, numberOf);
+      const own = contents.sequences.get(part)!;
+      if (!isSame) places.write(own.entry);
+      if (own.first) writeNew(body, own.first);
+      else own.engine.writeOwn(body, seq, numberOf);
     }
     body.uint(size);
   }
   if (!body.isExact) return undefined;
   writer.reset();
   writer.byte(UPDATE);
-  writer.byte(SHORT_FORMAT);
-  writeIds(writer, ids.keys(), ids.size, (id) => id !== replica || from > 0, known);
+  writer.byte(isCompact ? COMPACT_FORMAT : SHORT_FORMAT);
+  writeIds(writer, ids.keys(), ids.size, (id) => id !== replica || from > 0, history.known);
   writer.append(body);
   return writer.sealed();
 }
 
-/** The replica that wrote an update in this format. All ids in the update must be known. */
-export function writerOf(bytes: Uint8Array, known: Replicas): string {
+function partBefore(history: History, replica: string, from: number): string | undefined {
+  return history.since(replica, from - 1, from)[0]?.part;
+}
+
+/** The writer of an update in this format, and the number of its first operation. All ids in the update must be known. */
+export function startOf(
+  bytes: Uint8Array,
+  known: Replicas,
+): { readonly replica: string; readonly from: number } {
   const reader = Reader.sealed(bytes);
   reader.raw(2);
-  return (readIds(reader, known) as readonly string[])[0]!;
+  const replica = (readIds(reader, known) as readonly string[])[0]!;
+  const head = reader.uint();
+  for (let left = head + (head % 2); left > 0; left--) reader.uint();
+  return { replica, from: reader.uint() };
 }
 
 /** Decodes an update written by `encodeShort`, or returns the first unknown replica in it. */
-export function decodeShort(bytes: Uint8Array, top: Entry, known: Replicas): Update | UnknownReplica {
+export function decodeShort(bytes: Uint8Array, { contents, history }: Known): Update | UnknownReplica {
   const reader = Reader.sealed(bytes);
-  reader.raw(2);
-  const ids = readIds(reader, known);
+  reader.byte();
+  const isCompact = reader.byte() === COMPACT_FORMAT;
+  const ids = readIds(reader, history.known);
   if ("digest" in ids) return ids;
+  // A raw document forwards its updates as they are, also to replicas that cannot read compact ones.
+  if (isCompact && contents.lattices.skipsUnknown) throw new UnknownPartError("parts");
   // Operations may refer to `~`, the owner of the content that was kept when history was discarded.
   for (const [at, id] of ids.entries()) if (at === 0 || id !== BASE) checkReceivedReplica(id);
   reader.ids = ids;
@@ -117,7 +141,7 @@ export function decodeShort(bytes: Uint8Array, top: Entry, known: Replicas): Upd
   const causes = new Map<string, number>();
   for (let left = (head - (head % 2)) / 2; left > 0; left--) causes.set(reader.id(), reader.uint());
   const from = reader.uint();
-  const places = new PathReader(reader, top);
+  const places = new PathReader(reader, contents.lattices, isCompact);
   const parts = new Map<string, Operations>();
   const names: string[] = [];
   const nexts: number[] = [];
@@ -132,9 +156,11 @@ export function decodeShort(bytes: Uint8Array, top: Entry, known: Replicas): Upd
       continue;
     }
     let part = head / 2 - 1;
-    if (part < 0) {
+    const isSame = isCompact && head === SAME_PART && names.length === 0;
+    if (part < 0 || isSame) {
       part = names.length;
-      const { key } = places.read();
+      // Without the previous operation, the update waits or is outdated, and its key is not used.
+      const key = isSame ? (partBefore(history, ids[0]!, from) ?? "") : places.read().key;
       if (parts.has(key)) throw new InvalidUpdateError("it names a part twice");
       const operations = readOperations(reader, ids);
       parts.set(key, operations);
@@ -159,7 +185,7 @@ export function decodeShort(bytes: Uint8Array, top: Entry, known: Replicas): Upd
 function readOperations(reader: Reader, ids: readonly string[]): OwnOperations {
   const head = reader.uint();
   const kind = head % 4;
-  return { ids, kind, seq: reader.uint(), bytes: reader.raw((head - kind) / 4) };
+  return { ids, kind, seq: reader.uint(), bytes: reader.take((head - kind) / 4) };
 }
 
 /** A digest of a replica id that matches no known replica, or more than one. */

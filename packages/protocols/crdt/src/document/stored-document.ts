@@ -6,10 +6,12 @@ import { type Compression, inflate } from "../sequence/body.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import type { Contents } from "./contents.ts";
 import type { Epoch } from "./epoch.ts";
-import { missingAt, type Replica, type Source } from "./exchange.ts";
+import { lacksDeltas, missingAt, type Replica, type Source } from "./exchange.ts";
+import { adoptKinds } from "./hidden-fields.ts";
 import { type Base, History } from "./history.ts";
 import { LENGTHS_FORMAT, readLengths } from "./lengths.ts";
-import { decodedEngine, sequenceOptionsOf } from "./sequences.ts";
+import { renamedSections } from "./local-keys.ts";
+import { decodedPart, sequenceOptionsOf } from "./sequences.ts";
 import { readSections, type Section, type Update, withoutRuns } from "./update-format.ts";
 import { readVersion } from "./version.ts";
 
@@ -26,6 +28,7 @@ export interface StoredDocument {
   readonly lattices: Uint8Array;
   /** The length of each lattice's content, if included. */
   readonly lengths?: readonly number[];
+  readonly kinds?: Uint8Array | undefined;
   /** The texts and lists, sorted by key. */
   readonly keys: readonly string[];
   readonly parts: readonly Uint8Array[];
@@ -48,7 +51,8 @@ export function readStored(bytes: Uint8Array, compression: Compression | undefin
     const stored = readStored(inner, compression);
     const lengths = readLengths(reader);
     reader.finish();
-    return { ...stored, lengths };
+    const end = lengths.indexOf(0);
+    return { ...stored, lengths, kinds: end < 0 ? undefined : Uint8Array.from(lengths.splice(end).slice(1)) };
   }
   if (format !== FORMAT) throw new CorruptBytesError(`format ${format} is not known to this version`);
   const flags = reader.byte();
@@ -68,6 +72,22 @@ export function readStored(bytes: Uint8Array, compression: Compression | undefin
   const sections = readSections(body, (number) => keys[number - 1], base ? "some" : "none");
   body.finish();
   return { base, epoch, lattices, keys, parts, sections };
+}
+
+/** Adds the hidden fields of a stored document to `contents`; returns the document with local keys. */
+export function adoptStored(stored: StoredDocument, { lattices }: Contents): StoredDocument {
+  const rename = adoptKinds(lattices, stored.kinds);
+  if (rename === undefined) return stored;
+  const { base } = stored;
+  return {
+    ...stored,
+    ...lattices.renamed(stored.lattices, stored.lengths, true, rename),
+    base: base?.lattices
+      ? { ...base, lattices: lattices.renamed(base.lattices, undefined, true, rename).lattices }
+      : base,
+    keys: stored.keys.map(rename),
+    sections: renamedSections(stored.sections, lattices, rename),
+  };
 }
 
 function readBase(body: Reader): Base {
@@ -106,11 +126,12 @@ export function missingChangesIn(stored: StoredDocument, replica: Replica, optio
   if (epoch.number < number)
     return { epoch, withBase: false, causes: new Map(), lattices: undefined, parts: new Map(), sections };
   const source = sourceOf(stored, contents, sequenceOptionsOf(options));
-  return { ...missingAt(source, { epoch: number, mark, seen: history.version() }), lengths: stored.lengths };
+  const update = missingAt(source, { epoch: number, mark, seen: history.version() });
+  return lacksDeltas(update) ? { ...update, lattices: stored.lattices, lengths: stored.lengths } : update;
 }
 
 function sourceOf(stored: StoredDocument, contents: Contents, options: SequenceOptions): Source {
-  const { epoch, keys, parts, lattices } = stored;
+  const { epoch, keys, parts } = stored;
   const sections = contents.lattices.skipsUnknown
     ? withoutRuns(stored.sections, (key) => !contents.has(key))
     : stored.sections;
@@ -123,10 +144,9 @@ function sourceOf(stored: StoredDocument, contents: Contents, options: SequenceO
   return {
     epoch,
     history,
-    engineAt(key) {
+    partAt(key) {
       const entry = contents.sequences.get(key)?.entry ?? contents.at(key);
-      return decodedEngine(entry, parts[numbers.get(key)!]!, options);
+      return decodedPart(entry, parts[numbers.get(key)!]!, options);
     },
-    lattices: () => lattices,
   };
 }

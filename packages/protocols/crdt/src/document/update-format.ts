@@ -10,12 +10,21 @@ import { readReplica, readVersion } from "./version.ts";
 
 export const UPDATE = 0xc7;
 const FORMAT = 3;
+/** The format of compact updates and documents. */
+export const COMPACT_FORMAT = 8;
+
+/** The kinds are written as a part with this key. No run refers to it, so version 0.3.0 ignores it. */
+const KINDS = "[0]";
 
 const WITH_BASE = 1;
 const WITH_LATTICES = 2;
 
 /** Written instead of a discarded delta. */
 const nothing = new Uint8Array(0);
+const noVersion: Version = new Map();
+
+/** The writer of the last small update. Allocating a buffer takes longer than encoding a keystroke. */
+let spare: Writer | undefined;
 
 /** One replica's consecutive operations. */
 export interface Section {
@@ -43,13 +52,17 @@ export interface Update<Part extends Operations = Operations> {
   readonly lattices: Uint8Array | undefined;
   /** The length of each lattice's content, if included. */
   readonly lengths?: readonly number[] | undefined;
+  /** The encoded kinds of the parts, if included. */
+  readonly kinds?: Uint8Array | undefined;
   readonly parts: ReadonlyMap<string, Part>;
   readonly sections: readonly Section[];
 }
 
 export function encodeUpdate(update: Update<Uint8Array>): Uint8Array {
-  const { epoch, withBase, causes, lattices, parts, sections } = update;
-  const writer = new Writer(256);
+  const { epoch, withBase, causes, lattices, parts, sections, kinds } = update;
+  const writer = spare ?? new Writer(256);
+  spare = undefined;
+  writer.reset();
   writer.byte(UPDATE);
   writer.byte(FORMAT);
   writer.byte((withBase ? WITH_BASE : 0) | (lattices === undefined ? 0 : WITH_LATTICES));
@@ -58,14 +71,19 @@ export function encodeUpdate(update: Update<Uint8Array>): Uint8Array {
   writeVersion(writer, causes);
   if (withBase) writeVersion(writer, epoch.base);
   if (lattices !== undefined) writer.block(lattices);
-  writer.uint(parts.size);
+  writer.uint(parts.size + (kinds ? 1 : 0));
   const numbers = new Map<string, number>();
   for (const [key, bytes] of parts) {
     numbers.set(key, numbers.size + 1);
     writer.text(key);
     writer.block(bytes);
   }
+  if (kinds) {
+    writer.text(KINDS);
+    writer.block(kinds);
+  }
   writeSections(writer, sections, (part) => numbers.get(part)!, lattices === undefined ? "all" : "none");
+  if (writer.length < 4_096) spare = writer;
   return writer.sealed();
 }
 
@@ -78,14 +96,16 @@ export function decodeUpdate(bytes: Uint8Array): Update<Uint8Array> {
   const mark = reader.uint();
   const causes = readVersion(reader);
   const withBase = (flags & WITH_BASE) !== 0;
-  const base = withBase ? readVersion(reader) : new Map<string, number>();
+  const base = withBase ? readVersion(reader) : noVersion;
   const lattices = flags & WITH_LATTICES ? reader.block() : undefined;
   const parts = new Map<string, Uint8Array>();
   for (let left = reader.count(2); left > 0; left--) parts.set(reader.text(), reader.block());
+  const kinds = parts.get(KINDS);
+  parts.delete(KINDS);
   const keys = [...parts.keys()];
   const sections = readSections(reader, (part) => keys[part - 1], lattices === undefined ? "all" : "none");
   reader.finish();
-  return { epoch: { number, mark, base }, withBase, causes, lattices, parts, sections };
+  return { epoch: { number, mark, base }, withBase, causes, lattices, parts, sections, kinds };
 }
 
 /** The sections without edits to texts and lists that the schema lacks. These operations are still counted. */

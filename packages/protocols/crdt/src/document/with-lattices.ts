@@ -4,17 +4,20 @@ import { planLattice } from "./assign/plan-lattices.ts";
 import { LatticeCell } from "./cells.ts";
 import { deltaWriter, writeDeltas } from "./change.ts";
 import { readChange, writeChange } from "./change-format.ts";
+import { compactParts, readParts, writeParts } from "./compact-parts.ts";
 import { markShape } from "./entry.ts";
 import { recordLookup } from "./key-lookup.ts";
 import { latticeChange, latticeChanges } from "./lattice-changes.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
 import { Lattices } from "./lattices.ts";
 import { type FlagView, flagLeaf } from "./leaves/flag.ts";
-import { documentWithLengths, withLengths } from "./lengths.ts";
+import { withLengths } from "./lengths.ts";
 import { recordValue } from "./reading.ts";
 import { listOfView, recordView, removalCheck } from "./record-views.ts";
 import type { LeafSchema } from "./schema.ts";
 import { shapeOf } from "./shape.ts";
+import { includeCodecs } from "./signature.ts";
+import { stateSince, summaryOf } from "./summary.ts";
 import { latticeAccess } from "./writing.ts";
 
 /** The presence mark of a record key, which keeps the key even if its value is empty. */
@@ -25,7 +28,9 @@ const presence: LeafSchema<"presence", FlagView, boolean> = {
 
 /** Provides the code that documents need for lattices and records. */
 export function includeLattices(): void {
+  includeCodecs();
   markShape.provided = shapeOf(presence);
+  compactParts.provided = { readParts, writeParts };
   deltaWriter.provided = writeDeltas;
   recordLookup.provided = OrderedLookup;
   latticePlugin.provided = {
@@ -33,7 +38,8 @@ export function includeLattices(): void {
     writeChange,
     readChange,
     withLengths,
-    documentWithLengths,
+    summaryOf,
+    stateSince,
     recordValue,
     change: latticeChange,
     changesBetween: latticeChanges,

@@ -119,7 +119,10 @@ export class Writing extends UndoSteps<Step> {
     const part = this.contents.sequence(entry);
     // If a part has content, all record keys above it are already present.
     const marks = part.length > 0 ? [] : marksOf(part.entry.current());
-    if (this.stepsMax > 0 || this.#events.hasListeners) part.open();
+    // Most texts of a board get one insertion, so a listener alone does not make them build an engine.
+    const { hasListeners } = this.#events;
+    if (this.stepsMax === 0 && part.first?.text === "") part.isFilling = hasListeners;
+    else if (this.stepsMax > 0 || hasListeners) part.open();
     if (part.editedFrom < 0) {
       part.editedFrom = part.next(this.replica);
       this.#edited.push(part);
@@ -241,6 +244,8 @@ export class Writing extends UndoSteps<Step> {
       // A text adds a redo step for each undo, even if the undo changed nothing, so the document must add one, too.
       if (this.stepsMax > 0 && (size > 0 || this.mode !== "edit")) sequences.add(part);
       if (this.mode === "edit" && part.isOpen) part.changes.end("local");
+      if (part.isFilling) this.#events.filled(part);
+      part.isFilling = false;
     }
     if (deltas.length > 0) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
     // An undo without effect is still recorded, so that it can be redone.

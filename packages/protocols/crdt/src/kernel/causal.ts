@@ -213,6 +213,11 @@ export class Delta<Store> implements Causal<Store> {
     this.#context ??= contextWith(this.#events);
     return this.#context;
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "Delta";
+  }
 }
 
 function contextWith(events: readonly Dot[]): MutableCausalContext {

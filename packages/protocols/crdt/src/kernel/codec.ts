@@ -173,3 +173,21 @@ export function readEach<K extends Key>(reader: Reader, key: Codec<K>, entry: (n
     entry(name);
   }
 }
+
+/** JSON values that a set can contain: text, numbers and booleans. */
+export const anyKey: Codec<Key> = {
+  write(writer, value) {
+    if (!isKey(value))
+      throw new InvalidArgumentError("Set elements must be text, finite numbers or booleans.");
+    json.write(writer, value);
+  },
+  read(reader) {
+    const value = json.read(reader);
+    if (!isKey(value)) throw new CorruptBytesError("an element of a set is not text, a number or a boolean");
+    return value;
+  },
+};
+
+function isKey(value: unknown): value is Key {
+  return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+}

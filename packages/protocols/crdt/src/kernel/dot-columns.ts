@@ -34,6 +34,11 @@ export class DotColumns {
     return causalContext(missing);
   }
 
+  /** The parts of a replica's ascending ranges, `[from, to, from, to, ...]`, that are not in this store. */
+  gapsIn(id: string, ranges: readonly number[]): number[] {
+    return this.#of(id).gapsIn(ranges);
+  }
+
   #of(id: string): Column {
     if (this.#last !== undefined && id === this.#id) return this.#last;
     this.#id = id;

@@ -290,6 +290,11 @@ class Exchange implements AntiEntropy {
     if (this.#messages.send(to, message)) this.#counts.sent++;
     else this.#counts.dropped++;
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "AntiEntropy";
+  }
 }
 
 function framed(kind: number, body: Uint8Array): Uint8Array {

@@ -227,6 +227,11 @@ class Deltas<State> implements DeltaSync<State> {
     writer.uint(number);
     return writer;
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "DeltaSync";
+  }
 }
 
 function originOf(peer: string, incarnation: number): string {

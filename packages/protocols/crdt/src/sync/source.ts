@@ -1,6 +1,7 @@
 import type { Document } from "../document/document.ts";
+import type { DocumentReplica } from "../document/document-replica.ts";
 import type { Schema } from "../document/schema.ts";
-import { decodeDocumentVersion, encodeDocumentVersion } from "../document/version.ts";
+import { decodeDocumentVersion, encodeDocumentVersion, isLengthsNeeded } from "../document/version.ts";
 import type { Replicated } from "../sequence/replicated.ts";
 import { covers, decodeVersion, encodeVersion } from "../sequence/version.ts";
 
@@ -8,10 +9,19 @@ import { covers, decodeVersion, encodeVersion } from "../sequence/version.ts";
 export interface SyncSource {
   /** The local version. */
   version(): Uint8Array;
-  /** Local changes since the last call; undefined if there are none. */
-  take(): Uint8Array | undefined;
+  /** Local changes since the last call; undefined if there are none. Versions up to 0.3.0 cannot read a `compact` update. */
+  take(options?: { readonly compact?: boolean }): Uint8Array | undefined;
   /** The changes that a peer at a version lacks; undefined if there are none. Throws if any of these changes were discarded. */
-  since(version: Uint8Array): Uint8Array | undefined;
+  since(version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined;
+  /**
+   * About 300 bytes to send with the current `version()`. With them, a peer's `since` returns only what is missing here, even if
+   * the peer has discarded its deltas. Undefined for a small document. O(document).
+   */
+  summary?(): Uint8Array | undefined;
+  /** False if the peer with this version needs the default format, because it has parts that it cannot decode. */
+  readsCompact?(version: Uint8Array): boolean;
+  /** Converts compact bytes, which were just taken or applied, to the default format. Returns other bytes as they are. */
+  portable?(bytes: Uint8Array): Uint8Array;
   /** Whether a peer at a version has changes that this replica lacks. Throws if the version is invalid. */
   lacks(version: Uint8Array): boolean;
   /** Applies a peer's update; returns the number of new operations. If the update is invalid, throws and changes nothing. */
@@ -30,19 +40,24 @@ export function documentSource<S extends Schema>(
   document: Document<S>,
   { forget = false }: { readonly forget?: boolean } = {},
 ): SyncSource {
+  // A document of an earlier release lacks some of these methods.
+  const replica = document as unknown as DocumentReplica;
   const observe = (peer: string, bytes: Uint8Array): void => {
     document.observe(peer, decodeDocumentVersion(bytes));
     document.forget();
   };
   return {
     version: () => encodeDocumentVersion(document.version()),
-    take: () => document.takeUpdate(),
-    since(bytes) {
+    take: (options) => replica.takeUpdate(options),
+    summary: () => replica.summary?.(),
+    readsCompact: (bytes) => "portable" in document && !isLengthsNeeded(decodeDocumentVersion(bytes)),
+    portable: (bytes) => replica.portable?.(bytes) ?? bytes,
+    since(bytes, summary) {
       const [theirs, here] = [decodeDocumentVersion(bytes), document.version()];
       if (theirs.epoch > here.epoch) return undefined;
       if (theirs.epoch === here.epoch && theirs.mark === here.mark && covers(theirs.seen, here.seen))
         return undefined;
-      return document.updateSince(theirs);
+      return replica.updateSince(theirs, summary?.length ? summary : undefined);
     },
     lacks(bytes) {
       const [theirs, here] = [decodeDocumentVersion(bytes), document.version()];

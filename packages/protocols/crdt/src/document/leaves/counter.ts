@@ -59,6 +59,11 @@ class Counter implements CounterView {
       () => this.#add(by),
     );
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "View";
+  }
 }
 
 /** Whether this replica has added to the counter. */

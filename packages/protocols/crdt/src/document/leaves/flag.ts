@@ -56,4 +56,9 @@ class Flag implements FlagView {
       },
     );
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "View";
+  }
 }

@@ -34,6 +34,8 @@ export interface Leaf<View, Value> {
   restore(view: View, value: Value, cell?: Cell<Causal<unknown>>): void;
   /** Discards data that is no longer needed once the writers of all later changes have seen `operations` operations. */
   forget?(state: unknown, operations: number): void;
+  /** Discards history although concurrent changes may still arrive; returns the delta, if there is anything to discard. */
+  compact?(state: unknown, replica: string): Causal<unknown> | undefined;
 }
 
 /** Whether all events were created by this replica. Changes by other replicas must not be undone. */

@@ -124,6 +124,11 @@ class Register<T> implements RegisterView<T> {
       },
     );
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "View";
+  }
 }
 
 export interface SiblingsView<T> {

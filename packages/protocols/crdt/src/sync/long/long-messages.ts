@@ -342,4 +342,9 @@ class Long implements LongMessages {
       }
     this.#schedule();
   }
+
+  /** Keeps Vue from wrapping this object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "LongMessages";
+  }
 }
