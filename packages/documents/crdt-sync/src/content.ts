@@ -15,9 +15,20 @@ export function sourceOf(content: Content): SyncSource {
   return "root" in content ? documentSource(content as Document<Schema>) : sequenceSource(content);
 }
 
+/** Calls `run` after each change; returns a function that stops it. */
+export function onChange(content: Content, run: () => void): () => void {
+  return (content as Text).onChange(run);
+}
+
 export type ContentVersion = ReturnType<Content["version"]>;
 
 /** The number of operations by replica. */
 export function seenIn(version: ContentVersion): ReadonlyMap<string, number> {
   return "seen" in version ? version.seen : version;
+}
+
+export function countOf(version: ContentVersion): number {
+  let count = 0;
+  for (const operations of seenIn(version).values()) count += operations;
+  return count;
 }

@@ -122,9 +122,9 @@ export type RefusedCode =
   | "replaced"
   /**
    * The document's name or the token is invalid. This code is also used when the client's copy or the stored copy of
-   * the document does not match the server's schema.
+   * the document does not match the server's schema, or exceeds a limit of `@coterie/crdt` that the message names.
    * - May have happened: not applicable
-   * - What to do: Check the document's name, and use the same schema on the client and the server. Undo any incompatible schema change.
+   * - What to do: Check the document's name and the server's `content`. If you have changed the type of the schema's root, undo that. Split a document that is too large.
    */
   | "invalid"
   /**

@@ -1,11 +1,6 @@
 import type { ApplyReport } from "@coterie/crdt";
-import { type Content, type ContentVersion, seenIn } from "./content.ts";
-
-function countOf(version: ContentVersion): number {
-  let count = 0;
-  for (const operations of seenIn(version).values()) count += operations;
-  return count;
-}
+import { shortened } from "./catch-up.ts";
+import { type Content, type ContentVersion, countOf, seenIn, sourceOf } from "./content.ts";
 
 /**
  * The operations that a room has neither received nor passed on. They are found by counting, because an event does not say who has
@@ -53,11 +48,16 @@ export class UnsentChanges {
   }
 
   /** Returns the unsent operations, and perhaps some received ones. Call it only if they `exist`. */
-  take(): Uint8Array {
+  take(compact: boolean): Uint8Array {
+    const update = this.#take(compact);
+    return compact ? shortened(update, this.#content) : update;
+  }
+
+  #take(compact: boolean): Uint8Array {
     const [content, before, count] = [this.#content, this.#version, this.#count];
     const ownIn = (version: ContentVersion): number => seenIn(version).get(content.replica) ?? 0;
     // Undefined if the program, or another room, has taken the update.
-    const own = content.takeUpdate();
+    const own = sourceOf(content).take({ compact });
     this.#version = content.version();
     this.#count = countOf(this.#version);
     if (own && this.#count - count === ownIn(this.#version) - ownIn(before)) return own;

@@ -263,7 +263,7 @@ test("documents: synchronize gets all earlier changes, also those made during a 
       ...{ catalog, loss: { async end() {} }, repairs: {}, isDeleted: () => false },
       digestOf: async (name) => digestOfVersion(versionOf(name)),
       visit: async (name, act) =>
-        act({ source: { version: () => versionOf(name), since: () => since(name) } }),
+        act({ source: { version: () => versionOf(name), summary() {}, missingIn: () => since(name) } }),
       async merge(name, update) {
         situations.reach("a stream", update.length > 16_384);
         situations.reach("a failed copy", fails);

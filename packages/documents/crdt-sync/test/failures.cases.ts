@@ -69,9 +69,9 @@ test.serial("what exceeds a limit closes only its room, with an error that names
   t.deepEqual([await server.read(), world.sockets.has(socket)], ["still here", true]);
 });
 
-test.serial("a document stored with another schema is reported once, and stays intact", async (t) => {
+test.serial("a document stored with another root is reported once, and stays intact", async (t) => {
   using world = new Pages();
-  const [before, after] = [schema.counter(), schema.lwwRegister()].map((amount) => schema.map({ amount }));
+  const [before, after] = [schema.map({ amount: schema.counter() }), schema.record(schema.text())];
   const open = (replica, kind) => world.open(replica, { content: createDocument(kind, { replica }) });
   const server = await new Server(world, "s", { content: before }).start();
   const first = open("first", before);

@@ -81,7 +81,7 @@ test("open documents: an update that is too long for the journal is not confirme
     author.takeUpdate();
     append(author, "x".repeat(2 ** 21));
     await write("d", "kept");
-    await t.throwsAsync(documents.merge("d", author.takeUpdate()), { message: /long update depends/ });
+    await t.throwsAsync(documents.merge("d", author.takeUpdate()), { message: /depends on changes/ });
   }));
 
 const interruptions = {
@@ -137,7 +137,9 @@ test("open documents: history is kept if it cannot be archived, and while an upd
     const [second, third] = [..."bc"].map(
       (letter) => append(ann.content.root, letter) ?? ann.content.takeUpdate(),
     );
-    await documents.merge("d", third);
+    await t.throwsAsync(documents.merge("d", third));
+    // Earlier releases have stored such an update.
+    await store.append("d", third);
     await pause(1_000);
     t.deepEqual(await state(), ["a", 0]);
     await documents.merge("d", second);

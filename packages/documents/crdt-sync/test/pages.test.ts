@@ -14,3 +14,4 @@ import "./full-disk.cases.ts";
 import "./saved-files.cases.ts";
 import "./thin-links.cases.ts";
 import "./saved.cases.ts";
+import "./boards.cases.ts";

@@ -22,8 +22,12 @@ export class Pages {
   /** Open sockets by page. */
   sockets = new Set();
   isOffline = false;
+  /** Whether new connections agree on nothing that is newer than release 0.3.0. */
+  isEarlier = false;
   /** The answer to plain HTTP requests; undefined if there is none. */
   httpStatus;
+  /** The size of all messages to and from servers. */
+  bytes = { up: 0, down: 0 };
   /** The listeners for being online again, with their pages. */
   #online = new Map();
   #tasks = [];
@@ -172,6 +176,7 @@ export class Pages {
 /** A page's end of a connection. Messages take a millisecond each way, and stay in order. */
 class PageSocket {
   static OPEN = 1;
+  protocol = "coterie.2";
   readyState = 0;
   bufferedAmount = 0;
   by = owner.getStore();
@@ -193,17 +198,19 @@ class PageSocket {
       this.#connection = this.#server.accept({
         bufferedBytes: 0,
         send: (bytes) => {
+          world.bytes.down += bytes.length;
           const data = bytes.slice().buffer;
           world.later(1, () => this.readyState === 1 && this.onmessage?.({ data }), this.by);
         },
         close: (code = 1005, reason = "") => world.later(1, () => this.#end(code, reason), this.by),
       });
-      this.#connection.sendLimits();
+      this.#connection.sendLimits(!world.isEarlier);
       this.onopen?.();
     });
   }
 
   send(bytes) {
+    this.#world.bytes.up += bytes.length;
     const sent = bytes.slice();
     this.#world.later(1, () => this.#connection.receive(sent), this.#process);
   }

@@ -1,6 +1,6 @@
 // A room whose server is played by the test, with replies that are late, out of order or unusable.
 import { getEventListeners } from "node:events";
-import { createDocument, createText, schema } from "@coterie/crdt";
+import { createDocument, createText, encodeDocumentVersion, schema } from "@coterie/crdt";
 import test from "ava";
 import { attachmentsOf } from "../src/attachments/client.ts";
 import { requestIn } from "../src/client/requests.ts";
@@ -126,9 +126,11 @@ test.serial("a room that cannot go on leaves with an error, and ignores later me
       content: createDocument(schema.text(), { replica: "a" }),
     });
     content.root.insert(0, "words");
+    const version = encodeDocumentVersion(content.version());
+    content.root.insert(0, "more ");
     await said();
     content.forgetForAll();
-    joined({ mayWrite });
+    joined({ mayWrite, version });
     t.deepEqual(
       [room.status.isStored, room.status.error?.name],
       [false, mayWrite ? "HistoryForgottenError" : undefined],

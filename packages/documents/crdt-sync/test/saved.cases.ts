@@ -1,6 +1,8 @@
 // `isStored` means that the next visitor sees the work, however it has entered the document.
-import { createDocument, createText, schema } from "@coterie/crdt";
+import { createDocument, createText, encodeVersion, schema } from "@coterie/crdt";
 import test from "ava";
+import { clientMessages, serverMessages } from "../src/wire/messages.ts";
+import { Outbox } from "../src/wire/outbox.ts";
 import { Pages, Server } from "./pages.ts";
 
 const note = schema.map({ body: schema.text(), done: schema.enableWinsFlag() });
@@ -118,3 +120,45 @@ for (const [kind, { content, create, bodyOf }] of Object.entries(kinds)) {
       t.is(await afterCrash(world, server), "ab");
     });
 }
+
+test.serial(
+  "the server warns of a change to content that its program has kept beyond the closing",
+  async (t) => {
+    using world = new Pages();
+    const server = await new Server(world).start();
+    const kept = await server.do(() => server.documents.use("notes", ({ source }) => source.pin()));
+    await world.runFor(5_000);
+    for (const letter of "ab") kept.insert(0, letter);
+    t.is(server.warnings.length, 1);
+    t.regex(server.warnings[0], /notes .* not stored/);
+  },
+);
+
+test.serial("an update that overtakes a long one is confirmed after it", async (t) => {
+  using world = new Pages();
+  const server = await new Server(world).start();
+  const [heard, parts] = [[], []];
+  const socket = (send) => ({ bufferedBytes: 0, send, close() {} });
+  const connection = server.accept(socket((bytes) => heard.push(serverMessages.decode(bytes))));
+  const say = async (...messages) => {
+    for (const message of messages) connection.receive(message);
+    await world.runFor(100);
+    return heard.splice(0).map(({ kind, number }) => number ?? kind);
+  };
+  const text = createText({ replica: "page" });
+  const version = encodeVersion(text.version());
+  await say(
+    clientMessages.encode({ kind: "join", room: 0, document: "d", replica: "page", token: "", version }),
+  );
+  const [long, short] = ["x".repeat(150), "y"].map((words, number) => {
+    text.insert(0, words);
+    return clientMessages.encode({ kind: "update", room: 0, number, update: text.takeUpdate() });
+  });
+  new Outbox(
+    socket((part) => parts.push(part)),
+    () => {},
+    100,
+  ).send(long);
+  t.deepEqual(await say(parts.shift(), short), []);
+  t.deepEqual(await say(...parts), ["update", 0, 1]);
+});

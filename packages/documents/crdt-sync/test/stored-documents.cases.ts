@@ -183,6 +183,8 @@ test.serial(
     const early = rawPage(world, server);
     await early.say(join(0, "notes"));
     t.deepEqual(kinds(await early.say(updates[0], updates[2])), ["not-stored", "stored"]);
+    // Earlier releases have stored and confirmed such an update.
+    await server.do(() => server.store.append("notes", updates[2].update));
     const page = world.open("other");
     write(page, "x".repeat(70_000));
     t.true(await is(world, page, "isStored"));

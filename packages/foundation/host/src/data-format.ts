@@ -1,34 +1,15 @@
+import { type DataFormat, formatOf, readFormatMarker } from "@coterie/node-kit/internal";
 import type { Disk } from "@coterie/storage";
 import { NewerDataError } from "./errors.ts";
 
-/** A format of folders and backups, and the first release that can read it. */
-export interface DataFormat {
-  readonly format: number;
-  readonly release: string;
-}
+export { type DataFormat, formatOf };
 
-/** Data that does not name its format has this one. */
-const first: DataFormat = { format: 1, release: "0.1.0" };
 /** The newest format that this release can read. See "Changing a format" in docs/formats.md. */
 const latest: DataFormat = { format: 2, release: "0.4.0" };
 
 /** Whether this release can read data of this format. */
 export function canRead({ format }: DataFormat): boolean {
   return format <= latest.format;
-}
-
-/** A folder names its format in an empty file, such as `host/format-2-needs-0.4.0`. */
-async function readMarker(disk: Disk): Promise<DataFormat> {
-  const formats = (await disk.list("host")).flatMap((name): DataFormat[] => {
-    const [, format, release] = /^format-(\d+)-needs-(.+)$/.exec(name) ?? [];
-    return release === undefined ? [] : [{ format: Number(format), release }];
-  });
-  return formats.sort((a, b) => b.format - a.format)[0] ?? first;
-}
-
-/** The newest format that packages may write to this folder without being asked to. Throws the disk's errors. */
-export async function formatOf(disk: Disk): Promise<number> {
-  return (await readMarker(disk)).format;
 }
 
 /**
@@ -45,7 +26,7 @@ export async function raiseFormat({ disk }: { readonly disk: Disk }, to: DataFor
 
 /** Throws `NewerDataError` if the folder needs a later release. Changes nothing on the disk. */
 export async function demandKnownFormat(disk: Disk, directory: string): Promise<void> {
-  const needed = await readMarker(disk);
+  const needed = await readFormatMarker(disk);
   if (!canRead(needed))
     throw new NewerDataError(
       `The folder ${directory} has format ${needed.format}, and this release reads formats up to ${latest.format}`,

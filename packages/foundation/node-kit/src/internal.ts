@@ -2,6 +2,7 @@
 
 export { backoffOf } from "./backoff.ts";
 export { decorated } from "./decorated.ts";
+export { type DataFormat, formatOf, readFormatMarker } from "./folder-format.ts";
 export type { HandlerCall, Middleware } from "./handlers/handler-call.ts";
 export * from "./handlers/hook.ts";
 export { checkMiddleware } from "./handlers/middleware.ts";

@@ -1,7 +1,7 @@
 // Keeps a list of strings in each package, without `openCluster`.
 import assert from "node:assert/strict";
 import { createCoordinator, openKeyValues } from "@coterie/commit";
-import type { Text } from "@coterie/crdt";
+import { type Document, schema, type Text } from "@coterie/crdt";
 import { serveDocuments } from "@coterie/crdt-sync";
 import { createDht } from "@coterie/dht";
 import * as hosts from "@coterie/host";
@@ -99,6 +99,15 @@ const packages: Record<string, Append> = {
     const found = await documents.use("list", (text: Text) => text.toString().split("\n").slice(0, -1));
     for (const item of items) await documents.use("list", (text: Text) => text.update(`${text}${item}\n`));
     return found;
+  },
+  async boards(host, items) {
+    const content = schema.record(schema.map({ title: schema.text(), rank: schema.lwwRegister<number>() }));
+    await using documents = await serveDocuments(host, { content });
+    return await documents.use("board", (board: Document<typeof content>) => {
+      const cards = Object.values(board.value()).sort((a, b) => a.rank! - b.rank!);
+      for (const [at, title] of items.entries()) board.assignAt([title], { title, rank: cards.length + at });
+      return cards.map(({ title }) => title);
+    });
   },
   queues: inQueue(false),
   "queues-on-disk": inQueue(true),

@@ -1,7 +1,7 @@
 import { CrdtError } from "@coterie/crdt";
 import { type LinkProblem, later, WebSocketLink } from "@coterie/node-kit/web-client";
 import { RefusedError, SyncProblemError } from "../errors.ts";
-import { CHECKED_PROTOCOL, EARLIER_PROTOCOL, PROTOCOL } from "../wire/handshake.ts";
+import { CHECKED_PROTOCOL, EARLIER_PROTOCOL, PROTOCOL, SUMMARY_PROTOCOL } from "../wire/handshake.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, Outbox, PART_BYTES } from "../wire/outbox.ts";
 
@@ -36,6 +36,9 @@ export class Link {
   problem: RefusedError | SyncProblemError | undefined;
   /** The server's limit for a presence state; undefined if it is unknown. */
   presenceBytesMax: number | undefined;
+  /** Whether rooms can join. They wait for the first message of a server that sends its limits. */
+  isOpen = false;
+  readsSummaries = false;
   /** Counts parts and pongs. They arrive every few seconds while a long message travels in either direction. */
   progress = 0;
 
@@ -46,7 +49,7 @@ export class Link {
     this.#events = events;
     this.#link = new WebSocketLink({
       urls: [url],
-      protocols: [EARLIER_PROTOCOL, PROTOCOL, CHECKED_PROTOCOL],
+      protocols: [EARLIER_PROTOCOL, PROTOCOL, CHECKED_PROTOCOL, SUMMARY_PROTOCOL],
       checkedProtocol: CHECKED_PROTOCOL,
       upgradeName: "documents.upgrade",
       progressBytes: PART_BYTES / 16,
@@ -67,10 +70,6 @@ export class Link {
   /** Whether the last connection failed or was lost. False again once a new connection is open. */
   get isUnreachable(): boolean {
     return this.#link.isUnreachable;
-  }
-
-  get isOpen(): boolean {
-    return this.#outbox !== undefined;
   }
 
   /** Whether a long message is arriving. With an earlier server, short messages that depend on it may have overtaken it. */
@@ -120,6 +119,12 @@ export class Link {
         `The server has sent ${bytes} bytes at once. A page accepts at most ${MESSAGE_BYTES_MAX}.`,
       ),
     );
+    if (!socket.protocol?.startsWith(PROTOCOL)) this.#greeted();
+  }
+
+  #greeted(): void {
+    if (this.isOpen) return;
+    this.isOpen = true;
     this.#events.opened();
   }
 
@@ -150,8 +155,11 @@ export class Link {
     }
     if (message === undefined || message.kind === "pong") this.progress++;
     if (message?.kind === "pong") this.#continueSending?.();
-    else if (message?.kind === "limits") this.presenceBytesMax = message.presenceBytesMax;
-    else if (message !== undefined) this.#events.received(message);
+    else if (message?.kind === "limits" || message?.kind === "welcome") {
+      this.presenceBytesMax = message.presenceBytesMax;
+      this.readsSummaries = message.kind === "welcome";
+      this.#greeted();
+    } else if (message !== undefined) this.#events.received(message);
   }
 
   #rejected(reason: string): void {
@@ -172,6 +180,7 @@ export class Link {
   #dropped(wasOpen: boolean): void {
     this.#outbox?.close();
     this.#socket = this.#outbox = this.#inbox = this.#longest = this.presenceBytesMax = undefined;
+    this.isOpen = this.readsSummaries = false;
     if (wasOpen) this.#events.closed();
     else this.#events.unreachable();
   }

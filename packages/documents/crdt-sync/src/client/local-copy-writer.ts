@@ -1,4 +1,5 @@
-import { type Content, seenIn } from "../content.ts";
+import { SNAPSHOT_OPERATIONS_MIN } from "../catch-up.ts";
+import { type Content, countOf, seenIn } from "../content.ts";
 import { SyncProblemError } from "../errors.ts";
 import type { LocalCopy } from "./local-copy.ts";
 
@@ -124,12 +125,14 @@ export class LocalCopyWriter {
   }
 }
 
-/** Encodes all content as one update, or as a document if its early history was discarded. Undefined during a transaction. */
+/** Encodes all content as one update, or as a document if it is large or lacks its early history. Undefined during a transaction. */
 export function encodeAll(content: Content): Uint8Array | undefined {
   try {
     if (!("root" in content)) return content.updateSince(new Map());
     const version = content.version();
-    return version.epoch > 0 ? content.encode() : content.updateSince({ ...version, seen: new Map() });
+    return version.epoch > 0 || countOf(version) >= SNAPSHOT_OPERATIONS_MIN
+      ? content.encode({ history: true })
+      : content.updateSince({ ...version, seen: new Map() });
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 import type { SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
-import { type Content, sourceOf } from "../content.ts";
+import { missingIn, readsCompact, summaryOf } from "../catch-up.ts";
+import { type Content, onChange, sourceOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
 import type { ToClient, ToServer } from "../wire/messages.ts";
@@ -54,6 +55,8 @@ export class OpenRoom implements RetryableRoom {
   /** Stays true while a connected client joins again. */
   #isConnected = false;
   #mayWrite: boolean | undefined;
+  /** Whether the server reads the compact encoding. */
+  #isCompact = false;
   #error: Error | undefined;
   #joinProblem: SyncProblemError | undefined;
   #presenceProblem: SyncProblemError | undefined;
@@ -77,7 +80,7 @@ export class OpenRoom implements RetryableRoom {
     this.#parts = parts;
     this.#source = sourceOf(parts.content);
     this.#unsent = new UnsentChanges(parts.content);
-    this.#stop = parts.content.onChange(() => this.#scheduleSend());
+    this.#stop = onChange(parts.content, () => this.#scheduleSend());
     this.loaded = new Promise((resolve) => {
       this.#resolveLoaded = resolve;
     });
@@ -263,8 +266,17 @@ export class OpenRoom implements RetryableRoom {
     this.#phase = "joining";
     this.#isAccessQuery = copy?.isWithheld === true;
     const version = this.#isAccessQuery ? ACCESS_QUERY : this.#source.version();
+    const summary = link.readsSummaries && !this.#isAccessQuery ? summaryOf(content) : undefined;
     try {
-      link.send({ kind: "join", room: number, document: name, replica: content.replica, token, version });
+      link.send({
+        kind: "join",
+        room: number,
+        document: name,
+        replica: content.replica,
+        token,
+        version,
+        summary,
+      });
       this.#hasSentJoin = true;
     } catch (error) {
       this.fail(new RefusedError("invalid", `The document's name or the token cannot be sent: ${error}`));
@@ -290,7 +302,8 @@ export class OpenRoom implements RetryableRoom {
     this.fail(new RefusedError("account", reason));
   }
 
-  #joined({ mayWrite, version, update }: ToClient & { readonly kind: "joined" }): void {
+  #joined(server: ToClient & { readonly kind: "joined" }): void {
+    const { mayWrite, version, update } = server;
     this.#parts.link.resetBackoff();
     const applied = update.length > 0 ? this.#receiveUpdate(update, "server") : "known";
     // A listener may have closed the room.
@@ -308,7 +321,8 @@ export class OpenRoom implements RetryableRoom {
     this.#isBehind = !mayWrite && !this.#includesLocalChanges(version);
     // Sends changes that were made offline, in this tab or in another tab.
     try {
-      const missing = mayWrite ? this.#source.since(version) : undefined;
+      this.#isCompact = readsCompact(this.#source, server);
+      const missing = mayWrite ? missingIn(server, this.content) : undefined;
       if (missing !== undefined) this.#write(missing);
     } catch (error) {
       // The client has discarded history that the server lacks.
@@ -351,17 +365,24 @@ export class OpenRoom implements RetryableRoom {
     if (this.#isClosed) return;
     this.#isSendScheduled = false;
     if (!this.#unsent.exist) return;
-    const update = this.#unsent.take();
+    const update = this.#unsent.take(this.#isCompact);
     this.#parts.written?.();
-    this.local?.addOwn(update);
+    this.local?.addOwn(this.#portable(update));
     // Only a join tells a reader whether the server has these changes from another client.
     if (this.#mayWrite === false && !this.#isBehind) this.#scheduleRejoin();
     this.#write(update);
   }
 
-  #write(update: Uint8Array): void {
+  /** Tabs of an earlier release share the browser's copy and the channel, so neither gets the compact encoding. */
+  #portable(update: Uint8Array, lengths = false): Uint8Array {
+    return this.#source.portable?.(update, lengths) ?? update;
+  }
+
+  #write(changes: Uint8Array): void {
     // While the client joins again, its rights are unknown.
     if (this.#phase === "joined" && this.#mayWrite) {
+      // An earlier server needs lengths to skip a field that it lacks. Without them, it confirms what it has not applied.
+      const update = this.#isCompact ? changes : this.#portable(changes, true);
       const number = this.#unstored.add(update);
       this.#parts.link.send({ kind: "update", room: this.#parts.number, number, update });
     } else this.#isBehind = true;
@@ -382,7 +403,7 @@ export class OpenRoom implements RetryableRoom {
     if (applied !== "changed") return applied;
     // The update has also made pending updates applicable, which are not stored yet.
     if (this.#source.pendingBytes < pendingBytes) this.local?.writer.writeAll();
-    else this.local?.writer.add(update);
+    else this.local?.writer.add(this.#portable(update));
     if (from === "tab") this.#write(update);
     else this.updateStatus();
     return applied;
@@ -392,7 +413,9 @@ export class OpenRoom implements RetryableRoom {
     const { content } = this.#parts;
     try {
       const { applied, held } = this.#unsent.receive(update, isLocal);
-      if (held > 0) this.#scheduleRejoin();
+      // A document does not buffer an update whose abbreviated replica ids are ambiguous.
+      if (held > 0 && content.pendingBytes === 0) this.#markBehind();
+      else if (held > 0) this.#scheduleRejoin();
       return applied > 0 ? "changed" : held > 0 ? "pending" : "known";
     } catch (error) {
       try {

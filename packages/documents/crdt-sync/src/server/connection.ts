@@ -1,4 +1,4 @@
-import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
+import { CrdtError, HistoryForgottenError, LimitExceededError } from "@coterie/crdt";
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
 import { DocumentDeletedError } from "../errors.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
@@ -85,8 +85,11 @@ export class Connection {
   }
 
   /** Only for clients that have offered a subprotocol. */
-  sendLimits(): void {
-    this.#send({ kind: "limits", presenceBytesMax: this.#settings.presenceBytesMax });
+  sendLimits(readsSummaries = false): void {
+    this.#send({
+      kind: readsSummaries ? "welcome" : "limits",
+      presenceBytesMax: this.#settings.presenceBytesMax,
+    });
   }
 
   /** Called when the browser has answered a ping frame. A hidden page may run no timers, and so send no pings of its own. */
@@ -226,7 +229,7 @@ export class Connection {
   }
 
   async #join(message: ToServer & { readonly kind: "join" }): Promise<void> {
-    const { room, document, replica, token, version } = message;
+    const { room, document, replica, token, version, summary } = message;
     const { documents, roomsMax } = this.#settings;
     if (this.#rooms.has(room)) return this.close(POLICY, "This room is already open.");
     if (this.#rooms.size >= roomsMax)
@@ -260,7 +263,7 @@ export class Connection {
         (shared) => {
           if (!isOpen()) return;
           const member = this.#createMember(room, replica, user, shared);
-          const update = shared.join(member, version) ?? new Uint8Array();
+          const update = shared.join(member, version, summary) ?? new Uint8Array();
           opening.open = { shared, member, mayWrite };
           this.#sentHistory.delete(room);
           for (const held of this.#held.take(room, document, user, mayWrite)) this.#handle(held);
@@ -271,6 +274,9 @@ export class Connection {
             mayWrite,
             version: shared.source.version(),
             update,
+            summary:
+              summary &&
+              (mayWrite && shared.source.lacks(version) ? shared.source.summary() : new Uint8Array()),
           } as const;
           // Waits for the disk, because the client treats everything in the server's version as stored.
           const storing = shared.whenStored();
@@ -406,6 +412,9 @@ export class Connection {
 }
 
 /** Explains why a document could not be read. Usually, the client, the server and the stored data disagree on the schema. */
-function contentMismatch({ message }: CrdtError): string {
+function contentMismatch(error: CrdtError): string {
+  const { message } = error;
+  if (error instanceof LimitExceededError)
+    return `The document has reached a limit on the server. ${message} Split it into several documents.`;
   return `The server cannot read this page's data or the stored document. Check that the server's option content matches what this page has opened. If it does, the data on the server or in this browser may have been stored with an incompatible schema. (${message})`;
 }

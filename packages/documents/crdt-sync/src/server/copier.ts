@@ -1,3 +1,4 @@
+import { InvalidUpdateError } from "@coterie/crdt";
 import {
   endsWithin,
   errorText,
@@ -321,10 +322,23 @@ export class Copier implements CopySources {
   /** Resolves once the peer's changes to a document are on this server's disk. */
   async #copy(peer: string, name: string, onStream?: () => void): Promise<void> {
     const documents = this.#documents;
+    const fetch = async (): Promise<Uint8Array | undefined> => {
+      const [version, summary] = await documents.visit(
+        name,
+        ({ source }) => [source.version(), source.summary()] as const,
+      );
+      return this.#calls.updateSince(peer, name, version, { summary, onStream });
+    };
     try {
-      const version = await documents.visit(name, ({ source }) => source.version());
-      const update = await this.#calls.updateSince(peer, name, version, { onStream });
-      if (update !== undefined) await documents.merge(name, update);
+      const update = await fetch();
+      if (update === undefined) return;
+      // While the document stays open, its version asks for the lengths of the fields that it could not skip.
+      await documents.visit(name, () =>
+        documents.merge(name, update).catch(async (error: unknown) => {
+          if (!(error instanceof InvalidUpdateError)) throw error;
+          await documents.merge(name, (await fetch()) ?? update);
+        }),
+      );
     } catch (error) {
       if (!(error instanceof DocumentDeletedError)) throw error;
       if (!isCompanion(name)) await documents.deletion.delete(name);

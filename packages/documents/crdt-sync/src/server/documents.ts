@@ -1,4 +1,6 @@
+import { InvalidUpdateError } from "@coterie/crdt";
 import type { Chosen, Host } from "@coterie/node-kit";
+import { formatOf } from "@coterie/node-kit/internal";
 import { isDamage, JournalFailedError } from "@coterie/storage";
 import { DocumentDeletedError, DocumentsFullError } from "../errors.ts";
 import type { ServeOptions } from "../options.ts";
@@ -18,6 +20,8 @@ import { type DocumentHooks, SharedDocument } from "./shared-document.ts";
 import { Turns } from "./turns.ts";
 import { Vacancies } from "./vacancies.ts";
 
+/** From this format of the folder on, snapshots have the compact encoding. */
+const COMPACT_FORMAT = 2;
 const CLOSING_SAVES_MS = 500;
 /** Beyond this number of open documents that are not in use, the oldest are closed before `idleMs` is over. */
 const IDLE_MAX = 1_000;
@@ -63,11 +67,14 @@ export class Documents {
   readonly repairs: Repairs;
   readonly #saverHooks: SaverHooks = {
     isDeleted: (name) => this.isDeleted(name),
+    // A cluster raises the format while it runs.
+    mayCompact: async () => (this.#mayCompact ||= (await formatOf(this.#host.disk)) >= COMPACT_FORMAT),
     admit: (bytes) => this.#bound.admit(bytes),
     isReportDue: (name) => this.#reports?.isDue(name) === true,
     failed: (shared, error) => this.#closeFailed(shared, error),
   };
   readonly #bound: JournalBound;
+  #mayCompact = false;
   #isClosed = false;
 
   constructor(host: Host, store: DocumentStore, settings: Settings, reports?: ReportSettings) {
@@ -236,12 +243,17 @@ export class Documents {
     if (!isCompanion(name)) this.#reports?.changed(name, isLocal, user);
   }
 
-  /** Applies an update from another server or from a backup. Resolves once it is on disk. */
+  /** Applies an update from another server or from a backup. Resolves once it is on disk. Throws if it cannot be applied yet. */
   async merge(name: string, update: Uint8Array, isImport = false): Promise<void> {
     if (isImport) this.repairs.imports.set(name, update);
     try {
       await this.visit(name, async (shared) => {
-        if (shared.applyFromServer(update) > 0 && isImport) this.#report(name, true);
+        const { applied, held } = shared.applyFromServer(update);
+        if (held > 0)
+          throw new InvalidUpdateError(
+            `it depends on changes that ${name} lacks, or has fields that cannot be skipped`,
+          );
+        if (applied > 0 && isImport) this.#report(name, true);
         await shared.whenStored();
         if (isTombstone(name)) await this.deletion.received(shared.content);
       });
@@ -331,10 +343,14 @@ export class Documents {
     });
     const hooks: DocumentHooks = {
       store: (update) => this.#append(shared, saver, update),
-      changed: (user) => {
-        this.#peers.changed(shared);
+      changed: (update, user) => {
+        this.#peers.changed(shared, update);
         this.#report(name, true, user);
       },
+      changedLate: () =>
+        this.#host.warn?.(
+          `The document ${name} was changed after it was closed, so the change is not stored. Change it inside documents.use.`,
+        ),
       presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
       membersChanged: () => {
         this.#peers.membersChanged(shared);

@@ -1,6 +1,7 @@
 import type { ApplyReport, SyncSource } from "@coterie/crdt";
 import type { Clock } from "@coterie/node-kit";
-import { type Content, sourceOf } from "../content.ts";
+import { missingIn, type OtherCopy, summaryOf } from "../catch-up.ts";
+import { type Content, onChange, sourceOf } from "../content.ts";
 import { UnsentChanges } from "../unsent.ts";
 
 /** A document is packed when it has not been used for this long. */
@@ -33,7 +34,9 @@ export class PackedContent {
   readonly #packer: Packer;
   readonly #hooks: PackingHooks;
   #open: { readonly content: Content; readonly source: SyncSource; readonly stop: () => void } | undefined;
-  #packed: { readonly bytes: Uint8Array; readonly version: Uint8Array } | undefined;
+  #packed:
+    | { readonly bytes: Uint8Array; readonly version: Uint8Array; readonly readsCompact: boolean }
+    | undefined;
   #mayPack = true;
   /** Set once the program has the content, to which it can apply updates. */
   #unsent: UnsentChanges | undefined;
@@ -57,13 +60,33 @@ export class PackedContent {
     return this.#open?.source.version() ?? this.#packed!.version;
   }
 
+  /** Returns the program's changes, in the compact encoding. */
   take(): Uint8Array | undefined {
-    if (this.#unsent === undefined) return this.#open?.source.take();
-    return this.#unsent.exist ? this.#unsent.take() : undefined;
+    if (this.#unsent === undefined) return this.#open?.source.take({ compact: true });
+    return this.#unsent.exist ? this.#unsent.take(true) : undefined;
   }
 
   since(version: Uint8Array): Uint8Array | undefined {
     return this.#isPackedAt(version) ? undefined : this.#use().source.since(version);
+  }
+
+  summary(): Uint8Array {
+    return summaryOf(this.content);
+  }
+
+  missingIn(other: OtherCopy): Uint8Array | undefined {
+    return this.#isPackedAt(other.version) ? undefined : missingIn(other, this.content);
+  }
+
+  readsCompact(version: Uint8Array): boolean {
+    return this.#isPackedAt(version)
+      ? this.#packed!.readsCompact
+      : this.#use().source.readsCompact?.(version) === true;
+  }
+
+  /** Returns an update that was just applied or taken, in the encoding that all releases read. */
+  portable(update: Uint8Array): Uint8Array {
+    return this.#use().source.portable?.(update) ?? update;
   }
 
   lacks(version: Uint8Array): boolean {
@@ -83,7 +106,8 @@ export class PackedContent {
     this.#mayPack = bytes.length <= PACKED_BYTES_MAX;
     if (!this.#mayPack) return true;
     // The copies do not keep the encoder's larger buffers alive.
-    this.#packed = { bytes: bytes.slice(), version: source.version().slice() };
+    const version = source.version().slice();
+    this.#packed = { bytes: bytes.slice(), version, readsCompact: source.readsCompact?.(version) === true };
     this.#open = undefined;
     stop();
     return true;
@@ -97,9 +121,13 @@ export class PackedContent {
     return this.content;
   }
 
-  close(): void {
+  /** Calls `changedLate` once if the program still changes the content that it has kept. */
+  close(changedLate?: () => void): void {
     this.#mayPack = false;
-    this.onOwnChange = () => {};
+    this.onOwnChange = () => {
+      this.onOwnChange = () => {};
+      if (this.#unsent !== undefined) changedLate?.();
+    };
     this.#packer.forget(this);
   }
 
@@ -114,7 +142,7 @@ export class PackedContent {
   }
 
   #unpack(content: Content): void {
-    this.#open = { content, source: sourceOf(content), stop: content.onChange(() => this.onOwnChange()) };
+    this.#open = { content, source: sourceOf(content), stop: onChange(content, () => this.onOwnChange()) };
     this.#packed = undefined;
     if (this.#mayPack) this.#packer.used(this);
   }

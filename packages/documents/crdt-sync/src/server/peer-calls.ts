@@ -32,6 +32,8 @@ export interface ChangesResponse {
 interface UpdateRequest {
   readonly name: string;
   readonly version: string;
+  /** A caller that sends a summary, even an empty one, also reads the compact encoding. */
+  readonly summary?: string | undefined;
   /** The caller's file is damaged. A peer with a damaged file then answers at once, so that two repairs never wait for each other. */
   readonly isRepair?: boolean;
 }
@@ -134,10 +136,15 @@ export class PeerCalls {
     version: Uint8Array,
     {
       isRepair = false,
+      summary,
       onStream,
-    }: { readonly isRepair?: boolean; readonly onStream?: (() => void) | undefined } = {},
+    }: {
+      readonly summary?: Uint8Array;
+      readonly isRepair?: boolean;
+      readonly onStream?: (() => void) | undefined;
+    } = {},
   ): Promise<Uint8Array | undefined> {
-    const request = { name, version: base64(version), isRepair };
+    const request = { name, version: base64(version), summary: summary && base64(summary), isRepair };
     const { update, stream, isDeleted, damaged } = await this.#call(peer, methods.update, request);
     if (isDeleted) throw new DocumentDeletedError(name);
     if (damaged) {
@@ -215,12 +222,19 @@ export class PeerCalls {
     return { process: this.#process, lastChange, documents, next };
   }
 
-  async #readUpdate(peer: string, { name, version, isRepair }: UpdateRequest): Promise<UpdateResponse> {
+  async #readUpdate(
+    peer: string,
+    { name, version, summary, isRepair }: UpdateRequest,
+  ): Promise<UpdateResponse> {
     if (this.#documents.isDeleted(name)) return { isDeleted: true };
     if (!this.#documents.catalog.has(name)) return {};
     if (isRepair) await this.#documents.demandIntact(name);
     if ((await this.#documents.digestOf(name)) === digestOfVersion(bytesOf(version))) return {};
-    const update = await this.#documents.visit(name, ({ source }) => source.since(bytesOf(version)));
+    const caller = {
+      version: bytesOf(version),
+      summary: summary === undefined ? undefined : bytesOf(summary),
+    };
+    const update = await this.#documents.visit(name, ({ source }) => source.missingIn(caller));
     if (update === undefined) return {};
     return update.length <= SHORT_BYTES_MAX
       ? { update: base64(update) }

@@ -12,6 +12,8 @@ const NO_PRESENCE: Presence = { state: "", user: "" };
 interface SyncedDocument {
   readonly shared: SharedDocument;
   readonly exchange: AntiEntropy;
+  /** The update with all changes since the last push; null if there were several. */
+  unpushed?: Uint8Array | null | undefined;
   receive: (from: string, message: Uint8Array) => void;
   /** Clients on other servers, and when they were last announced. An empty replica id stands for the server itself. */
   readonly remoteClients: Map<string, { readonly replica: string; readonly heardMs: number }>;
@@ -55,7 +57,7 @@ export class Peers {
           synced.receive = receiver;
         },
       },
-      source: sinceLastTaken(shared),
+      source: sinceLastTaken(synced),
       peers: [],
     });
     this.#documents.set(shared.name, Object.assign(synced, { exchange }));
@@ -66,8 +68,11 @@ export class Peers {
     this.#documents.delete(name);
   }
 
-  changed({ name }: SharedDocument): void {
-    this.#documents.get(name)?.exchange.changed();
+  changed({ name }: SharedDocument, update: Uint8Array): void {
+    const synced = this.#documents.get(name);
+    if (synced === undefined) return;
+    synced.unpushed = synced.unpushed === undefined ? update : null;
+    synced.exchange.changed();
   }
 
   /** Called when the first client has joined, or the last client has left. */
@@ -172,19 +177,22 @@ export class Peers {
 }
 
 /** Returns a source that treats changes by this server's clients as its own, so that other servers get them at once. */
-function sinceLastTaken(shared: SharedDocument): SyncSource {
+function sinceLastTaken(synced: Omit<SyncedDocument, "exchange">): SyncSource {
+  const { shared } = synced;
   const { source } = shared;
   let taken = source.version();
   return {
     version: () => source.version(),
     take() {
-      const update = source.since(taken);
+      // After a client has caught up without deltas, `since` returns all lattices.
+      const update = synced.unpushed ?? source.since(taken);
+      synced.unpushed = undefined;
       taken = source.version();
       return update;
     },
     since: (version) => source.since(version),
     lacks: (version) => source.lacks(version),
-    apply: (update) => shared.applyFromServer(update),
+    apply: (update) => shared.applyFromServer(update).applied,
     get pendingBytes() {
       return source.pendingBytes;
     },

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import type { DocumentEncodeOptions } from "@coterie/crdt";
 import type { DocumentStore } from "./document-store.ts";
 import type { SharedDocument } from "./shared-document.ts";
 
@@ -13,6 +14,8 @@ export interface SaverHooks {
   isReportDue(name: string): boolean;
   /** Throws if the journal must not grow by an update of this size. */
   admit?(bytes: number): void;
+  /** Whether the folder may contain the compact encoding. */
+  mayCompact?(): Promise<boolean>;
   failed(shared: SharedDocument, error: unknown): void;
 }
 
@@ -36,8 +39,8 @@ export class Saver {
     try {
       this.#hooks.admit?.(update.length);
       if (update.length <= UPDATE_BYTES_MAX) await this.#store.append(shared.name, update);
-      else if (!(await this.#save(shared, true, update.length)))
-        throw new Error("A long update depends on changes that are missing.");
+      else if (!(await this.#save(shared, true, true)))
+        throw new Error("The document was closed before a long update was saved.");
     } catch (error) {
       this.#fail(shared, error);
       throw error;
@@ -52,20 +55,22 @@ export class Saver {
 
   /** Saves the whole document after earlier saves. Resolves with false if that is not possible yet. */
   save(shared: SharedDocument, mayKeepPlace = true): Promise<boolean> {
-    return this.#save(shared, mayKeepPlace, 1);
+    return this.#save(shared, mayKeepPlace, false);
   }
 
-  /** Saves unless `pendingBytesMin` bytes are pending. With fewer, an update of that size is not among them. */
-  #save(shared: SharedDocument, mayKeepPlace: boolean, pendingBytesMin: number): Promise<boolean> {
+  /** While updates are pending, a save cannot shorten the journal, so it happens only if it `isRequired`. */
+  #save(shared: SharedDocument, mayKeepPlace: boolean, isRequired: boolean): Promise<boolean> {
     const { name, source, recorder } = shared;
     const saving = this.saving.then(async () => {
+      const compact = "root" in source.content && (await this.#hooks.mayCompact?.());
       if (this.#hasFailed) return false;
-      if (source.pendingBytes >= pendingBytesMin || this.#hooks.isDeleted(name)) return false;
-      const bytes = recorder?.encode() ?? source.content.encode();
+      if ((source.pendingBytes > 0 && !isRequired) || this.#hooks.isDeleted(name)) return false;
+      const bytes =
+        recorder?.encode() ?? source.content.encode(compact ? ({ compact } as DocumentEncodeOptions) : {});
       this.#savedBytes = bytes.length;
       const keepsPlace = mayKeepPlace && this.#hooks.isReportDue(name);
       const digest = digestOfVersion(source.version());
-      // Pending updates are only in the journal: encode() leaves them out.
+      // Earlier releases wrote pending updates to the journal, and encode() leaves them out.
       if (source.pendingBytes > 0) await this.#store.saveAndKeepUpdates(name, bytes, digest);
       else await this.#store.save(name, bytes, digest, keepsPlace);
       return true;

@@ -1,4 +1,5 @@
-import { type ApplyReport, decodeDocumentVersion, HistoryForgottenError } from "@coterie/crdt";
+import type { ApplyReport } from "@coterie/crdt";
+import { readsCompact } from "../catch-up.ts";
 import type { Content } from "../content.ts";
 import type { Recorder } from "../history/recorder.ts";
 import type { Sender } from "../history/witness.ts";
@@ -27,7 +28,9 @@ export interface DocumentHooks {
   /** Resolves once the update is on disk. If that fails, the document is closed. */
   store(update: Uint8Array): Promise<void>;
   /** Called when a client, with its user, or this process has changed the document. */
-  changed(user?: string): void;
+  changed(update: Uint8Array, user?: string): void;
+  /** Called when the program changes the document after it was closed. */
+  readonly changedLate?: () => void;
   /** Called when a client's presence state has changed. */
   presenceChanged(replica: string): void;
   /** Called when the first client has joined, or the last client has left. */
@@ -43,6 +46,8 @@ export class SharedDocument {
   isClosed = false;
   readonly #hooks: DocumentHooks;
   readonly #members = new Map<string, Member>();
+  /** The members that read the compact encoding. */
+  readonly #compact = new WeakSet<Sender>();
   /** Presence states by replica, of members here and on other servers. */
   readonly #presences = new Map<string, Presence>();
   /** Updates that are being written to disk. */
@@ -74,9 +79,10 @@ export class SharedDocument {
   }
 
   /** Adds a client, and returns the changes that it lacks. Throws if the version is invalid, or older than the kept history. */
-  join(member: Member, version: Uint8Array): Uint8Array | undefined {
+  join(member: Member, version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined {
     this.forwardOwnChanges();
-    const missing = this.#missingSince(version);
+    const missing = this.recorder?.wholeFor(version) ?? this.source.missingIn({ version, summary });
+    if (readsCompact(this.source, { version, summary })) this.#compact.add(member);
     const { replica } = member;
     // Usually this is the same client, whose old connection has not timed out yet.
     this.#members
@@ -87,18 +93,6 @@ export class SharedDocument {
       if (other !== replica) member.presence(other, state, user);
     if (this.#members.size === 1) this.#hooks.membersChanged();
     return missing;
-  }
-
-  /** Returns the changes after a version, or the whole document for a new client if the early history was discarded. */
-  #missingSince(version: Uint8Array): Uint8Array | undefined {
-    try {
-      return this.recorder?.wholeFor(version) ?? this.source.since(version);
-    } catch (error) {
-      const isNew = error instanceof HistoryForgottenError && decodeDocumentVersion(version).seen.size === 0;
-      // The encoding includes lengths, so that a client with an older schema can skip unknown fields.
-      if (isNew) return this.content.encode({ lengths: true, history: true });
-      throw error;
-    }
   }
 
   leave(member: Member): void {
@@ -123,9 +117,9 @@ export class SharedDocument {
     return this.#storing.size === 0 ? undefined : Promise.all(this.#storing).then(() => {});
   }
 
-  /** Applies an update from another server, and returns the number of new changes. */
-  applyFromServer(update: Uint8Array): number {
-    return this.#apply(update).applied;
+  /** Applies an update from another server or from a backup. */
+  applyFromServer(update: Uint8Array): ApplyReport {
+    return this.#apply(update);
   }
 
   setMemberPresence(member: Member, state: string): void {
@@ -146,7 +140,7 @@ export class SharedDocument {
   /** Closes the document for all members. */
   close(isFinal: boolean, code: string, reason: string): void {
     this.isClosed = true;
-    this.source.close();
+    this.source.close(this.#hooks.changedLate);
     this.recorder?.close();
     const members = [...this.#members.values()];
     this.#members.clear();
@@ -158,9 +152,10 @@ export class SharedDocument {
     const update = this.isClosed ? undefined : this.source.take();
     if (update === undefined) return;
     this.recorder?.ownChange();
-    this.#broadcast(update);
-    this.#hooks.changed();
-    void this.#store(update);
+    const portable = this.source.portable(update);
+    this.#broadcast(update, portable);
+    this.#hooks.changed(portable);
+    void this.#store(portable);
   }
 
   #apply(update: Uint8Array, from?: Sender): ApplyReport & { readonly storing: Promise<void> | undefined } {
@@ -176,13 +171,13 @@ export class SharedDocument {
     };
     try {
       const applied = recorder === undefined ? apply() : recorder.observe(from, apply);
+      if (applied === 0) return { ...report, storing: undefined };
+      // Pending updates are neither stored nor forwarded until they are applied. Their senders still have them.
       const released = source.pendingBytes < pendingBytes ? source.since(before!) : undefined;
-      if (released !== undefined) this.#broadcast(released);
-      else if (applied > 0) this.#broadcast(update, from);
-      if (applied > 0 && from !== undefined) this.#hooks.changed(from.user);
-      // Pending updates are stored too: they may not be sent again with the updates that they depend on.
-      const isNew = applied > 0 || source.pendingBytes > pendingBytes;
-      return { ...report, storing: isNew ? this.#store(update) : undefined };
+      const portable = released ?? source.portable(update);
+      this.#broadcast(released ?? update, portable, released ? undefined : from);
+      if (from !== undefined) this.#hooks.changed(portable, from.user);
+      return { ...report, storing: this.#store(portable) };
     } finally {
       // The program's listeners may have changed the document, or thrown after the update was applied.
       this.forwardOwnChanges();
@@ -198,7 +193,8 @@ export class SharedDocument {
     return storing;
   }
 
-  #broadcast(update: Uint8Array, from?: Sender): void {
-    for (const member of this.#members.values()) if (member !== from) member.update(update);
+  #broadcast(update: Uint8Array, portable: Uint8Array, from?: Sender): void {
+    for (const member of this.#members.values())
+      if (member !== from) member.update(this.#compact.has(member) ? update : portable);
   }
 }

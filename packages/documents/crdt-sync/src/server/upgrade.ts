@@ -4,7 +4,7 @@ import type { Chosen, Host } from "@coterie/node-kit";
 import { SILENCE_MS_MAX, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
 import type { ServeOptions } from "../options.ts";
-import { CHECKED_PROTOCOL, PROTOCOL } from "../wire/handshake.ts";
+import { CHECKED_PROTOCOL, PROTOCOL, SUMMARY_PROTOCOL } from "../wire/handshake.ts";
 import type { Socket } from "../wire/outbox.ts";
 import { type AccessRights, Connection, type ConnectionSettings } from "./connection.ts";
 import type { Documents } from "./documents.ts";
@@ -61,7 +61,8 @@ export class ClientSockets {
       authorize: (document, token) => this.#accessRights(document, token, request),
     });
     this.connections.add(connection);
-    if (this.#acceptor.offersProtocol(request)) connection.sendLimits();
+    const offered = request.headers["sec-websocket-protocol"]?.split(/, */);
+    if (this.#acceptor.offersProtocol(request)) connection.sendLimits(offered?.includes(SUMMARY_PROTOCOL));
     socket.on("message", (data) => connection.receive(new Uint8Array(data as Buffer)));
     request.socket.on("data", ({ length }: Buffer) => connection.noticeBytes(length));
     socket.on("pong", () => connection.markAlive());

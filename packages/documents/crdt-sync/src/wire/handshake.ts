@@ -4,3 +4,5 @@ export const EARLIER_PROTOCOL = "coterie";
 export const PROTOCOL = "coterie.2";
 /** Like `PROTOCOL`, but the page's first message is a text with the names of its origin cookies. */
 export const CHECKED_PROTOCOL = "coterie.2.check";
+/** Offered, but never selected. The server then sends `welcome` in place of `limits`. */
+export const SUMMARY_PROTOCOL = "coterie.3";

@@ -13,6 +13,8 @@ export type ToServer =
       readonly replica: string;
       readonly token: string;
       readonly version: Uint8Array;
+      /** Sent after a `welcome`, even if it is empty. Both sides may then use the compact encoding in this room. */
+      readonly summary?: Uint8Array | undefined;
     }
   | { readonly kind: "update"; readonly room: number; readonly number: number; readonly update: Uint8Array }
   /** The client's presence state as JSON; empty to remove it. */
@@ -37,9 +39,11 @@ export type ToClient =
       readonly mayWrite: boolean;
       readonly version: Uint8Array;
       readonly update: Uint8Array;
+      /** Sent if the join had one. Empty unless the server lacks changes. */
+      readonly summary?: Uint8Array | undefined;
     }
   | { readonly kind: "update"; readonly room: number; readonly update: Uint8Array }
-  /** The update with this number is on disk, as are those that arrived before it. */
+  /** The update with this number is applied and on disk, as are those that arrived before it. */
   | { readonly kind: "stored"; readonly room: number; readonly number: number }
   /**
    * The presence state of a client; empty when the client has left. A message with the receiver's own replica id names the
@@ -64,6 +68,8 @@ export type ToClient =
   | { readonly kind: "pong" }
   /** The first message to a client that has offered a subprotocol. Earlier clients offer none, and cannot read it. */
   | { readonly kind: "limits"; readonly presenceBytesMax: number }
+  /** Like `limits`, from a server that reads summaries. */
+  | { readonly kind: "welcome"; readonly presenceBytesMax: number }
   /** The answer to a request. `code` and `reason` are empty unless the request has failed. */
   | {
       readonly kind: "reply";
@@ -110,7 +116,7 @@ const rest: Field = {
 type Shapes<Message extends { readonly kind: string }> = {
   readonly [Kind in Message["kind"]]: readonly [
     number: number,
-    fields: { readonly [Name in Exclude<keyof Extract<Message, { kind: Kind }>, "kind">]: Field },
+    fields: { readonly [Name in Exclude<keyof Extract<Message, { kind: Kind }>, "kind" | "summary">]: Field },
   ];
 };
 
@@ -131,8 +137,12 @@ const toClient: Shapes<ToClient> = {
   refused: [5, { room: uint, isFinal: flag, code: text, reason: text }],
   pong: [6, {}],
   limits: [20, { presenceBytesMax: uint }],
+  welcome: [21, { presenceBytesMax: uint }],
   reply: [7, { room: uint, id: uint, code: text, reason: text, body: rest }],
 };
+
+/** Added to the number of a `join` or `joined` that has a summary, which follows its room. */
+const WITH_SUMMARY = 64;
 
 export interface MessageStart<Message> {
   readonly kind: Message extends { readonly kind: infer Kind } ? Kind : never;
@@ -153,12 +163,16 @@ function wire<Message extends { readonly kind: string }>(shapes: Shapes<Message>
   const kinds = new Map(
     known.map(([kind, [number, fields]]) => [number, [kind, Object.entries(fields)] as const]),
   );
+  const [joining, [room, ...others]] = kinds.get(1)!;
+  kinds.set(1 + WITH_SUMMARY, [joining, [room!, ["summary", block], ...others]]);
   return {
     encode(message) {
-      const [number, fields] = shapes[message.kind as Message["kind"]];
+      const number =
+        shapes[message.kind as Message["kind"]][0] +
+        ("summary" in message && message.summary ? WITH_SUMMARY : 0);
       const writer = new Writer();
       writer.byte(number);
-      for (const [name, field] of Object.entries<Field>(fields))
+      for (const [name, field] of kinds.get(number)![1])
         field.write(writer, message[name as keyof Message] as never);
       return writer.bytes();
     },

@@ -1,0 +1,171 @@
+// What a board costs on the wire and on disk, and how it fares with several schemas and releases.
+import { createDocument, documentSource, schema } from "@coterie/crdt";
+import { raiseFormat } from "@coterie/host";
+import test from "ava";
+import { Pages, Server } from "./pages.ts";
+
+const { record, map, text, lwwRegister, enableWinsFlag } = schema;
+const boardWith = (more) => record(map({ title: text(), x: lwwRegister(), y: lwwRegister(), ...more }));
+const board = boardWith({ done: enableWinsFlag() });
+const uuid = (number) => `${String(number).padStart(8, "0")}-58cc-4372-a567-0e02b2c3d479`;
+const cards = (count, more) =>
+  Object.fromEntries(
+    Array.from({ length: count }, (_, at) => [uuid(at), { title: `Card ${at}`, x: at, y: 0, ...more }]),
+  );
+let replicas = 0;
+const fresh = (shape = board, options = {}) =>
+  createDocument(shape, { replica: uuid(replicas++), ...options });
+
+async function visit(world, content = fresh(), options = {}) {
+  const page = world.open(content.replica, { content, ...options });
+  await world.runFor(200);
+  return page;
+}
+
+/** The bytes that travel because of `act`. */
+async function cost(world, act) {
+  world.bytes = { up: 0, down: 0 };
+  await act();
+  await world.runFor(50);
+  return world.bytes;
+}
+
+test.serial(
+  "a first visit costs a snapshot, and catching up costs the change in both directions [slow]",
+  async (t) => {
+    using world = new Pages();
+    const server = await new Server(world, "s", { content: board, idleMs: 10 }).start();
+    const mine = fresh();
+    mine.assign(cards(500, { done: false }));
+    const snapshot = mine.encode({ compact: true }).length;
+    const come = (content) => cost(world, async () => (await visit(world, content)).close());
+    t.true((await come(mine)).up < snapshot + 1_000);
+    // This page keeps no deltas, like one that has loaded its changes from a file.
+    const other = fresh(board, { historyBytesMax: 1 });
+    t.true((await come(other)).down < snapshot + 1_000);
+    for (const step of ["enable", "disable", "enable"]) other.root.at(uuid(7)).done[step]();
+    const upload = await come(other);
+    t.true(upload.up < 2_000 && upload.down < 1_000, JSON.stringify(upload));
+    t.is(server.documents.count, 0);
+    const download = await come(mine);
+    t.true(download.up < 1_000 && download.down < 1_000, JSON.stringify(download));
+    t.deepEqual(mine.value(), other.value());
+  },
+);
+
+test.serial("an import of many cards into an open room travels as a snapshot [slow]", async (t) => {
+  using world = new Pages();
+  await new Server(world, "s", { content: board }).start();
+  const [page, other] = [await visit(world, fresh(board, { historyBytesMax: 1 })), await visit(world)];
+  await cost(world, () => other.content.root.at("first").x.set(1));
+  const { up, down } = await cost(world, () => page.content.assign(cards(5_000, { done: true })));
+  t.true(Math.max(up, down) < 1.1 * page.content.encode({ compact: true }).length, `${up} bytes`);
+  t.true(page.room.status.isStored);
+  t.deepEqual(other.content.value(), page.content.value());
+});
+
+test.serial("a drag takes at most 94 bytes, and a keystroke 48", async (t) => {
+  using world = new Pages();
+  await new Server(world, "s", { content: board }).start();
+  const [page, other] = [await visit(world), await visit(world)];
+  await cost(world, () => page.content.assign(cards(3, { done: false })));
+  const { x, y, title } = page.content.root.at(uuid(1));
+  const drag = () => page.content.transact(() => [x.set(x.value + 300), y.set(y.value + 200)]);
+  for (const [change, max] of [
+    [drag, 94],
+    [() => title.insert(title.length, "a"), 48],
+  ]) {
+    await cost(world, change);
+    const { up, down } = await cost(world, change);
+    t.true(up <= max && down <= max, `${up} and ${down} bytes`);
+  }
+  t.deepEqual(other.content.value(), page.content.value());
+});
+
+test.serial(
+  "earlier pages, the browser's copy and an unraised folder get no compact bytes [slow]",
+  async (t) => {
+    using world = new Pages();
+    const server = await new Server(world, "s", { content: board, idleMs: 10 }).start();
+    const arePortable = (all) => {
+      const source = documentSource(fresh());
+      return (
+        all.length > 0 && all.every((bytes) => source.apply(bytes) >= 0 && source.portable(bytes) === bytes)
+      );
+    };
+    const [earlier, received] = [fresh(), []];
+    const apply = earlier.apply.bind(earlier);
+    earlier.apply = (bytes) => received.push(bytes) && apply(bytes);
+    world.isEarlier = true;
+    const pages = [await visit(world, earlier)];
+    world.isEarlier = false;
+    const mine = fresh();
+    mine.assign(cards(150, { done: true }));
+    pages.push(await visit(world, mine), await visit(world, fresh(), { keep: "k" }));
+    for (const { content } of pages) await cost(world, () => content.root.at(uuid(1)).title.insert(0, "a"));
+    const stored = async () => {
+      const { whole, updates } = await server.do(() => server.store.read("notes"));
+      return whole ? [whole, ...updates] : updates;
+    };
+    t.true(arePortable(await stored()));
+    t.true(arePortable(world.browser.kept.map(({ update }) => update)));
+    t.true(arePortable(received.toSpliced(1, 0, earlier.encode())));
+    for (const page of pages) await cost(world, page.close);
+    t.true(arePortable(await stored()));
+    await server.do(() => raiseFormat(server.host));
+    mine.root.at(uuid(1)).x.set(9);
+    await cost(world, (await visit(world, mine)).close);
+    t.false(arePortable(await stored()));
+    t.deepEqual((await visit(world)).content.value(), mine.value());
+  },
+);
+
+test.serial("a refusal because of a limit names the limit", async (t) => {
+  using world = new Pages();
+  const server = await new Server(world, "s", { content: board }).start();
+  const page = await visit(world);
+  const small = fresh(board, { partsMax: 2 });
+  await server.do(() =>
+    server.documents.use("notes", ({ content }) =>
+      Object.assign(content, { apply: small.apply.bind(small) }),
+    ),
+  );
+  await cost(world, () => page.content.assign(cards(3, { done: true })));
+  t.regex(page.room.status.error.message, /reached a limit.* 2 texts and lists/);
+});
+
+const before = {
+  shape: boardWith({ colour: lwwRegister(), note: text() }),
+  own: { colour: "red", note: "old" },
+};
+const after = {
+  shape: boardWith({ color: lwwRegister(), body: text() }),
+  own: { color: "blue", body: "new" },
+};
+for (const isRaised of [false, true])
+  test.serial(
+    `pages with two schemas keep their fields while the server changes its schema${isRaised ? ", with compact files" : ""} [slow]`,
+    async (t) => {
+      using world = new Pages();
+      const server = new Server(world, "s", { idleMs: 10 });
+      const writers = [before, after].map((one) => ({ ...one, content: fresh(one.shape) }));
+      writers[0].content.assign(cards(120, before.own));
+      for (const [round, content] of [before.shape, after.shape, boardWith({}), before.shape].entries()) {
+        await server.start({ content });
+        if (isRaised) await server.do(() => raiseFormat(server.host));
+        for (const writer of writers) {
+          const page = await visit(world, writer.content);
+          const card = { title: "T", x: round, y: 1, ...writer.own };
+          await cost(world, () => page.content.assignAt([`round ${round}`], card));
+          t.like(page.room.status, { isStored: true, problem: undefined, error: undefined });
+          await cost(world, page.close);
+          const visitor = await visit(world, fresh(writer.shape));
+          t.deepEqual(visitor.content.value(), page.content.value());
+          t.deepEqual(visitor.content.value()["round 0"], { ...card, x: 0 });
+          await cost(world, visitor.close);
+        }
+        await server.stop();
+      }
+      t.deepEqual(server.warnings, []);
+    },
+  );
