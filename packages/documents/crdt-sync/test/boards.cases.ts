@@ -58,7 +58,10 @@ test.serial("an import of many cards into an open room travels as a snapshot [sl
   await new Server(world, "s", { content: board }).start();
   const [page, other] = [await visit(world, fresh(board, { historyBytesMax: 1 })), await visit(world)];
   await cost(world, () => other.content.root.at("first").x.set(1));
-  const { up, down } = await cost(world, () => page.content.assign(cards(5_000, { done: true })));
+  const { up, down } = await cost(world, () => {
+    for (const [key, card] of Object.entries(cards(5_000, { done: true })))
+      page.content.assignAt([key], card);
+  });
   t.true(Math.max(up, down) < 1.1 * page.content.encode({ compact: true }).length, `${up} bytes`);
   t.true(page.room.status.isStored);
   t.deepEqual(other.content.value(), page.content.value());

@@ -55,13 +55,26 @@ test("documents: a stored update is never needed again, in any order, and across
       author.copy.root.at(`${author.count}`).set("x".repeat(length));
       author.unsent.push({ number: author.count++, update: author.copy.takeUpdate() });
     };
-    /** An update that the server has not confirmed is sent again. */
-    const send = async ({ documents }, { name, unsent, pending }, index) => {
+    /** Only an update that the server can apply is confirmed. */
+    const send = async ({ documents, store }, { name, unsent, pending }, index) => {
       const [sent] = unsent.splice(index, 1);
-      const stored = below(2)
-        ? documents.merge(name, sent.update)
-        : documents.use(name, (shared) => shared.write({ replica: name, user: "" }, sent.update), true);
-      await stored;
+      const isConfirmed = await (below(2)
+        ? documents.merge(name, sent.update).then(
+            () => true,
+            ({ code }) => equal(code, "CRDT_INVALID_UPDATE"),
+          )
+        : documents.use(
+            name,
+            (shared) => shared.write({ replica: name, user: "" }, sent.update)?.then(() => true),
+            true,
+          ));
+      equal(isConfirmed === true, index === 0);
+      // Earlier releases have stored and confirmed pending updates.
+      if (!isConfirmed)
+        await documents.visit(
+          name,
+          (shared) => shared.applyFromServer(sent.update) && store.append(name, sent.update),
+        );
       situations.reach("a pending update beyond the save limit", index > 0 && sent.update.length > 65_536);
       if (index > 0) pending.add(sent.number);
       else if (unsent.length === 0) pending.clear();

@@ -211,7 +211,8 @@ test.serial(
     const server = await served(world);
     const gone = createText({ replica: "gone" });
     const [first, second] = ["a", "b"].map((letter) => gone.insert(0, letter) ?? gone.takeUpdate());
-    await server.do(() => server.documents.merge("notes", second));
+    // Earlier releases have stored such an update.
+    await server.do(() => server.store.append("notes", second));
     const page = world.open("page");
     await world.until(() => page.room.status.isStored);
     page.do((text) => text.insert(0, "x".repeat(2 ** 21)));
