@@ -37,7 +37,7 @@ test("documents: a stored update is never needed again, in any order, and across
     let isJournalFull = false;
     const start = async (host) => {
       Object.assign(host, { warn() {} });
-      const store = await DocumentStore.open(host, false, 1 << 19);
+      const store = await DocumentStore.open(host, false, 1 << 21);
       Object.defineProperty(store, "journalBytes", { get: () => (isJournalFull ? 2 ** 26 + 1 : 2 ** 26) });
       return { store, documents: new Documents(host, store, settings), ...drawsOf(host) };
     };
