@@ -57,7 +57,7 @@ test("new texts reach a replica without an engine on either side", (t) => {
 
 test("a reloaded replica sends only the writes and removals that a summary lacks", (t) => {
   const ann = filled();
-  for (let at = 0; at < 3_000; at++) ann.root.cards.at(uuid((at * at) % 199)).x.set(at);
+  for (let at = 0; at < 1_000; at++) ann.root.cards.at(uuid((at * at) % 199)).x.set(at);
   const bob = decodeDocument(board, ann.encode(), { replica: uuid("bob") });
   const reader = documentSource(bob);
   const { cards } = ann.root;

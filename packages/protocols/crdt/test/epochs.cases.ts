@@ -6,7 +6,8 @@ import { createDocument, decodeDocument, schema } from "../src/index.ts";
 const older = schema.map({ title: schema.text(), votes: schema.counter() });
 const newer = schema.map({
   body: schema.text(),
-  tags: schema.orSet(),
+  // The older program cannot decode a custom codec, and keeps the raw bytes.
+  tags: schema.orSet({ write: (writer, tag) => writer.text(tag), read: (reader) => reader.text() }),
   title: schema.text(),
   votes: schema.counter(),
 });

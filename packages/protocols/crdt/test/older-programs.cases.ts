@@ -18,7 +18,8 @@ const newer = map({
     map({
       body: text(),
       done: enableWinsFlag(),
-      due: lwwRegister<string>(),
+      // The older program cannot decode a custom codec, and keeps the raw bytes.
+      due: lwwRegister<string>({ write: (writer, day) => writer.text(day), read: (reader) => reader.text() }),
       scores: list(integer),
       tags: orSet<string>(),
       title: text(),

@@ -33,3 +33,5 @@ import "./text-updates.cases.ts";
 import "./time-travel.cases.ts";
 import "./undo.cases.ts";
 import "./state-codec.cases.ts";
+import "./costs.cases.ts";
+import "./schema-changes.cases.ts";

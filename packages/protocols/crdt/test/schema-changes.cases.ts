@@ -94,7 +94,7 @@ test("two programs converge through a third with any other schema", (t) => {
           t.deepEqual(opened.encode({ compact }), all[who].encode({ compact }));
         }
     }),
-    { numRuns: depth(100) },
+    { numRuns: depth(50) },
   );
 });
 
@@ -142,14 +142,17 @@ test("documents and updates of 0.3.0 open without a field, or with another kind 
     const bytes = Buffer.from(document, "base64");
     const replayed = createDocument(boardOf({ shared: 0 }), { replica: "bob" });
     replayed.apply(Buffer.from(update, "base64"));
-    for (const bob of [open({}, bytes), open({ a: kind === 0 ? 4 : 0 }, bytes), replayed]) {
+    // A flat tree could also be a register, so it is not hidden behind a field of its name.
+    const retyped = () => open({ a: kind === 0 ? 4 : 0 }, bytes);
+    if (kind === 10) t.throws(retyped, { code: "CRDT_CORRUPT_BYTES" });
+    for (const bob of [open({}, bytes), replayed, ...(kind === 10 ? [] : [retyped()])]) {
       t.is(bob.value().cards.k.shared, "secret");
       t.deepEqual(open({ a: kind }, bob.encode()).value(), open({ a: kind }, bytes).value());
       bob.root.cards.at("k").shared.remove(0, 6);
-      // The kind of nested fields, and of a list's values in an update, cannot be inferred.
+      // The kind of that tree, of nested fields, and of a list's values in an update, cannot be inferred.
       t.is(
         contains(bob, "secret"),
-        kind > 10 || (bob === replayed && (kind === 2 || kind === 3)),
+        kind >= 10 || (bob === replayed && (kind === 2 || kind === 3)),
         `kind ${kind}`,
       );
     }

@@ -7,12 +7,13 @@ import type { SequenceOptions } from "../sequence/options.ts";
 import { writeVersion } from "../sequence/version.ts";
 import { compactParts } from "./compact-parts.ts";
 import type { Contents } from "./contents.ts";
+import type { Entry } from "./entry.ts";
 import type { Epoch } from "./epoch.ts";
 import type { Replica } from "./exchange.ts";
 import { addHidden } from "./hidden-fields.ts";
 import { type Base, countOf, History, withoutDeltas } from "./history.ts";
 import { KeyLookup, UnknownPartError } from "./key-lookup.ts";
-import { allKinds, decodeKinds, encodeKinds, type Kinds, kindsOf } from "./kinds.ts";
+import { decodeKinds, encodeKinds, type Kinds, kindsOf } from "./kinds.ts";
 import { documentWithLengths } from "./lengths.ts";
 import type { DocumentEncodeOptions } from "./options.ts";
 import { Reading } from "./reading.ts";
@@ -47,7 +48,7 @@ export function encodeDocument(replica: Replica, options: DocumentEncodeOptions)
   const parts = [...contents.sequences.values()].filter(hasHistory);
   const entries = contents.lattices.entries();
   const used = [...entries, ...parts.map(({ entry }) => entry.current())];
-  const kinds = encodeKinds(base ? allKinds(contents.top.shape) : kindsOf(contents.top, used));
+  const kinds = encodeKinds(kindsOf(contents.top, base ? [...used, ...pastLattices(replica, base)] : used));
   const isCompact =
     options.compact && !contents.top.context.isEmpty && !base && !hasCustomCodec(decodeKinds(kinds));
   const writer = new Writer(1024);
@@ -78,6 +79,14 @@ export function encodeDocument(replica: Replica, options: DocumentEncodeOptions)
     compression,
   );
   return isCompact ? document : documentWithLengths(document, lengths, kinds);
+}
+
+/** The lattices that the history refers to. */
+function* pastLattices({ contents: { lattices }, history }: Replica, base: Base): Iterable<Entry> {
+  if (base.lattices) yield* lattices.read(new Reader(base.lattices)).places;
+  for (const replica of history.replicas())
+    for (const { delta } of history.since(replica, 0))
+      for (const [entry] of delta?.deltasIn(lattices) ?? []) yield entry;
 }
 
 /** A reader without such a codec needs the lengths of the parts. */

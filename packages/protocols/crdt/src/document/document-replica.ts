@@ -1,6 +1,6 @@
 import { checkFunction, checkReturned } from "../arguments.ts";
 import { isBytes } from "../bytes/is-bytes.ts";
-import { InvalidArgumentError } from "../errors.ts";
+import { CrdtError, InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
 import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo.ts";
 import { covers } from "../sequence/version.ts";
@@ -20,7 +20,7 @@ import { applyWaiting, openState, receiveUpdate } from "./receive-update.ts";
 import type { Schema } from "./schema.ts";
 import { decodeShort } from "./short-format.ts";
 import { DOCUMENT } from "./stored-document.ts";
-import { COMPACT_FORMAT, UPDATE } from "./update-format.ts";
+import { COMPACT_FORMAT, FORMAT, UPDATE } from "./update-format.ts";
 import { checkDocumentVersion, type DocumentVersion, isLengthsNeeded, needsLengths } from "./version.ts";
 import { viewOf } from "./views.ts";
 
@@ -127,8 +127,20 @@ export class DocumentReplica {
     return latticePlugin.provided?.summaryOf(this.#state.contents.lattices, this.#state.history);
   }
 
-  portable(bytes: Uint8Array): Uint8Array {
-    if (bytes[1] !== COMPACT_FORMAT) return bytes;
+  portable(bytes: Uint8Array, lengths = false): Uint8Array {
+    const { lattices } = this.#state.contents;
+    const long = bytes[1] === COMPACT_FORMAT ? this.#expanded(bytes) : bytes;
+    if (!lengths || long[0] !== UPDATE || long[1] !== FORMAT) return long;
+    try {
+      return latticePlugin.provided?.withLengths(long, lattices) ?? long;
+    } catch (error) {
+      // The update of a writer with another schema may have parts that this replica cannot measure.
+      if (error instanceof CrdtError) return long;
+      throw error;
+    }
+  }
+
+  #expanded(bytes: Uint8Array): Uint8Array {
     const state = this.#state;
     if (bytes[0] === DOCUMENT) return expanded(state, bytes);
     const update = decodeShort(bytes, state);

@@ -14,7 +14,7 @@ import { skipContent } from "./lattices.ts";
 import { decodeLong, documentWithLengths, LENGTHS_FORMAT, updateWithLengths } from "./lengths.ts";
 import { decodedPart } from "./sequences.ts";
 import { type Shape, shapeOf } from "./shape.ts";
-import { INFERRED, isCustom, isMap, isSameKind, partWith, signatureOf } from "./signature.ts";
+import { INFERRED, isCustom, isMap, isSameKind, NUMBER, partWith, signatureOf } from "./signature.ts";
 import { isStored, readStored } from "./stored-document.ts";
 import { encodeUpdate, type Section } from "./update-format.ts";
 
@@ -150,7 +150,9 @@ class Inference {
 
   kinds(): Uint8Array {
     for (const [{ fields }, found] of this.#fitting)
-      for (const [name, fitting] of found) {
+      for (const [name, all] of found) {
+        // Seven letters of valid JSON also fit a floating-point number, but only one below 1e-269.
+        const fitting = all.filter((one) => one % 8 !== NUMBER || !all.includes(one - NUMBER));
         const written = fields.get(name)?.signature;
         if (fitting.some((one) => !isSameKind(one, fitting[0]!))) continue;
         // A custom codec is replaced only if it writes JSON, as one that validates values does.

@@ -3,7 +3,6 @@ import { Writer } from "../bytes/writer.ts";
 import { getOrCreate } from "../collections.ts";
 import { CorruptBytesError } from "../errors.ts";
 import type { Entry } from "./entry.ts";
-import type { Shape } from "./shape.ts";
 import { isMap } from "./signature.ts";
 
 export const DEPTH_MAX = 256;
@@ -30,12 +29,6 @@ export function kindsOf(top: Entry, parts: Iterable<Entry>): Kinds {
   const root = bareKinds(top.shape.signature);
   for (const part of parts) addKinds(root, part);
   return root;
-}
-
-/** The kinds of all fields, used or not. */
-export function allKinds({ signature, values, storedNames, fields }: Shape): Kinds {
-  if (values !== undefined) return { ...allKinds(values), signature };
-  return { signature, fields: new Map(storedNames.map((name, at) => [name, allKinds(fields[at]!)])) };
 }
 
 /** Layout: the signature; for a map, the number of fields, and each field's name and kinds, sorted by name. */

@@ -27,7 +27,9 @@ const TYPES = [
 ];
 /** The built-in codecs, if the program has parts with values. Sets have their own codec for JSON, which is last. */
 let codecs: readonly Codec<unknown>[] = [];
-const [INTEGER, NUMBER, KEY] = [3, 4, 6];
+const INTEGER = 3;
+export const NUMBER = 4;
+const KEY = 6;
 const CUSTOM = 7;
 export const INFERRED = 256;
 export const RECORD = 512;

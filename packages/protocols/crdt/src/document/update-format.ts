@@ -9,7 +9,7 @@ import type { Run } from "./history.ts";
 import { readReplica, readVersion } from "./version.ts";
 
 export const UPDATE = 0xc7;
-const FORMAT = 3;
+export const FORMAT = 3;
 /** The format of compact updates and documents. */
 export const COMPACT_FORMAT = 8;
 

@@ -20,8 +20,11 @@ export interface SyncSource {
   summary?(): Uint8Array | undefined;
   /** False if the peer with this version needs the default format, because it has parts that it cannot decode. */
   readsCompact?(version: Uint8Array): boolean;
-  /** Converts compact bytes, which were just taken or applied, to the default format. Returns other bytes as they are. */
-  portable?(bytes: Uint8Array): Uint8Array;
+  /**
+   * Converts compact bytes, which were just taken or applied, to the default format, and leaves others as they are. With
+   * `lengths`, version 0.3.0 can apply the result even if its schema lacks some parts.
+   */
+  portable?(bytes: Uint8Array, lengths?: boolean): Uint8Array;
   /** Whether a peer at a version has changes that this replica lacks. Throws if the version is invalid. */
   lacks(version: Uint8Array): boolean;
   /** Applies a peer's update; returns the number of new operations. If the update is invalid, throws and changes nothing. */
@@ -51,7 +54,7 @@ export function documentSource<S extends Schema>(
     take: (options) => replica.takeUpdate(options),
     summary: () => replica.summary?.(),
     readsCompact: (bytes) => "portable" in document && !isLengthsNeeded(decodeDocumentVersion(bytes)),
-    portable: (bytes) => replica.portable?.(bytes) ?? bytes,
+    portable: (bytes, lengths) => replica.portable?.(bytes, lengths) ?? bytes,
     since(bytes, summary) {
       const [theirs, here] = [decodeDocumentVersion(bytes), document.version()];
       if (theirs.epoch > here.epoch) return undefined;

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { Writer } from "../../src/index.ts";
+import { Reader, Writer } from "../../src/index.ts";
 
 export type Mutation = readonly [at: number, value: number, what: string];
 
@@ -24,6 +24,19 @@ export function altered(bytes: Uint8Array, changes: readonly Mutation[]): Uint8A
 /** Changes some bytes and corrects the checksum, as a malicious peer would. */
 export function resealed(bytes: Uint8Array, changes: readonly Mutation[]): Uint8Array {
   const writer = new Writer();
-  writer.raw(altered(bytes.subarray(0, -4), changes));
+  if (bytes[1] === 7) {
+    // Bytes with lengths contain other bytes with a checksum of their own.
+    const reader = Reader.sealed(bytes);
+    writer.raw(reader.raw(2));
+    const inner = reader.block();
+    const isInside = ([at]: Mutation): boolean => at % bytes.length < inner.length - 4;
+    writer.block(resealed(inner, changes.filter(isInside)));
+    writer.raw(
+      altered(
+        reader.raw(reader.left),
+        changes.filter((one) => !isInside(one)),
+      ),
+    );
+  } else writer.raw(altered(bytes.subarray(0, -4), changes));
   return writer.sealed();
 }
