@@ -112,8 +112,6 @@ const details = {
   weights:
     "Either all voters have a weight or none, and one weight must be above 0. Weights cannot be combined with a witness or a `commitQuorum`. Pass `weights` with the change.",
   unreachable: "The group would be left without a reachable majority.",
-  "old-leader":
-    "This leader runs an earlier release, which lacks addVoter. Upgrade it, transfer the leadership to an upgraded member, or call addLearner and promote on it.",
 } as const;
 
 type Refusal = keyof typeof refusals;

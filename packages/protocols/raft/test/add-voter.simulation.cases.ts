@@ -75,7 +75,7 @@ test.serial("addVoter: names a leader of an earlier release", async (t) => {
     wrap: (host) => (host.id === "n1" ? filtered(host, earlier) : host),
   });
   await g.add("n1", "n2");
-  t.like(await g.add("n2", "n3"), { name: "MembersChangeError", detail: "old-leader" });
+  t.regex(String(await g.add("n2", "n3")), /^OptionError.*lacks addVoter/);
 });
 
 test.serial("remove warns of a node that is no member", async (t) => {

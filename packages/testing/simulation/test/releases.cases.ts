@@ -12,7 +12,8 @@ const plain: Suite<{ release: number }, string> = {
 };
 const suite: typeof plain = { ...plain, nextRelease: () => ({ release: 2 }) };
 const deploy = (atMs: number, release: 1 | 2): Step<string> => ({
-  do: "deploy",
+  do: "crash",
+  kind: "process",
   atMs,
   forMs: 10,
   node: "n1",
@@ -60,8 +61,8 @@ test("a node keeps its release through crashes and a new disk, until it is rolle
 test("a second release adds deployments to a plan, and changes nothing else", (t) => {
   for (let seed = 1; seed <= 10; seed++) {
     const plan = drawPlan(suite, seed);
-    t.true(plan.steps.some((step) => step.do === "deploy"));
-    t.deepEqual({ ...plan, steps: plan.steps.filter((step) => step.do !== "deploy") }, drawPlan(plain, seed));
+    t.true(plan.steps.some((step) => "release" in step));
+    t.deepEqual({ ...plan, steps: plan.steps.filter((step) => !("release" in step)) }, drawPlan(plain, seed));
   }
 });
 

@@ -19,6 +19,7 @@ import {
   HardState,
   type Heartbeat,
   type HeartbeatResponse,
+  type Proposal,
   type ProposeRequest,
   type ProposeResponse,
   type ReadRequest,
@@ -42,10 +43,18 @@ export type LeaderBody =
   | { $case: "appendResponse"; value: AppendResponse }
   | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm" | "noLease"> }
   | { $case: "heartbeatResponse"; value: Omit<HeartbeatResponse, "suspects"> }
-  | { $case: "proposeRequest"; value: Omit<ProposeRequest, "process"> }
+  | {
+      $case: "proposeRequest";
+      value: {
+        epoch: number;
+        sequence: number;
+        proposals: Omit<Proposal, "version">[];
+        request?: number | undefined;
+      };
+    }
   | { $case: "proposeResponse"; value: Omit<ProposeResponse, "process"> }
-  | { $case: "readRequest"; value: ReadRequest }
-  | { $case: "readResponse"; value: ReadResponse }
+  | { $case: "readRequest"; value: Omit<ReadRequest, "admission"> }
+  | { $case: "readResponse"; value: Omit<ReadResponse, "admission"> }
   | { $case: "timeoutNow"; value: TimeoutNow }
   | { $case: "transferRefused"; value: TransferRefused }
   | { $case: "greeting"; value: Pick<Greeting, "mark" | "firstMembers"> }

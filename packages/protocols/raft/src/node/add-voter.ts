@@ -129,7 +129,12 @@ export class AddVoterCalls {
     const { errors, core, clock } = this.#parts;
     if (from !== core.inspection.leader || term !== core.inspection.term) return;
     if (answer === undefined)
-      return this.#waiting.refuseAll(() => new errors.MembersChangeError("old-leader", from));
+      return this.#waiting.refuseAll(
+        () =>
+          new errors.OptionError(
+            `The leader ${from} runs an earlier release, which lacks addVoter. Upgrade it, transfer the leadership to an upgraded member, or call addLearner and promote on it.`,
+          ),
+      );
     const call = this.#calls.get(answer.call);
     if (call === undefined || call.last?.isDone) return;
     const { request, last } = call;

@@ -17,7 +17,8 @@ export function drawDeployments(nodes: readonly NodeId[], durationMs: number, ra
       .slice(0, reached)
       .map(
         (node, i): Fault => ({
-          do: "deploy",
+          do: "crash",
+          kind: "process",
           atMs: Math.round(beginsMs + i * gapMs),
           forMs: random.between(10, happens(random, 0.8) ? 300 : 3_000),
           node,

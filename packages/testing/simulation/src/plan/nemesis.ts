@@ -2,6 +2,7 @@ import type { NodeId, Random } from "@coterie/host";
 import { calmDisk } from "../disk/platter.ts";
 import { calmNetwork, type Pair } from "../network/network.ts";
 import { pick, shuffle } from "../time/chance.ts";
+import type { Release } from "../world/machine.ts";
 import type { CrashKind, NodeFailure, World } from "../world/world.ts";
 import { hasCause } from "./causes.ts";
 import { between } from "./cuts.ts";
@@ -105,6 +106,13 @@ export class Nemesis {
     return "late-restart";
   }
 
+  #deploy({ node, kind, forMs }: Extract<Fault, { do: "crash" }>, release: Release): void {
+    this.#hasDeployed = true;
+    if (this.#world.releaseOf(node) === release) return;
+    this.#crash(node, kind, forMs);
+    this.#world.deploy(node, release);
+  }
+
   #isTooOld({ node, error }: NodeFailure): boolean {
     if (!this.#hasDeployed || node === undefined || this.#world.releaseOf(node) !== 1) return false;
     return hasCause(error, ({ code }) => code === "HOST_NEWER_DATA");
@@ -144,12 +152,14 @@ export class Nemesis {
     if (this.#over) return;
     const world = this.#world;
     const step = this.#limited(this.#aimed(planned));
-    if (step.do !== "crash-at" && step.do !== "coups") this.count(step.do);
+    if (step.do === "crash" && step.release) this.count("deploy");
+    else if (step.do !== "crash-at" && step.do !== "coups") this.count(step.do);
     const untilMs = "forMs" in step ? world.now + step.forMs : undefined;
     const node = "node" in step ? step.node : undefined;
     world.trace?.add({ what: "fault", node, text: describeStep(step), untilMs });
     switch (step.do) {
       case "crash":
+        if (step.release) return this.#deploy(step, step.release);
         return this.#crash(step.node, step.kind, step.forMs);
       case "blackout":
         for (const [i, id] of world.ids.entries()) this.#crash(id, step.kind, step.forMs + i * 20);
@@ -161,11 +171,6 @@ export class Nemesis {
         this.#spoiled.add(step.node);
         this.#crash(step.node, "power", step.forMs);
         return world.wipe(step.node);
-      case "deploy":
-        this.#hasDeployed = true;
-        if (world.releaseOf(step.node) === step.release) return;
-        this.#crash(step.node, "process", step.forMs);
-        return world.deploy(step.node, step.release);
       case "pause":
         return this.#pause(step.node, step.forMs, step.stopped);
       case "coups":

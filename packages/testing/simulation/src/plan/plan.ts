@@ -57,7 +57,13 @@ export type Step<Call = unknown> =
 /** A fault that the nemesis injects. */
 export type Fault = Aimed &
   (
-    | (Lasting & { readonly do: "crash"; readonly node: NodeId; readonly kind: CrashKind })
+    | (Lasting & {
+        readonly do: "crash";
+        readonly node: NodeId;
+        readonly kind: CrashKind;
+        /** Makes the step a deployment: the node restarts with this release, unless it has it already. */
+        readonly release?: Release;
+      })
     | (Lasting & { readonly do: "blackout"; readonly kind: CrashKind })
     | (Lasting & {
         readonly do: "crash-at";
@@ -83,7 +89,6 @@ export type Fault = Aimed &
         /** Copies the disk now, and restores the copy after this time. Default: the disk is replaced by an empty one. */
         readonly ageMs?: number;
       })
-    | (Lasting & { readonly do: "deploy"; readonly node: NodeId; readonly release: Release })
     | (Lasting & { readonly do: "pause"; readonly node: NodeId; readonly stopped: boolean })
     | (Lasting & {
         readonly do: "cut";
@@ -163,6 +168,8 @@ function inWords(step: Step): string {
     case "call":
       return `client ${step.client} calls ${step.node}: ${JSON.stringify(step.call)}`;
     case "crash":
+      if (step.release)
+        return `${step.node} is ${step.release === 1 ? "rolled back" : "upgraded"} to release ${step.release}; it is down${lasting}`;
       return `${step.node} crashes (${step.kind})${lasting}`;
     case "blackout":
       return `all nodes crash (${step.kind})${lasting}`;
@@ -175,8 +182,6 @@ function inWords(step: Step): string {
     case "wipe":
       if (step.ageMs === undefined) return `${step.node} loses its disk${lasting}`;
       return `${step.node}'s disk is copied, and restored from the copy after ${Math.round(step.ageMs)} ms; the node is down${lasting}`;
-    case "deploy":
-      return `${step.node} is ${step.release === 1 ? "rolled back" : "upgraded"} to release ${step.release}; it is down${lasting}`;
     case "pause":
       return `${step.node} is paused${step.stopped ? ", its clock too," : ""}${lasting}`;
     case "cut":
