@@ -3,6 +3,7 @@ import type { Entry } from "./entry.ts";
 import type { Epoch } from "./epoch.ts";
 import { isBottom, opened } from "./lattices.ts";
 import type { Cell } from "./leaves/leaf.ts";
+import { markKeysAbove } from "./presence-marks.ts";
 import { marksOf } from "./reading.ts";
 import type { SequenceCell, SequencePart } from "./sequences.ts";
 import type { Writing } from "./writing.ts";
@@ -75,6 +76,6 @@ export class LatticeCell implements Cell<Causal<unknown>> {
     const entry = this.#entry.attached();
     const marks = entry.name === 0 || !isBottom(entry) ? [] : marksOf(entry);
     writing.change(entry, mutate, this.#isUndone ? inverse : undefined);
-    if (!isBottom(entry)) writing.markKeysAbove(marks);
+    if (!isBottom(entry)) markKeysAbove(writing, marks);
   }
 }

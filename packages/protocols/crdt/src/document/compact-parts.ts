@@ -15,16 +15,11 @@ import { DOCUMENT, DOCUMENT_FORMAT } from "../sequence/document-format.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import type { Contents } from "./contents.ts";
 import type { Entry } from "./entry.ts";
-import { Feature } from "./feature.ts";
 import { localName } from "./hidden-fields.ts";
 import { UnknownPartError } from "./key-lookup.ts";
 import type { Kinds } from "./kinds.ts";
 import { decodedPart, insertedPart, type SequencePart } from "./sequences.ts";
 import { BASE, checkReceivedReplica } from "./version.ts";
-
-/** Only programs with lattices contain this format. Other documents have few parts, and would gain little. */
-export const compactParts: Feature<{ readParts: typeof readParts; writeParts: typeof writeParts }> =
-  new Feature();
 
 /** Also the encoding of every empty store. */
 const ABSENT = 0;

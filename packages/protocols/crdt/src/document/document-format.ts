@@ -5,11 +5,12 @@ import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
 import { type Compression, inflate, sealBody } from "../sequence/body.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import { writeVersion } from "../sequence/version.ts";
-import { compactParts } from "./compact-parts.ts";
+import { readParts, writeParts } from "./compact-parts.ts";
 import type { Contents } from "./contents.ts";
 import type { Entry } from "./entry.ts";
 import type { Epoch } from "./epoch.ts";
 import type { Replica } from "./exchange.ts";
+import { Feature } from "./feature.ts";
 import { addHidden } from "./hidden-fields.ts";
 import { type Base, countOf, History, withoutDeltas } from "./history.ts";
 import { KeyLookup, UnknownPartError } from "./key-lookup.ts";
@@ -31,6 +32,20 @@ import {
 import { COMPACT_FORMAT, readSections, type Section, withoutRuns, writeSections } from "./update-format.ts";
 import { BASE, readVersion } from "./version.ts";
 
+/** Only programs with lattices contain the compact format. Other documents have few parts, and would gain little. */
+const latticeFormat = new Feature<{
+  hasCustomCodec: typeof hasCustomCodec;
+  writeParts: typeof writeParts;
+  loadCompact: typeof loadCompact;
+  pastLattices: typeof pastLattices;
+  checkHistory: typeof checkHistory;
+}>();
+
+/** Provides the code for compact documents and for the stored history of lattices. */
+export function includeLatticeFormat(): void {
+  latticeFormat.provided ??= { hasCustomCodec, writeParts, loadCompact, pastLattices, checkHistory };
+}
+
 /**
  * Encodes a whole document. Equal states have equal bytes.
  *
@@ -48,9 +63,13 @@ export function encodeDocument(replica: Replica, options: DocumentEncodeOptions)
   const parts = [...contents.sequences.values()].filter(hasHistory);
   const entries = contents.lattices.entries();
   const used = [...entries, ...parts.map(({ entry }) => entry.current())];
-  const kinds = encodeKinds(kindsOf(contents.top, base ? [...used, ...pastLattices(replica, base)] : used));
+  const past = base && latticeFormat.provided?.pastLattices(replica, base);
+  const kinds = encodeKinds(kindsOf(contents.top, past ? [...used, ...past] : used));
   const isCompact =
-    options.compact && !contents.top.context.isEmpty && !base && !hasCustomCodec(decodeKinds(kinds));
+    options.compact &&
+    !contents.top.context.isEmpty &&
+    !base &&
+    !latticeFormat.required.hasCustomCodec(decodeKinds(kinds));
   const writer = new Writer(1024);
   if (base) {
     writeVersion(writer, base.seen);
@@ -63,7 +82,7 @@ export function encodeDocument(replica: Replica, options: DocumentEncodeOptions)
   writer.block(lattices);
   if (isCompact) writer.block(kinds);
   const numbers = isCompact
-    ? compactParts.required.writeParts(writer, contents.top, decodeKinds(kinds), used)
+    ? latticeFormat.required.writeParts(writer, contents.top, decodeKinds(kinds), used)
     : writeSequences(writer, parts, base !== undefined);
   if (numbers === undefined) return encodeDocument(replica, { ...options, compact: false });
   const sections = [...history.replicas()].sort().flatMap((replica) => {
@@ -119,7 +138,10 @@ export function decodeInto(
   bytes: Uint8Array,
   options: DecodeOptions,
 ): { readonly history: History; readonly epoch: Epoch } {
-  const load = bytes?.[1] === COMPACT_FORMAT ? loadCompact : loadKeyed;
+  const isCompact = bytes?.[1] === COMPACT_FORMAT;
+  if (isCompact && (contents.lattices.skipsUnknown || !latticeFormat.provided))
+    throw new UnknownPartError("a type of part in a compact document");
+  const load = isCompact ? latticeFormat.required.loadCompact : loadKeyed;
   const { base: storedBase, epoch, sections } = load(contents, bytes, options);
   const base = options.history ? (storedBase ?? baseHere(contents, sections, epoch)) : undefined;
   const history = new History(options.historyBytesMax, epoch.base, base);
@@ -131,7 +153,7 @@ export function decodeInto(
   checkNexts(contents, history, epoch);
   // If unknown parts were skipped, the history does not result in the stored lattices, so there is nothing to check.
   if (storedBase !== undefined && !contents.lattices.skipsUnknown)
-    checkHistory(contents, storedBase, sections);
+    latticeFormat.provided?.checkHistory(contents, storedBase, sections);
   return { history, epoch };
 }
 
@@ -177,8 +199,6 @@ function readable(stored: StoredDocument, contents: Contents): StoredDocument {
 }
 
 function loadCompact(contents: Contents, bytes: Uint8Array, options: DecodeOptions): Loaded {
-  if (contents.lattices.skipsUnknown || !compactParts.provided)
-    throw new UnknownPartError("a type of part in a compact document");
   const reader = openSealed(bytes, DOCUMENT, COMPACT_FORMAT, "they are not a document");
   const flags = reader.byte();
   if (flags > COMPRESSED) throw new CorruptBytesError("they have unknown flags");
@@ -187,7 +207,7 @@ function loadCompact(contents: Contents, bytes: Uint8Array, options: DecodeOptio
   contents.lattices.load(body.section());
   const kinds = decodeKinds(body.block());
   addHidden(contents.lattices, kinds);
-  const keys = compactParts.provided.readParts(body, contents, kinds, sequenceOptionsOf(options));
+  const keys = readParts(body, contents, kinds, sequenceOptionsOf(options));
   const sections = readSections(body, (number) => keys[number - 1], "none");
   body.finish();
   return { base: undefined, epoch, sections };

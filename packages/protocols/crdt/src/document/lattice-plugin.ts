@@ -21,6 +21,8 @@ export interface LatticePlugin {
   readonly stateSince: typeof stateSince;
   /** The value of a record, or of a list of nested values. */
   recordValue(entry: Entry): unknown;
+  /** Removes record keys without any content. */
+  dropEmpty(entry: Entry): void;
   /** The current value of a lattice, as a change. */
   change(entry: Entry): AnyChange;
   changesBetween(was: AnyLattices, is: AnyLattices): AnyChange[];

@@ -300,7 +300,7 @@ export function isEmpty(entry: Entry): boolean {
 }
 
 /** Reused to encode stores for comparison. */
-const trial = new Writer();
+const trial = /* @__PURE__ */ new Writer();
 
 function readState(reader: Reader, entry: Entry, context: CausalContext): unknown {
   const dots = entry.shape.dots!;

@@ -64,7 +64,7 @@ export class Reading<Part extends ReadablePart> {
   protected clearSequences(): void {
     for (const key of this.sequences.keys()) this.at(key).part = undefined;
     this.#sequences.clear();
-    dropEmpty(this.top);
+    latticePlugin.provided?.dropEmpty(this.top);
   }
 
   /** The content at an entry, as plain data. */
@@ -152,7 +152,7 @@ function isInUse(entry: Entry): boolean {
 }
 
 /** Removes record keys without any content, visible or hidden. */
-function dropEmpty(entry: Entry): void {
+export function dropEmpty(entry: Entry): void {
   for (const field of entry.fields ?? []) if (field !== undefined) dropEmpty(field);
   for (const [key, below] of entry.keys ?? []) {
     dropEmpty(below);

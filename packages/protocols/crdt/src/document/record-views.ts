@@ -4,6 +4,7 @@ import { apply } from "../kernel/causal.ts";
 import { LatticeCell } from "./cells.ts";
 import type { Entry } from "./entry.ts";
 import { isBottom } from "./lattices.ts";
+import { markKey, markKeysAbove } from "./presence-marks.ts";
 import { idsOf, isThere, keysOf, marksOf, needsMark, partsOf } from "./reading.ts";
 import type { ListOfView, ListView, RecordView } from "./schema.ts";
 import type { SequencePart } from "./sequences.ts";
@@ -24,8 +25,8 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
         // Changes that lost against a removal are still stored, and must not appear in the new value.
         const hidden = isNew ? partsOf(entry) : [];
         const above = isNew ? marksOf(record.current()) : [];
-        writing.mark(entry.mark);
-        writing.markKeysAbove(above);
+        markKey(writing, entry.mark);
+        markKeysAbove(writing, above);
         for (const part of hidden) reset(writing, part);
       });
       return viewOf(writing, entry);

@@ -4,7 +4,7 @@ import { planLattice } from "./assign/plan-lattices.ts";
 import { LatticeCell } from "./cells.ts";
 import { deltaWriter, writeDeltas } from "./change.ts";
 import { readChange, writeChange } from "./change-format.ts";
-import { compactParts, readParts, writeParts } from "./compact-parts.ts";
+import { includeLatticeFormat } from "./document-format.ts";
 import { markShape } from "./entry.ts";
 import { recordLookup } from "./key-lookup.ts";
 import { latticeChange, latticeChanges } from "./lattice-changes.ts";
@@ -12,7 +12,8 @@ import { latticePlugin } from "./lattice-plugin.ts";
 import { Lattices } from "./lattices.ts";
 import { type FlagView, flagLeaf } from "./leaves/flag.ts";
 import { withLengths } from "./lengths.ts";
-import { recordValue } from "./reading.ts";
+import { markKeysAbove } from "./presence-marks.ts";
+import { dropEmpty, marksOf, recordValue } from "./reading.ts";
 import { listOfView, recordView, removalCheck } from "./record-views.ts";
 import type { LeafSchema } from "./schema.ts";
 import { shapeOf } from "./shape.ts";
@@ -30,7 +31,7 @@ const presence: LeafSchema<"presence", FlagView, boolean> = {
 export function includeLattices(): void {
   includeCodecs();
   markShape.provided = shapeOf(presence);
-  compactParts.provided = { readParts, writeParts };
+  includeLatticeFormat();
   deltaWriter.provided = writeDeltas;
   recordLookup.provided = OrderedLookup;
   latticePlugin.provided = {
@@ -41,6 +42,7 @@ export function includeLattices(): void {
     summaryOf,
     stateSince,
     recordValue,
+    dropEmpty,
     change: latticeChange,
     changesBetween: latticeChanges,
   };
@@ -49,6 +51,8 @@ export function includeLattices(): void {
     recordView: (writing, entry) =>
       entry.shape.isList ? listOfView(writing, entry) : recordView(writing, entry),
     removalCheck,
+    marksOf,
+    markKeysAbove,
     plan: planLattice,
   };
 }

@@ -1,6 +1,4 @@
-import type { FlagType } from "../flags/flags.ts";
 import type { Causal } from "../kernel/causal.ts";
-import type { DotSet } from "../kernel/dot-set.ts";
 import { runThenNotify } from "../sequence/listeners.ts";
 import { never, type UndoOptions, UndoSteps } from "../sequence/undo.ts";
 import type { Assignment, Write } from "./assign/assignment.ts";
@@ -10,10 +8,8 @@ import type { Entry } from "./entry.ts";
 import type { Events } from "./events.ts";
 import { Feature } from "./feature.ts";
 import type { History } from "./history.ts";
-import { type Deltas, isBottom, opened } from "./lattices.ts";
-import type { FlagView } from "./leaves/flag.ts";
+import { type Deltas, opened } from "./lattices.ts";
 import type { Cell } from "./leaves/leaf.ts";
-import { marksOf } from "./reading.ts";
 import type { SequencePart } from "./sequences.ts";
 
 /** An assignment, and the document that it changes. */
@@ -28,6 +24,9 @@ export interface LatticeAccess {
   recordView(writing: Writing, entry: Entry): unknown;
   /** If there is a nested value above the entry, returns a function that throws if that value was removed from its list. */
   removalCheck(writing: Writing, entry: Entry): (() => void) | undefined;
+  /** The missing presence marks that a write to a part sets. */
+  marksOf(part: Entry): readonly Entry[];
+  markKeysAbove(writing: Writing, marks: readonly Entry[]): void;
   /** Compares a lattice, a record or a list of nested values with a value that is assigned to it. */
   plan(target: Target): Write;
 }
@@ -118,7 +117,7 @@ export class Writing extends UndoSteps<Step> {
   #edit(entry: Entry, edit: (part: SequencePart) => void): void {
     const part = this.contents.sequence(entry);
     // If a part has content, all record keys above it are already present.
-    const marks = part.length > 0 ? [] : marksOf(part.entry.current());
+    const marks = part.length > 0 ? undefined : latticeAccess.provided?.marksOf(part.entry.current());
     // Most texts of a board get one insertion, so a listener alone does not make them build an engine.
     const { hasListeners } = this.#events;
     if (this.stepsMax === 0 && part.first?.text === "") part.isFilling = hasListeners;
@@ -130,7 +129,7 @@ export class Writing extends UndoSteps<Step> {
     }
     edit(part);
     // If the part is still empty, do not make the keys present. An undo leaves it empty if others have removed the content.
-    if (part.length > 0) this.markKeysAbove(marks);
+    if (marks && part.length > 0) latticeAccess.required.markKeysAbove(this, marks);
   }
 
   get time(): number {
@@ -139,24 +138,6 @@ export class Writing extends UndoSteps<Step> {
 
   get operations(): number {
     return this.#history().size;
-  }
-
-  /** Makes a record key present. */
-  mark(mark: Entry): void {
-    if (!isBottom(mark.current())) return;
-    const cell = latticeAccess.required.cell(this, mark);
-    (mark.shape.leaf!.view(cell) as FlagView).enable();
-  }
-
-  /** Makes all given keys present, after writing below them. */
-  markKeysAbove(marks: readonly Entry[]): void {
-    const enable = (mark: Entry) => (state: Causal<unknown>) =>
-      (mark.shape.leaf!.type as FlagType).enable(state as Causal<DotSet>, this.replica);
-    for (const mark of marks) {
-      // Views record undo steps, but are slow for thousands of new keys, so use them only if there is an undo history.
-      if (this.stepsMax > 0) this.mark(mark);
-      else if (isBottom(mark.current())) this.change(mark.attached(), enable(mark), undefined);
-    }
   }
 
   /** Records a function that reverts the latest changes. */
