@@ -172,3 +172,22 @@ for (const isRaised of [false, true])
       t.deepEqual(server.warnings, []);
     },
   );
+
+test.serial("a server warns of a stored field that it cannot decode, and not of a hidden one", async (t) => {
+  const codec = { write: (writer, value) => writer.byte(value), read: (reader) => reader.byte() };
+  for (const [extra, warnings] of [
+    [lwwRegister(), 0],
+    [lwwRegister(codec), 1],
+  ]) {
+    using world = new Pages();
+    const earlier = boardWith({ extra });
+    const server = await new Server(world, "s", { content: earlier }).start();
+    const page = await visit(world, fresh(earlier));
+    await cost(world, () => page.content.assign(cards(2, { extra: 200 })));
+    page.close();
+    await server.stop();
+    await server.start({ content: board });
+    await visit(world);
+    t.is(server.warnings.filter((text) => text.includes("cannot decode")).length, warnings);
+  }
+});

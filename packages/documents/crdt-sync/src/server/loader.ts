@@ -70,13 +70,22 @@ export class Loader {
       content = createContent(kind, whole, options);
       for (const update of updates) content.apply(update);
     } catch (error) {
-      if (error instanceof CrdtError && !isCompanion(name)) this.#warnOnce(name, error);
+      if (error instanceof CrdtError && !isCompanion(name))
+        this.#warnOnce(
+          name,
+          `cannot be read with the schema in the option content. If you have changed the schema, restore the previous one or use a new document name. (${error.message})`,
+        );
       throw error;
     }
     const source = new PackedContent(this.#packer, content, {
       encode: (current) => (isHeld() ? undefined : current.encode({ history: options.history })),
       decode: (bytes) => createContent(kind, bytes, options),
     });
+    if (kind !== "text" && !source.readsCompact(source.version()))
+      this.#warnOnce(
+        name,
+        "has a field that this server cannot decode, so it keeps all its updates, including deleted text. Put the field back into the schema in the option content. Your pages need not have it.",
+      );
     return {
       source,
       recorder: record?.(name, () => source.content, updates.length > 0 ? content.encode() : whole),
@@ -98,12 +107,10 @@ export class Loader {
     }
   }
 
-  #warnOnce(name: string, { message }: CrdtError): void {
+  #warnOnce(name: string, text: string): void {
     if (this.#warned.has(name) || this.#warned.size >= WARNED_MAX) return;
     this.#warned.add(name);
-    this.#host.warn?.(
-      `The stored document ${name} cannot be read with the schema in the option content. If you have changed the schema, restore the previous one or use a new document name. (${message})`,
-    );
+    this.#host.warn?.(`The stored document ${name} ${text}`);
   }
 
   #kindOf(name: string): "text" | Schema {
