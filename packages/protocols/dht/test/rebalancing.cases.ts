@@ -114,6 +114,24 @@ test("owners copy what each lacks, in several messages and at the given rate, an
   t.deepEqual([node.round(), node.asked], [10_000, []], "the same owners need no comparison");
 });
 
+test("one round copies all values in each direction, wherever some of them fill a message", (t) => {
+  const lengths = [0, 450, 1_001];
+  for (let mix = 0; mix < 3 ** 4; mix++) {
+    const entries = [0, 1, 2, 3].map((i) =>
+      entryOf(`k${i}`, 1, { value: new Uint8Array(lengths[Math.floor(mix / 3 ** i) % 3]) }),
+    );
+    for (const [role, s, a, owners] of [
+      ["a new owner", member([], 0), member(entries), "sa"],
+      ["an owner that is behind", member(), member(entries), "sa"],
+      ["an owner that is ahead", member(entries), member(), "sa"],
+      ["a former owner", member(entries), member(), "a"],
+    ]) {
+      new Node(s, { a }, owners).round();
+      for (const id of owners) t.is(keysIn({ s, a }[id]).join(), "k0,k1,k2,k3", `${role}, mix ${mix}`);
+    }
+  }
+});
+
 test("ranges that did not fit into an answer are compared next, each for its own arc", (t) => {
   const a = member(many("a", 300));
   const compare = ({ ranges }) => a.compare({ ranges: ranges.slice(0, 1) });

@@ -62,6 +62,14 @@ class Site {
     return this.nodes.ask(id, greeting).finally(() => this.world.crash(id));
   }
 
+  /** Lets time pass on both clocks of these nodes, without the cost of their timers. */
+  async skip(ids, ms) {
+    for (const id of ids) this.world.pause(id);
+    await this.world.runFor(ms);
+    for (const id of ids) this.world.resume(id);
+    await this.world.runFor(6_000);
+  }
+
   get said() {
     return this.lines.join("\n");
   }
@@ -110,6 +118,39 @@ test("copies of a quiet cluster change only their own branches, and do not becom
   );
   await t.throwsAsync(site.read({ branch: 5 }), { message: /no branch 5.* one of 1, 2, 3, 4/ });
 });
+
+for (const hours of [23, 25])
+  test(`after ${hours} hours, no copy is the default, and each heir ${hours < 24 ? "yields to" : "prevails over"} a cluster that returns [slow]`, async (t) => {
+    const { site } = await running();
+    await site.restore("d");
+    await site.write("d", "copy");
+    const age = async (id) => {
+      await site.write(id, "young");
+      await site.skip([id, "d"], hours * hourMs);
+      // An uploader judges its branch again after a restart.
+      for (const restarts of [false, true]) {
+        for (const one of [id, "d"]) {
+          if (restarts) await site.start(one);
+          await site.write(one, one);
+        }
+        t.is(await site.read(), id);
+      }
+    };
+    await age("a");
+    let current = "a";
+    for (const heir of "bc") {
+      site.world.crash(current);
+      await site.restore(heir);
+      await age(heir);
+      await site.start(current);
+      await site.write(current, current);
+      const [winner, loser] = hours < 24 ? [current, heir] : [heir, current];
+      t.is(await site.read(), winner);
+      site.world.crash(loser);
+      current = winner;
+    }
+    t.deepEqual(await problemsOf(site.bucket), []);
+  });
 
 test("a copy with another name or key does not replace a cluster that is down [slow]", async (t) => {
   const { site } = await running();

@@ -23,6 +23,16 @@ function folder(t, name = "data") {
   return Object.assign(open, { directory });
 }
 
+/** Resolves with the URL of a server that passes remote clients to the handle. */
+async function serve(t, cluster) {
+  const server = createServer()
+    .on("upgrade", (...args) => cluster.upgrade(...args))
+    .listen(0, "127.0.0.1");
+  t.teardown(() => server.close());
+  await once(server, "listening");
+  return `http://127.0.0.1:${server.address().port}`;
+}
+
 const isNode = (cluster) => cluster.host.id === cluster.status().id;
 
 test.serial(
@@ -49,6 +59,33 @@ test.serial(
     await third.close();
     t.false(third.host.failed.aborted);
     t.true(isNode(await open({ exclusive: true })));
+  },
+);
+
+test.serial(
+  "each handle serves its own calls and remote clients under three owners in a row [slow]",
+  async (t) => {
+    const open = folder(t);
+    const handles = new Map();
+    for (const zone of "abcd") {
+      const cluster = await open({ zone });
+      handles.set(zone, { cluster, url: await serve(t, cluster) });
+    }
+    // Any handle may take over. The owner's notice has its zone.
+    const ownerZone = () =>
+      JSON.parse(readFileSync(join(open.directory, "host/local"), "utf8")).settings.options.zone;
+    while (handles.size > 1) {
+      for (const [zone, { cluster, url }] of handles) {
+        const value = `${zone} of ${handles.size}`;
+        await (await cluster.store()).put("key", value);
+        await using remote = await openCluster({ url, signal: AbortSignal.timeout(20_000) });
+        t.is((await (await remote.store()).get("key")).value, value);
+        t.deepEqual((await checkBackup(cluster.backup())).services, ["store"]);
+      }
+      const zone = ownerZone();
+      await handles.get(zone).cluster.close();
+      handles.delete(zone);
+    }
   },
 );
 
@@ -318,12 +355,7 @@ test.serial(
   async (t) => {
     const open = folder(t);
     const [owner, other] = [await open(), await open()];
-    const server = createServer()
-      .on("upgrade", (...args) => other.upgrade(...args))
-      .listen(0, "127.0.0.1");
-    t.teardown(() => server.close());
-    await once(server, "listening");
-    const url = `http://127.0.0.1:${server.address().port}`;
+    const url = await serve(t, other);
     const warned = once(process, "warning");
     // A fencing token from `coterie lock` is no access token.
     process.env.COTERIE_TOKEN = "42";

@@ -176,6 +176,31 @@ export function contract(kind, database) {
     t.deepEqual([puts, errors], [40, []]);
   });
 
+  it("equal rows of two tables, and of a table that was created again, are different work", async (t, {
+    name,
+    relay,
+    arrived,
+    errors,
+  }) => {
+    const task = `${name}.task`;
+    for (const table of [`${name}_a`, `${name}_b`, `${name}_a`]) {
+      const outbox = await database.open({ table });
+      await database.transaction(async (client) => {
+        await outbox.put(client, name, "order", { key: "k" });
+        await outbox.add(client, task, "order", { key: "k" });
+      });
+      const running = relay({}, services, outbox);
+      await until(async () => (await outbox.counts()).waiting === 0);
+      await running.close();
+      await database.run(`DROP TABLE ${table}`);
+    }
+    t.deepEqual([await arrived(), errors], [["order", "order", "order"], []]);
+    const keys = [];
+    await using _ = await tasks.work(task, ({ idempotencyKey }) => void keys.push(idempotencyKey));
+    await until(() => keys.length === 3);
+    t.is(new Set(keys).size, 3);
+  });
+
   it("a relay that stops before or after any put causes no loss, no duplicate and no disorder", async (t) => {
     for (let step = 1; step <= 6; step++) {
       const { relay, write, arrived, expire } = await begin(t, database);
