@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, rmSync, truncateSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
@@ -29,6 +29,23 @@ function setUp(t) {
 }
 
 test("a folder is a bucket", (t) => checkBucket(t, new FolderBucket(setUp(t).backup.url)));
+
+test("a folder deletes the unfinished uploads of hours ago, and no other file", async (t) => {
+  const { url } = setUp(t).backup;
+  const [abandoned, running, foreign] = ["a".repeat(36), "b".repeat(36), "notes"];
+  mkdirSync(join(url, "tmp"), { recursive: true });
+  for (const [name, minutes] of [
+    [abandoned, 90],
+    [running, 30],
+    [foreign, 90],
+  ]) {
+    const [path, at] = [join(url, "tmp", name), new Date(Date.now() - minutes * 60_000)];
+    writeFileSync(path, "");
+    utimesSync(path, at, at);
+  }
+  await new FolderBucket(url).create("log/1", Uint8Array.of(1), new AbortController().signal);
+  t.deepEqual(readdirSync(join(url, "tmp")).sort(), [running, foreign]);
+});
 
 test("a node that closes completes its backup, and each restore goes beyond all earlier tokens and revisions", async (t) => {
   const { backup, open } = setUp(t);

@@ -26,8 +26,8 @@ async function listAll(queue, options = {}) {
   return all;
 }
 
-async function forwarded(world) {
-  equal(await world.until(() => world.node(nodeOf("paris")).queues.metrics().messages === 0, 20_000), true);
+async function forwarded(world, from = "paris") {
+  equal(await world.until(() => world.node(nodeOf(from)).queues.metrics().messages === 0, 20_000), true);
 }
 
 const byId = (messages) => messages.toSorted((a, b) => a.id - b.id);
@@ -46,6 +46,20 @@ for (const [title, lengths] of Object.entries({
     const arrived = await world.call("berlin", ({ queues }) => listAll(queues.existing("mail")));
     t.true(arrived.map(({ body }) => body).join() === bodies.join());
   });
+
+test.serial(
+  "equal messages of two clusters, and of a queue that was created again, all arrive",
+  async (t) => {
+    const world = await open({ ...route, rome: { ...route.paris, cluster: "rome" } });
+    world.crash(nodeOf("down"));
+    for (const [i, from] of ["paris", "rome", "paris", "rome"].entries()) {
+      await world.call(from, async ({ queues }) => (await queues.open("mail@berlin")).put("order"));
+      await forwarded(world, from);
+      await world.call(from, ({ queues }) => queues.existing("mail@berlin").remove());
+      t.is((await world.call("berlin", ({ queues }) => listAll(queues.existing("mail")))).length, i + 1);
+    }
+  },
+);
 
 test.serial(
   "delays and expiries count while the next cluster is down, and subjects and deaths arrive",

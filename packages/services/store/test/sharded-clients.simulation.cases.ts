@@ -95,6 +95,29 @@ test("shards: large results come in pieces, and a costly transaction is refused 
   t.is(await codeOf(run(world, (store) => store.watch({}, { from: 2 }).next())), "STORE_COMPACTED");
 });
 
+for (const groups of [1, 2])
+  test(`a client of ${groups > 1 ? "shards" : "one group"} watches each change once, wherever some of them fill a response [slow]`, async (t) => {
+    const { world } = await cluster(1, { settings: { groups }, ...(groups === 1 && { gateways: ["m1"] }) });
+    const after = await run(world, (store) => store.put("start", ""), "m1");
+    // A change has its previous value too, so one that replaces a large value exceeds a response.
+    const writes = [
+      ["a", 600_000],
+      ["a", 600_001],
+      ["a", 600_002],
+      ["b", 1],
+      ["z", 600_000],
+      ["z", 600_001],
+      ["b", 2],
+    ];
+    for (const [key, length] of writes) await run(world, (store) => store.put(key, "x".repeat(length)), "m1");
+    const seen = await run(world, async (store) => {
+      const all = [];
+      for await (const { key, entry } of store.watch({}, { from: after + 1 }))
+        if (all.push([key, entry.value.length]) === writes.length) return all;
+    });
+    t.deepEqual(seen, writes);
+  });
+
 test("shards: a write whose connection ends is not sent again, and abandoned reads hold up no others [slow]", async (t) => {
   const { world, client } = await cluster(3);
   await run(world, (store) => store.put("z", ""));

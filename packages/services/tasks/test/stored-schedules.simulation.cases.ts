@@ -116,6 +116,31 @@ test("the latest declaration with an id replaces the earlier one at once, and an
   t.deepEqual([await firing(), await stored("n3"), warnings], [[], [], []]);
 });
 
+test("a replaced schedule outlasts days while a process declares it, and is deleted a day later [slow]", async (t) => {
+  const { world, every, stored, exit, messages } = await start();
+  const skipHours = async (hours) => {
+    for (const id of world.ids) world.pause(id);
+    await world.runFor(hours * 3_600_000);
+    for (const id of world.ids) world.resume(id);
+    await world.runFor(70_000);
+  };
+  const records = async () =>
+    (await messages("coterie.stored-schedules")).filter(({ body }) => body.kind !== "checkpoint");
+  await every("n2", "0 0 1 6 *", "old");
+  await every("n3", "0 0 1 6 *", "new");
+  await skipHours(0);
+  const [{ id }] = await records();
+  for (let i = 0; i < 4; i++) {
+    await skipHours(13);
+    t.deepEqual([await stored(), (await records())[0].id], [["new"], id]);
+  }
+  await exit("n2");
+  await skipHours(23);
+  t.deepEqual([await stored(), (await records()).length], [["new"], 3]);
+  await skipHours(2);
+  t.deepEqual([await stored(), (await records()).length], [["new"], 1]);
+});
+
 test("without an id, a changed schedule fires until its last worker has stopped, and unchanged ones go on", async (t) => {
   const { world, ask, every, firing, stored, exit, warnings } = await start({ cutEveryMs: 2_300 });
   for (const input of ["old", "same"]) await every("n2", eachSecond, input);
