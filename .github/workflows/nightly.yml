@@ -21,9 +21,27 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare-checks
+      # FC_SEED is an input of nx's cache (tools/ci/nx/machine.ts), so no result of another seed is reused.
+      - name: Draw a seed for the property tests
+        run: |
+          seed=$(shuf -i 2-1000000 -n 1)
+          echo "FC_SEED=$seed" >> "$GITHUB_ENV"
+          echo "To repeat, check out $GITHUB_SHA and run 'FC_SEED=$seed .ci/run' or 'FC_SEED=$seed npm test'." |
+            tee -a "$GITHUB_STEP_SUMMARY"
       - run: .ci/run --no-repeats --listed-skips
       # .ci/run runs the tests only at full depth.
-      - run: npm test
+      - run: npm test -- --no-repeats
+
+  planted:
+    runs-on: ubuntu-latest
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare-checks
+      # Ends as soon as all bugs are found. It also fails for a bug whose text is no longer in the source.
+      - run: npm run simulate -- all --planted --minutes 120
 
   upgrade:
     runs-on: ubuntu-latest

@@ -1,18 +1,20 @@
 // npm run simulate -- PROTOCOL --seeds N [--from S] [--replay FILE] [--no-shrink] [--plant BUG] [--json]
 // npm run simulate -- all --minutes N
+// npm run simulate -- PACKAGE|SUITE|all --planted [--plant BUG] [--minutes N]
 import { randomInt } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { type PlantedBug, parsePlan } from "@coterie/simulation";
+import { parsePlan } from "@coterie/simulation";
 import { SingleBar } from "cli-progress";
 import Table from "cli-table3";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { runAll, type SuiteResult } from "./all.ts";
+import { listBugs } from "./bug-tables.ts";
+import { type Finding, findBugs } from "./find-bugs.ts";
 import { runSeeds, type Seeds, Worker } from "./pool.ts";
-import { findSuites, plantedBugs, soundSuites } from "./suites.ts";
+import { fileOf, findSuites, soundSuites } from "./suites.ts";
 import { Tally, type Tolerated, tellTolerated } from "./tally.ts";
-import { testedBugs, tryBug } from "./tested.ts";
 
 interface Options {
   readonly seeds: number;
@@ -65,16 +67,9 @@ function sayReasons(options: Options, { exceptions }: Tolerated): void {
   for (const [name, { reason }] of Object.entries(exceptions)) say(options, `  ${name}: ${reason}`);
 }
 
-function fileOf(protocol: string): string {
-  const file = suites.get(protocol);
-  if (file === undefined)
-    throw new Error(`there is no suite "${protocol}"; there are: ${[...suites.keys()].join(", ")}`);
-  return file;
-}
-
 async function main(protocol: string, options: Options): Promise<void> {
-  if (protocol === "all") return huntAll(options);
   if (options.planted) return findPlanted(protocol, options);
+  if (protocol === "all") return huntAll(options);
   const file = fileOf(protocol);
   using stack = new DisposableStack();
   const jobs = options.replay ? 1 : Math.max(1, Math.min(options.jobs, options.seeds));
@@ -102,8 +97,8 @@ async function main(protocol: string, options: Options): Promise<void> {
 
 /** Runs every suite. A violation ends only its own suite, and is not shrunk, so that the run ends in time. */
 async function huntAll(options: Options): Promise<void> {
-  if (options.replay || options.plant || options.planted)
-    throw new Error("--replay, --plant and --planted need the name of one suite instead of all");
+  if (options.replay || options.plant)
+    throw new Error("--replay and --plant need the name of one suite instead of all");
   const seeds = seedsOf(options);
   say(options, `all suites, from seed ${seeds.from}`);
   const total = new Tally();
@@ -229,54 +224,28 @@ async function replay(protocol: string, worker: Worker, source: string, options:
   await explain(protocol, worker, { seed: plan.seed, plan }, options);
 }
 
-/** Checks every planted bug of a protocol: first the bugs that tests must find, then the bugs that worlds must find. */
-async function findPlanted(protocol: string, options: Options): Promise<void> {
-  const tested = await tryPlanted(protocol, options);
-  if (tested && !suites.has(protocol)) return;
-  const file = fileOf(protocol);
-  const bugs = (await plantedBugs(file)).filter(({ name }) => (options.plant ?? name) === name);
-  if (bugs.length > 0) return huntPlanted(file, bugs, options);
-  if (!tested) throw new Error(`${protocol} has no planted bug ${options.plant ?? "at all"}`);
-}
-
-/** Runs a package's tests with each of its planted bugs. A test must fail for each bug. Returns false if there are no bugs. */
-async function tryPlanted(name: string, options: Options): Promise<boolean> {
-  const bugs = (await testedBugs(name)).filter((bug) => (options.plant ?? bug.name) === bug.name);
-  const rest = bugs.values();
-  const work = async (): Promise<void> => {
-    for (const bug of rest) {
-      const { failed } = await tryBug(name, bug);
-      if (failed === undefined) process.exitCode = 1;
-      if (options.json) console.log(JSON.stringify({ bug: bug.name, test: bug.test, failed }));
-      else
-        console.log(
-          `${bug.name} (${bug.what}): ${failed ? `found by "${failed}"` : `NOT FOUND by ${bug.test}`}`,
-        );
-    }
-  };
-  await Promise.all(Array.from({ length: options.jobs }, work));
-  return bugs.length > 0;
-}
-
-/** Runs worlds with each planted bug. A world must fail within the bug's number of seeds. */
-async function huntPlanted(file: string, bugs: readonly PlantedBug[], options: Options): Promise<void> {
-  const table = new Table({ head: ["bug", "what", "found", "as", "within"], style: { head: [] } });
-  for (const bug of bugs) {
-    using stack = new DisposableStack();
-    const suiteFile = bug.suite === undefined ? file : fileOf(bug.suite);
-    const workers = Array.from({ length: options.jobs }, () => stack.use(new Worker(suiteFile, bug.name)));
-    const seeds = { from: options.from ?? 1, count: bug.withinSeeds, twice: false };
-    const failure = await runSeeds(workers, seeds, () => {});
-    const found = failure ? `seed ${failure.seed}` : "NOT FOUND";
-    table.push([bug.name, bug.what, found, failure?.kind ?? "", bug.withinSeeds]);
-    if (failure === undefined) process.exitCode = 1;
-    if (options.json)
-      console.log(
-        JSON.stringify({ bug: bug.name, seed: failure?.seed, kind: failure?.kind, within: bug.withinSeeds }),
-      );
-    else console.log(`${bug.name}: ${found}${failure ? `, ${failure.kind}` : ""}`);
-  }
+/** Looks for planted bugs. The closing lines count the results, and have a command that repeats each failure. */
+async function findPlanted(name: string, options: Options): Promise<void> {
+  const bugs = (await listBugs(name)).filter((bug) => (options.plant ?? bug.name) === bug.name);
+  if (bugs.length === 0) throw new Error(`${name} has no planted bug ${options.plant ?? "at all"}`);
+  const seeds = seedsOf(options);
+  const tell = ({ owner, bug, result, detail }: Finding): string => `${owner} ${bug}: ${result}: ${detail}`;
+  const findings: Finding[] = [];
+  say(options, `planted bugs of ${name}, from seed ${seeds.from}`);
+  await findBugs(bugs, { ...seeds, jobs: options.jobs }, (finding) => {
+    findings.push(finding);
+    console.log(options.json ? JSON.stringify(finding) : tell(finding));
+  });
+  const table = new Table({ head: ["result", "bugs"], style: { head: [] } });
+  for (const result of new Set(findings.map((each) => each.result)))
+    table.push([result, findings.filter((each) => each.result === result).length]);
+  if (findings.length < bugs.length) table.push(["not run: in notFoundYet", bugs.length - findings.length]);
   say(options, table.toString());
+  for (const failure of findings.filter(({ result }) => result !== "found")) {
+    const which = `${failure.owner} --planted --plant ${failure.bug} --from ${seeds.from}`;
+    say(options, `${tell(failure)}\n  repeat: npm run simulate -- ${which}`);
+    process.exitCode = 1;
+  }
 }
 
 await new Command("simulate")
@@ -288,7 +257,7 @@ await new Command("simulate")
   .addOption(
     new Option("--minutes <n>", "run worlds for this long instead; all suites share the time")
       .argParser(positiveNumber)
-      .conflicts(["seeds", "replay", "planted"]),
+      .conflicts(["seeds", "replay"]),
   )
   .option("--from <seed>", "the first seed (default: 1, or a fresh seed with --minutes)", wholeNumber)
   .option("--replay <file>", "run a saved plan instead")
@@ -297,7 +266,11 @@ await new Command("simulate")
   .option("--twice", "run every world twice and compare", false)
   .option("--keep-going", "go on after a violation, and list all failing seeds without shrinking", false)
   .option("--plant <bug>", "with this planted bug")
-  .option("--planted", "look for every planted bug instead", false)
+  .option(
+    "--planted",
+    "check the texts of the planted bugs of a package, a suite or all, and look for each bug",
+    false,
+  )
   .option("--jobs <n>", "processes", wholeNumber, availableParallelism())
   .option("--out <folder>", "where replay files and diagrams go", "out/simulate")
   .option("--json", "one JSON object instead of text", false)

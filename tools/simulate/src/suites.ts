@@ -1,4 +1,4 @@
-import { globSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { PlantedBug, Suite } from "@coterie/simulation";
@@ -17,9 +17,13 @@ export function soundSuites(): ReadonlyMap<string, string> {
   return new Map([...findSuites()].filter(([name]) => name !== "naive"));
 }
 
-/** The planted bugs of a suite, from `planted.ts` in the same folder. */
-export async function plantedBugs(suiteFile: string): Promise<readonly PlantedBug[]> {
-  return (await bugTable(suiteFile)).planted ?? [];
+/** The file of a suite. Throws if there is none of this name. */
+export function fileOf(name: string): string {
+  const suites = findSuites();
+  const file = suites.get(name);
+  if (file === undefined)
+    throw new Error(`there is no suite "${name}"; there are: ${[...suites.keys()].join(", ")}`);
+  return file;
 }
 
 interface BugTable {
@@ -28,17 +32,17 @@ interface BugTable {
   readonly notFoundYet?: readonly PlantedBug[];
 }
 
-async function bugTable(suiteFile: string): Promise<BugTable> {
-  const [file] = globSync("planted.ts", { cwd: dirname(suiteFile) });
-  if (file === undefined) return {};
-  return (await import(pathToFileURL(join(dirname(suiteFile), file)).href)) as BugTable;
+/** The planted bugs of the suites in a folder, from its `planted.ts`. */
+export async function bugTable(folder: string): Promise<BugTable> {
+  const file = join(folder, "planted.ts");
+  return existsSync(file) ? ((await import(pathToFileURL(file).href)) as BugTable) : {};
 }
 
 /** Loads a suite, optionally with a planted bug. Call it once per process, since a planted bug cannot be removed. */
 export async function loadSuite(file: string, bug?: string): Promise<Suite<unknown, unknown>> {
   let planted: Planted | undefined;
   if (bug !== undefined) {
-    const { planted: expected = [], notFoundYet = [] } = await bugTable(file);
+    const { planted: expected = [], notFoundYet = [] } = await bugTable(dirname(file));
     const bugs = [...expected, ...notFoundYet];
     const found = bugs.find(({ name }) => name === bug);
     if (found === undefined)

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
-import { packageFolders, packagePath, root } from "../../launch/projects.mjs";
+import { packagePath, root } from "../../launch/projects.mjs";
 
 /** A change in one place of a package's source, and the test file that must then fail. */
 export interface TestedBug {
@@ -21,27 +21,30 @@ export interface TestedBug {
 
 /** The result for one bug: the first failed test, or undefined when all tests passed. */
 export interface Verdict {
-  readonly bug: TestedBug;
   readonly failed: string | undefined;
+  /** Whether the time ran out before the tests ended. */
+  readonly isStopped: boolean;
 }
 
 /** The planted bugs in a package's `test/planted.ts`; empty without this file. */
 export async function testedBugs(name: string): Promise<readonly TestedBug[]> {
-  if (!packageFolders().has(name)) return [];
   const file = packagePath(name, "test/planted.ts");
   if (!existsSync(file)) return [];
   return ((await import(pathToFileURL(file).href)) as { readonly planted: readonly TestedBug[] }).planted;
 }
 
 /** Runs a bug's test file with the planted bug. Throws when the tests cannot run. */
-export async function tryBug(name: string, bug: TestedBug): Promise<Verdict> {
+export async function tryBug(name: string, bug: TestedBug, timeoutMs: number): Promise<Verdict> {
   const folder = packagePath(name);
   const file = join(folder, bug.file);
   const child = spawn(
     process.execPath,
-    [join(root, "node_modules/ava/entrypoints/cli.js"), bug.test, "--timeout=60s"],
+    [join(root, "node_modules/ava/entrypoints/cli.js"), bug.test, "--timeout=60s", "--fail-fast"],
     {
       cwd: folder,
+      timeout: Math.ceil(Math.min(timeoutMs, 2 ** 31 - 1)),
+      // AVA ends its workers on this signal.
+      killSignal: "SIGINT",
       stdio: ["ignore", "pipe", "pipe"],
       env: {
         ...process.env,
@@ -61,8 +64,8 @@ export async function tryBug(name: string, bug: TestedBug): Promise<Verdict> {
     child.on("error", reject).on("close", resolve);
   });
   const said = stripVTControlCharacters(output);
-  if (code === 0) return { bug, failed: undefined };
+  if (code === 0 || child.killed) return { failed: undefined, isStopped: child.killed };
   const failed = /✘ \[fail\]: (.*)|(Timed out) while running tests/.exec(said);
   if (failed === null) throw new Error(`${bug.test} cannot run with ${bug.name}:\n${said.slice(-2_000)}`);
-  return { bug, failed: failed[1] ?? failed[2]! };
+  return { failed: failed[1] ?? failed[2]!, isStopped: false };
 }

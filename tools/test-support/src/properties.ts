@@ -1,5 +1,6 @@
 // Loaded before every test file. Property tests use the same cases in every run, so that results are reproducible. FC_SEED=N
-// selects other cases, `FC_SEED=$RANDOM npm test` new cases in each run. A failure reports its seed.
+// selects other cases, `FC_SEED=$RANDOM npm test` new cases in each run. A failure reports its seed. The nightly
+// workflow draws a fresh one.
 import fc from "fast-check";
 import { depth } from "./depth.ts";
 

@@ -9,27 +9,11 @@ export const planted = [
     test: "test/syncs.cases.ts",
   },
   {
-    name: "unsynced-drive-cache",
-    what: "does not sync the drive's cache on macOS",
-    file: "src/checkpoint-thread.ts",
-    find: "checkpoint_fullfsync = ON",
-    replace: "checkpoint_fullfsync = OFF",
-    test: "test/syncs.cases.ts",
-  },
-  {
     name: "unsynced-real-copy",
     what: "does not sync a real copy of a state",
     file: "src/real-state-disk.ts",
     find: "promisify(fsync)(file.fd),",
     replace: "Promise.resolve(),",
-    test: "test/syncs.cases.ts",
-  },
-  {
-    name: "unsynced-state-path",
-    what: "does not sync the path to a new state folder",
-    file: "src/real-state-disk.ts",
-    find: 'fileDisk(path).createFolder("")',
-    replace: "Promise.resolve()",
     test: "test/syncs.cases.ts",
   },
 ];

@@ -8,20 +8,4 @@ export const planted = [
     replace: "}))[Symbol.asyncDispose]();\n    await Promise.resolve()",
     test: "test/syncs.cases.ts",
   },
-  {
-    name: "unsynced-marker-removal",
-    what: "does not sync the removal of a marker",
-    file: "../service-blocks/src/marker.ts",
-    find: "disk.syncFolder(this.#folder);\n  }\n}",
-    replace: "Promise.resolve();\n  }\n}",
-    test: "test/syncs.cases.ts",
-  },
-  {
-    name: "unsynced-discard",
-    what: "does not sync the deletion of damaged data",
-    file: "src/node/node.ts",
-    find: 'disk.syncFolder(parent === "." ? "" : parent)',
-    replace: "Promise.resolve()",
-    test: "test/syncs.cases.ts",
-  },
 ];

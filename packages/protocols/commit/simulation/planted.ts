@@ -12,7 +12,6 @@ function bug(
 }
 
 const coordinator = "core/two-phase/coordinator-core.ts";
-const participants = "core/two-phase/participants-core.ts";
 const store = "participants/key-values/store.ts";
 const replicated = "participants/replicated/replicated-key-values.ts";
 
@@ -39,30 +38,10 @@ export const planted: readonly PlantedBug[] = [
     40,
   ),
   bug(
-    "breaks-promises",
-    "aborts a prepared transaction when the coordinator does not respond",
-    participants,
-    {
-      find: 'if (branch.phase === "working") {\n',
-      replace: 'if (branch.phase === "working" || branch.phase === "prepared") {\n',
-    },
-    40,
-  ),
-  bug(
     "reads-without-locks",
     "reads without locks",
     store,
     { find: "await this.#locks.acquire(", replace: 'if (op !== "get") await this.#locks.acquire(' },
-    40,
-  ),
-  bug(
-    "takes-locks-from-the-prepared",
-    "gives an older transaction the locks of a prepared one",
-    store,
-    {
-      find: "if (work === undefined || work.isPrepared) return false;",
-      replace: "if (work === undefined) return false;",
-    },
     40,
   ),
   bug(

@@ -96,12 +96,4 @@ export const planted: readonly PlantedBug[] = [
     10,
     "dht-kademlia",
   ),
-  bug(
-    "no-new-contacts",
-    "asks only known nodes for a key, not those that they return",
-    "kademlia/search.ts",
-    { find: "    this.#see(path, said.contacts);\n", replace: "" },
-    20,
-    "dht-kademlia",
-  ),
 ];

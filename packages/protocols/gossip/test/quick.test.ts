@@ -36,4 +36,3 @@ import "./membership/seeds.cases.ts";
 import "./membership/split-brain.cases.ts";
 import "./membership/trickle-timer.cases.ts";
 import "./membership/user-events.cases.ts";
-import "./planted.cases.ts";

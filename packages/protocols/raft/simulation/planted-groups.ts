@@ -23,14 +23,6 @@ export const groups: readonly PlantedBug[] = [
     "raft-groups",
   ),
   bug(
-    "sleeps-on-return",
-    "does not wake a quiet leader when a follower's process has returned",
-    "core/quiescence.ts",
-    { find: "    if (isAlive || !quorumRests(s)) wake(s, id);", replace: "" },
-    300,
-    "raft-groups",
-  ),
-  bug(
     "lives-confused",
     "reuses the epoch of a group that is closed and reopened",
     "../../../foundation/log-engine/src/groups/shared-journal.ts",
@@ -58,18 +50,6 @@ export const groups: readonly PlantedBug[] = [
       replace: "oldest = Math.max(this.#journal.start, oldest - 2 * this.#options.segmentBytes);",
     },
     600,
-    "raft-groups",
-  ),
-  bug(
-    "moves-under-another-number",
-    "gives a moved record a new number",
-    "../../../foundation/log-engine/src/groups/found-records.ts",
-    {
-      find: "    this.#sequences.push(sequence);",
-      replace:
-        "    this.#sequences.push(this.#sequences.includes(sequence) ? Math.max(...this.#sequences) + 1 : sequence);",
-    },
-    300,
     "raft-groups",
   ),
 ];

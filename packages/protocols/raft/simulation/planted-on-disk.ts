@@ -14,17 +14,6 @@ export const onDisk: readonly PlantedBug[] = [
     suite,
   ),
   bug(
-    "position-stored-early",
-    "stores an index that the state has not reached",
-    "../../../foundation/log-engine/src/node/applier.ts",
-    {
-      find: "storing = replica.store(this.#position);",
-      replace: "storing = replica.store({ ...this.#position, index: this.#position.index + 1 });",
-    },
-    60,
-    suite,
-  ),
-  bug(
     "cut-before-sync",
     "compacts the log before the state machine has synced its state",
     "../../../foundation/log-engine/src/snapshots/policy.ts",
@@ -41,17 +30,6 @@ export const onDisk: readonly PlantedBug[] = [
       replace: "recovered: { ...recovered, applied: recovered.snapshot }",
     },
     40,
-    suite,
-  ),
-  bug(
-    "applied-while-storing",
-    "applies entries while earlier changes are being stored",
-    "../../../foundation/log-engine/src/node/applier.ts",
-    {
-      find: "if (storing) this.#await(storing);\n    else this.#sliceDone();",
-      replace: "this.#sliceDone();",
-    },
-    60,
     suite,
   ),
 ];

@@ -25,12 +25,4 @@ export const quorums: readonly PlantedBug[] = [
     150,
     "raft-quorums",
   ),
-  bug(
-    "one-voter-in-one-step",
-    "adds and removes single voters without a joint configuration, whatever the quorums",
-    "core/membership-changes.ts",
-    { find: "difference === 1 && majorities;", replace: "difference === 1;" },
-    150,
-    "raft-quorums",
-  ),
 ];

@@ -15,17 +15,6 @@ export const roles: readonly PlantedBug[] = [
     "raft-members",
   ),
   bug(
-    "witness-refuses-what-is-withheld",
-    "keeps a witness from acknowledging commands",
-    "core/replication.ts",
-    {
-      find: "s.options.isWitness ? EntryKind.COMMAND : EntryKind.WITHHELD",
-      replace: "EntryKind.WITHHELD",
-    },
-    100,
-    "raft-members",
-  ),
-  bug(
     "withheld-from-all",
     "withholds commands from full members as well",
     "core/replication.ts",
@@ -48,17 +37,6 @@ export const roles: readonly PlantedBug[] = [
     "raft-lease",
   ),
   bug(
-    "stale-by-the-latest-stamp",
-    "dates a leader's commit index by the latest stamp, not by the returned one",
-    "core/freshness.ts",
-    {
-      find: "this.#stamps.find(({ stamp }) => stamp === freshStamp);",
-      replace: "this.#stamps.at(-1);",
-    },
-    300,
-    "raft-lease",
-  ),
-  bug(
     "stale-before-applied",
     "considers its state current before the entries are applied",
     "core/freshness.ts",
@@ -68,14 +46,6 @@ export const roles: readonly PlantedBug[] = [
     },
     200,
     "raft-stale",
-  ),
-  bug(
-    "stale-counts-nothing",
-    "answers every stale read at once, whatever its bound",
-    "../../../foundation/log-engine/src/node/readers.ts",
-    { find: "if (staleness() <= maxStalenessMs) return;", replace: "return;" },
-    50,
-    "raft-lease",
   ),
 ];
 

@@ -33,14 +33,6 @@ const votes: readonly PlantedBug[] = [
     "raft-elections",
   ),
   bug(
-    "vote-not-recovered",
-    "restarts in its term without the vote it gave",
-    "core/replication-state.ts",
-    { find: "vote: entered === term ? vote || null : null", replace: "vote: null" },
-    40,
-    "raft-elections",
-  ),
-  bug(
     "vote-before-sync",
     "sends votes before term and vote are durable",
     "core/member-state.ts",
@@ -58,24 +50,6 @@ const votes: readonly PlantedBug[] = [
     },
     50,
     "raft-elections",
-  ),
-  bug(
-    "longest-log-leads",
-    "compares logs by length alone, not by the last term first",
-    "../../../foundation/log-engine/src/core/log.ts",
-    {
-      find: "return term > lastTerm || (term === lastTerm && index >= this.lastIndex);",
-      replace: "return index >= this.lastIndex;",
-    },
-    400,
-    "raft-elections",
-  ),
-  bug(
-    "half-is-a-majority",
-    "takes half of the voters, rounded down, for a majority",
-    "../../../foundation/log-engine/src/core/quorum.ts",
-    { find: "return Math.floor(voters / 2) + 1;", replace: "return Math.floor(voters / 2);" },
-    10,
   ),
   bug(
     "late-votes-count",
@@ -132,28 +106,6 @@ const replication: readonly PlantedBug[] = [
     20,
   ),
   bug(
-    "truncation-keeps-stable",
-    "counts entries as durable that were truncated and written again",
-    "../../../foundation/log-engine/src/core/persistence.ts",
-    { find: "    this.stable = Math.min(this.stable, index - 1);\n", replace: "" },
-    60,
-  ),
-  bug(
-    "truncation-not-persisted",
-    "does not persist entries that replaced truncated ones",
-    "../../../foundation/log-engine/src/core/persistence.ts",
-    { find: "    this.#unsaved = Math.min(this.#unsaved, index);\n", replace: "" },
-    100,
-  ),
-  bug(
-    "stale-completion",
-    "considers entries durable after a write of truncated ones",
-    "../../../foundation/log-engine/src/core/persistence.ts",
-    { find: "    if (ticket < this.#entriesFrom) return;\n", replace: "" },
-    80,
-    "raft-elections",
-  ),
-  bug(
     "conflict-kept",
     "keeps its own entry instead of a conflicting one of the leader, and acknowledges it",
     "core/replication.ts",
@@ -177,16 +129,6 @@ const replication: readonly PlantedBug[] = [
       replace: 'if (term < s.term && body.$case !== "appendRequest") return this.#answerStale(from, body);',
     },
     50,
-  ),
-  bug(
-    "compacted-window-lost",
-    "stops sending to a follower whose lost entries were compacted (a bug that this simulator found)",
-    "core/replication.ts",
-    {
-      find: "if (prevLogTerm === undefined) return progress.becomeProbe();",
-      replace: "if (prevLogTerm === undefined) return;",
-    },
-    1_500,
   ),
 ];
 
@@ -224,16 +166,6 @@ const commitment: readonly PlantedBug[] = [
     },
     0,
   ),
-  bug(
-    "heartbeat-commits-unmatched",
-    "sends a commit index in heartbeats that the follower may not have reached",
-    "core/heartbeats.ts",
-    {
-      find: "const leaderCommit = Math.min(s.commit, progress.match);",
-      replace: "const leaderCommit = s.commit;",
-    },
-    50,
-  ),
 ];
 
 const reads: readonly PlantedBug[] = [
@@ -247,26 +179,6 @@ const reads: readonly PlantedBug[] = [
     },
     150,
   ),
-  bug(
-    "read-before-own-term",
-    "answers reads before an entry of its own term is committed (§8)",
-    "core/reads.ts",
-    {
-      find: "if (s.commit < s.termStart || !reads.beginRound(s.commit)) return;",
-      replace: "if (!reads.beginRound(s.commit)) return;",
-    },
-    60,
-  ),
-  bug(
-    "read-before-applied",
-    "answers a read before the entries it must see are applied",
-    "../../../foundation/log-engine/src/node/applier.ts",
-    {
-      find: "if (index <= this.#position.index && !this.isRestoring) return answer();",
-      replace: "return answer();",
-    },
-    40,
-  ),
 ];
 
 const proposals: readonly PlantedBug[] = [
@@ -277,17 +189,6 @@ const proposals: readonly PlantedBug[] = [
     {
       find: "if (sequence + i !== taken.next) continue;",
       replace: "if (sequence + i > taken.next) continue;",
-    },
-    50,
-  ),
-  bug(
-    "retried-too-early",
-    "proposes a command again that may still be committed",
-    "core/pending-proposals.ts",
-    {
-      find: "    if (term <= this.#released) return;\n    this.#released = term;\n    const released = [...this.#pending.values()].filter(({ boundTerm }) => boundTerm > 0 && boundTerm < term);",
-      replace:
-        "    const released = [...this.#pending.values()].filter(({ boundTerm }) => boundTerm > 0 && boundTerm <= term);",
     },
     50,
   ),

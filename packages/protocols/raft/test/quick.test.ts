@@ -17,7 +17,6 @@ import "./mistaken-identity.cases.ts";
 import "./node-parts.cases.ts";
 import "./paper.cases.ts";
 import "./placement/decisions.cases.ts";
-import "./planted.cases.ts";
 import "./progress.cases.ts";
 import "./quiescence.cases.ts";
 import "./reach.cases.ts";

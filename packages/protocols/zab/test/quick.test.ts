@@ -2,7 +2,6 @@
 import "./core-contract.cases.ts";
 import "./elections.cases.ts";
 import "./phases.cases.ts";
-import "./planted.cases.ts";
 import "./roles.cases.ts";
 import "./wire.cases.ts";
 import "./zookeepers-bugs.cases.ts";

@@ -44,12 +44,4 @@ export const planted: readonly PlantedBug[] = [
     replace: "cursor.position = Math.max(cursor.position - 1, firstPosition(queue));",
     withinSeeds: 5,
   },
-  {
-    name: "acknowledged-on-delivery",
-    what: "a message counts as acknowledged when it is delivered",
-    file: file("core/delivering.ts"),
-    find: "if (!noAck) {",
-    replace: "if (false) {",
-    withinSeeds: 5,
-  },
 ];

@@ -1,9 +1,7 @@
-import { readFileSync } from "node:fs";
 import { simulate } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/broker.suite.ts";
-import { planted } from "../simulation/planted.ts";
 
 // Serial, because another test counts the connections in memory.
 test.serial(
@@ -15,11 +13,3 @@ test.serial(
     }
   },
 );
-
-// `npm run simulate -- broker --planted` checks that each bug is found.
-test("the source contains the text of every planted bug once", (t) => {
-  for (const { file, find, replace } of planted) {
-    t.is(readFileSync(file, "utf8").split(find).length - 1, 1, `${file}: ${find}`);
-    t.not(find, replace);
-  }
-});

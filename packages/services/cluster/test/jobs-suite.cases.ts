@@ -1,9 +1,7 @@
-import { readFileSync } from "node:fs";
 import { simulate } from "@coterie/simulation";
 import { isShort } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/jobs.suite.ts";
-import { planted } from "../simulation/planted.ts";
 
 const situations = [
   "caller crashed",
@@ -47,9 +45,4 @@ test("jobs and workflows keep their rules in worlds that reach every rare situat
     if (missing.size === 0 || !report.ok || isShort) break;
   }
   if (!isShort) t.deepEqual([...missing], []);
-});
-
-test("the text that each planted bug of the suite jobs replaces occurs once", (t) => {
-  for (const { name, file, find } of planted)
-    t.is(readFileSync(file, "utf8").split(find).length - 1, 1, name);
 });

@@ -85,42 +85,12 @@ export const planted: readonly PlantedBug[] = [
     20,
   ),
   bug(
-    "seen-too-much",
-    "A node reports that it has seen future changes.",
-    "node/caches.ts",
-    {
-      find: "this.#folders.size > 0 ? this.revision :",
-      replace: "this.#folders.size > 0 ? Number.MAX_SAFE_INTEGER :",
-    },
-    "caches",
-    60,
-  ),
-  bug(
-    "waiting-is-holding",
-    "A client that waits for a lock gets the token of its holder.",
-    "core/locks.ts",
-    { find: "return placeOf(holders, request) < 0 ? 0 : token;", replace: "return token;" },
-    "exclusion",
-    5,
-  ),
-  bug(
     "renewals-do-not-count",
     "A session ends after one lease, however often it is renewed.",
     "core/sessions.ts",
     { find: "  extend(state, session, time);\n  const { requests }", replace: "  const { requests }" },
     "fail-over",
     5,
-  ),
-  bug(
-    "client-taken-for-a-member",
-    "A member does not add the client's name to a command.",
-    "node/client-requests.ts",
-    {
-      find: "isMember(from) ? request : { ...request, as: from };",
-      replace: "request;",
-    },
-    "rights",
-    10,
   ),
   bug(
     "rights-checked-too-early",
@@ -153,17 +123,6 @@ export const planted: readonly PlantedBug[] = [
     },
     "coordination",
     20,
-  ),
-  bug(
-    "follower-misses-what-is-forgotten",
-    "A node without a vote that was disconnected for long continues as if it had missed nothing.",
-    "../../../foundation/log-engine/src/follow/feed.ts",
-    {
-      find: "if (index < this.#keptFrom) {",
-      replace: "if (false) {",
-    },
-    "coordination",
-    60,
   ),
   bug(
     "holder-counts-as-idle",

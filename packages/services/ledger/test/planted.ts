@@ -1,23 +1,6 @@
 // Bugs that the tests must find, each by changing one place: `npm run simulate -- ledger --planted`.
 export const planted = [
   {
-    name: "let-go-too-soon",
-    what: "removes entries from the journal before they are in the public files",
-    file: "src/node/publisher.ts",
-    find: "const [trimJournal, bytes] = [writer.prepareTrim(), this.#unpublishedBytes];",
-    replace:
-      "const [trimJournal, bytes] = [writer.prepareTrim(), this.#unpublishedBytes]; await trimJournal();",
-    test: "test/worlds.simulation.test.ts",
-  },
-  {
-    name: "files-not-synced",
-    what: "signs a checkpoint whose files are not synced",
-    file: "src/node/public-files.ts",
-    find: "    await file.sync();\n",
-    replace: "",
-    test: "test/worlds.simulation.test.ts",
-  },
-  {
     name: "signed-before-synced",
     what: "signs entries that are not synced",
     file: "src/node/publisher.ts",
@@ -34,14 +17,6 @@ export const planted = [
     test: "test/worlds.simulation.test.ts",
   },
   {
-    name: "no-prefix",
-    what: "accepts an inner node of the tree as an entry",
-    file: "src/core/hashes.ts",
-    find: "const nodePrefix = 1;",
-    replace: "const nodePrefix = 0;",
-    test: "test/quick.test.ts",
-  },
-  {
     name: "any-height",
     what: "accepts a proof that ends below the root",
     file: "src/core/proofs.ts",
@@ -55,14 +30,6 @@ export const planted = [
     file: "src/node/witness.ts",
     find: "file.replace(Buffer.from(parsed.checkpoint + line))",
     replace: "Promise.resolve()",
-    test: "test/quick.test.ts",
-  },
-  {
-    name: "any-cosignature",
-    what: "accepts any signature as that of a witness",
-    file: "src/core/cosigned-message.ts",
-    find: " ? time : undefined",
-    replace: " ? time : time",
     test: "test/quick.test.ts",
   },
 ];

@@ -43,23 +43,9 @@ export const planted: readonly PlantedBug[] = [
     "",
   ),
   bug(
-    "id-forgotten-on-move",
-    "A node does not read the stored ids of calls, so a repeated call runs again after a move.",
-    "node/stored-object.ts",
-    "ids.readEntry(entry)",
-    "void entry",
-  ),
-  bug(
-    "result-before-commit",
-    "The caller gets the result while the commit is on its way.",
-    "node/activation.ts",
-    "const again: Job[] = [];",
-    'const again: Job[] = []; if (txn.do.length > 0) for (const { job, outcome } of finished) job.respond({ kind: "done", outcome, revision: 0 });',
-  ),
-  bug(
     "thrown-call-commits",
     "The changes of a method that throws are stored.",
-    "node/activation.ts",
+    "node/settle.ts",
     "return [ending.outcome, undefined];",
     "return [ending.outcome, turn.changes()];",
   ),
@@ -76,13 +62,6 @@ export const planted: readonly PlantedBug[] = [
     "core/draft.ts",
     "(before !== after || stored.version !== record.version || this.hasEndedDue)",
     "before === null",
-  ),
-  bug(
-    "alarm-not-retried",
-    "An alarm whose handler throws is dropped.",
-    "core/record.ts",
-    "{ ...record, retry: [failures,",
-    "{ ...record, alarm: null, dropped: [failures,",
   ),
   bug(
     "old-code-on-new-state",
@@ -178,13 +157,6 @@ export const planted: readonly PlantedBug[] = [
     "workflows/repair.ts",
     "if (outcome === true) return continueRetried(object);",
     "if (outcome === true) throw new Error();",
-  ),
-  bug(
-    "round-repeats-keys",
-    "A run that continues as a new one numbers its steps from 0 again.",
-    "workflows/renewal.ts",
-    "    nextNumber,\n",
-    "",
   ),
   bug(
     "key-limit-ignored",

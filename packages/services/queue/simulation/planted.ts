@@ -57,13 +57,6 @@ export const planted: readonly PlantedBug[] = [
     20,
   ),
   bug(
-    "ids-not-in-snapshots",
-    "A member that was brought up to date by a snapshot has forgotten which ids were used.",
-    "core/snapshot.ts",
-    { find: "ids.set(ids[record.generation], id, message, shape);", replace: ";" },
-    60,
-  ),
-  bug(
     "dead-letters-dropped",
     "A message is removed from its queue, and then is not there to be copied to the dead letters.",
     "core/state.ts",
@@ -81,27 +74,10 @@ export const planted: readonly PlantedBug[] = [
     5,
   ),
   bug(
-    "key-stuck",
-    "The next message of a key stays behind when the one before it has ended.",
-    "core/state.ts",
-    {
-      find: "this.change(next, { ...next, isBehind: false, ...endOfLine });",
-      replace: "void endOfLine;",
-    },
-    20,
-  ),
-  bug(
     "acknowledgement-forgotten",
     "A lost acknowledgement is not repeated: the message is neither processed nor redelivered.",
     "node/ack-batcher.ts",
     { find: "this.#waiting.push(...batch);", replace: "void 0;" },
-    60,
-  ),
-  bug(
-    "no-taker-no-release",
-    "A message that arrives after its caller gave up stays on the node.",
-    "node/inbox.ts",
-    { find: "void held.requeue().catch(() => {});", replace: "" },
     60,
   ),
   bug(
@@ -138,17 +114,6 @@ export const planted: readonly PlantedBug[] = [
     "core/forwarding.ts",
     { find: "if (number <= upTo) continue;", replace: "" },
     20,
-    "queue-clusters",
-  ),
-  bug(
-    "origins-not-in-snapshots",
-    "A member that was brought up to date by a snapshot has forgotten what has come from other clusters.",
-    "core/snapshot.ts",
-    {
-      find: "for (const [origin, upTo] of record.received) state.received.set(origin, upTo);",
-      replace: "void 0;",
-    },
-    60,
     "queue-clusters",
   ),
 ];

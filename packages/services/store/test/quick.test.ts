@@ -17,7 +17,6 @@ import "./full-disk.cases.ts";
 import "./model.cases.ts";
 import "./owned-ranges.cases.ts";
 import "./placement.cases.ts";
-import "./planted.cases.ts";
 import "./power.cases.ts";
 import "./rebalancing.cases.ts";
 import "./reserve.cases.ts";

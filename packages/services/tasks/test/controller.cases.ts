@@ -1,12 +1,9 @@
-import { readFileSync } from "node:fs";
 import { seededRandom, systemClock } from "@coterie/host";
 import { type Delivery, NoQueueError, type Queue } from "@coterie/queue";
 import test from "ava";
-import { planted } from "../simulation/planted.ts";
 import { AssignedWorker } from "../src/assigned-worker.ts";
 import { Controller, checkedPolicy, type Report, silenceMs } from "../src/assignment/controller.ts";
 import { oneQueue } from "../src/index.ts";
-import { planted as inTests } from "./planted.ts";
 
 const idle: Report = {
   number: 1,
@@ -135,13 +132,4 @@ test("a policy that fails causes one warning, and the first free worker is used"
   for (let i = 0; i < 2; i++) t.is(policy.choose(workers, seededRandom(1))?.name, "w0");
   t.is(told.length, 1);
   t.regex(told[0]!, /returned none of the given workers/);
-});
-
-test("the place of each planted bug occurs once in the code", (t) => {
-  const folder = new URL("../", import.meta.url);
-  for (const { name, file, find } of [
-    ...planted,
-    ...inTests.map((bug) => ({ ...bug, file: new URL(bug.file, folder) })),
-  ])
-    t.is(readFileSync(file, "utf8").split(find).length - 1, 1, name);
 });

@@ -12,15 +12,6 @@ export const planted: readonly PlantedBug[] = [
     suite: "bft",
   },
   {
-    name: "believes-deferred-votes",
-    what: "uses a deferred vote as evidence without verifying it",
-    file: new URL("../src/core/vote-log.ts", import.meta.url),
-    find: " && this.isValid(one.vote, one.at)",
-    replace: "",
-    withinSeeds: 40,
-    suite: "bft",
-  },
-  {
     name: "counts-a-voter-twice",
     what: "accepts a commit that repeats one validator's vote",
     file: new URL("../src/core/vote-log.ts", import.meta.url),

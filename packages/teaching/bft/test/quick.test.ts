@@ -7,7 +7,6 @@ import "./elections.cases.ts";
 import "./evidence.cases.ts";
 import "./members.cases.ts";
 import "./model.cases.ts";
-import "./planted.cases.ts";
 import "./proposals.cases.ts";
 import "./pruning.cases.ts";
 import "./requests.cases.ts";

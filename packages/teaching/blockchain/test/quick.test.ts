@@ -15,7 +15,6 @@ import "./ledger/mempool.cases.ts";
 import "./ledger/miners.cases.ts";
 import "./lost-values.cases.ts";
 import "./merkle.cases.ts";
-import "./planted.cases.ts";
 import "./reversal.cases.ts";
 import "./rules.cases.ts";
 import "./spreading.cases.ts";

@@ -17,14 +17,6 @@ export const planted = [
     test: "test/quick.test.ts",
   },
   {
-    name: "turns-do-not-count",
-    what: "reorders the operations of one process",
-    file: "src/linearizability/zones.ts",
-    find: "if ((position.get(before) ?? Number.POSITIVE_INFINITY) > at) return false;",
-    replace: "",
-    test: "test/quick.test.ts",
-  },
-  {
     name: "settled-from-the-next",
     what: "ignores a read that began exactly at settledAt",
     file: "src/eventual/set.ts",

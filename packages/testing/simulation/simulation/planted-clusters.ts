@@ -11,8 +11,8 @@ export const clusters: readonly PlantedBug[] = [
     "copy-not-noticed",
     "treats a copied folder as the original",
     "folder.ts",
-    "found.born !== born;",
-    "false;",
+    "found.born !== born",
+    "false",
   ),
   bug(
     "names-are-enough",
@@ -32,7 +32,7 @@ export const clusters: readonly PlantedBug[] = [
     "restart-forgets-cluster",
     "does not store what a node has learned about its cluster",
     "folder.ts",
-    "learn: (learned) => write(file, { ...owner, lineage: learned }),",
+    "learn: (learned) => update({ lineage: learned }),",
     "learn: async () => {},",
   ),
 ];

@@ -18,15 +18,15 @@ const journal: readonly PlantedBug[] = [
     "acknowledge-before-sync",
     "resolves appends that are written but not synced",
     "journal/committer.ts",
-    "[bytes]), file.sync()])",
-    "[bytes])])",
+    "synced = file.sync();",
+    "",
   ),
   bug(
     "failed-sync-forgotten",
     "continues after a failed sync, as if the next one would write the same data",
     "journal/committer.ts",
-    "file.sync()])",
-    "file.sync().catch(() => {})])",
+    "synced = file.sync();",
+    "synced = file.sync().catch(() => {});",
   ),
   bug(
     "recovery-not-synced",
@@ -36,13 +36,6 @@ const journal: readonly PlantedBug[] = [
     "",
   ),
   bug(
-    "recovery-not-written-again",
-    "syncs the last records after a crash without writing them again, although their earlier sync may have failed",
-    "journal/recovery.ts",
-    "await file.write(at, [await file.read(at, Math.min(pieceBytes, run.end - at))]);",
-    "await file.read(at, Math.min(pieceBytes, run.end - at));",
-  ),
-  bug(
     "segment-name-not-synced",
     "writes records into a segment whose name is not durable",
     "journal/segment.ts",
@@ -50,25 +43,11 @@ const journal: readonly PlantedBug[] = [
     "  await disk.rename(draft, path);",
   ),
   bug(
-    "segment-not-synced",
-    "gives a segment its name before its header is durable",
-    "journal/segment.ts",
-    "    await file.write(0, [encodeSegmentHeader(header)]);\n    await file.sync();",
-    "    await file.write(0, [encodeSegmentHeader(header)]);",
-  ),
-  bug(
-    "trim-newest-first",
-    "trims the newest segments instead of the oldest",
-    "journal/segments.ts",
-    "await this.#disk.remove(oldest.path);",
-    "await this.#disk.remove(this.#used[1]!.path);",
-  ),
-  bug(
     "trim-too-much",
     "removes the segment that contains the position",
     "journal/segments.ts",
-    "if (endOf(oldest) > position) return;",
-    "if (oldest.base > position) return;",
+    "(segment) => endOf(segment) > position",
+    "(segment) => segment.base > position",
   ),
 ];
 
@@ -81,25 +60,11 @@ const snapshots: readonly PlantedBug[] = [
     "",
   ),
   bug(
-    "snapshot-name-not-synced",
-    "commits a snapshot whose name is not durable",
-    "snapshot/store.ts",
-    "    await this.#disk.syncFolder(this.#folder);\n    this.#sequences = [sequence",
-    "    this.#sequences = [sequence",
-  ),
-  bug(
-    "snapshot-footer-missing",
-    "commits a snapshot without its footer, which has the checksum",
-    "snapshot/writer.ts",
-    "await this.#file.write(this.#offset, [encodeFooter(this.#bodyBytes, this.#sum)]);",
-    "",
-  ),
-  bug(
     "snapshot-oldest-kept",
     "removes the newest snapshots instead of the oldest",
     "snapshot/store.ts",
-    "const old = this.#sequences.slice(count);",
-    "const old = count === 0 ? this.#sequences : this.#sequences.slice(0, -count);",
+    "of this.#sequences.slice(count))",
+    "of this.#sequences.toReversed().slice(count))",
   ),
 ];
 

@@ -1,4 +1,5 @@
-import { shareOldClass } from "@coterie/host";
+// `plant` loads this file, and could not change a package that was imported here.
+import { shareOldClass } from "./share-class.ts";
 
 /**
  * Code in a simulation used the real clock or a global source of randomness, which would make the run unrepeatable.

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -40,4 +40,12 @@ test("a text that does not occur exactly once is rejected, because the table is 
 
 test("a call with other arguments says what plant takes", (t) => {
   t.throws(() => plant("add.ts", "n + 1", "n + 2"), { name: "PlantError", message: /takes one object/ });
+});
+
+test("plant loads no other package, so bugs can be planted in them", async (t) => {
+  const file = new URL(import.meta.resolve("@coterie/host"));
+  const text = readFileSync(file, "utf8");
+  const handle = plant({ ...bug, file, find: text, replace: "export {};" });
+  await import(file.href);
+  t.true(handle.took);
 });

@@ -1,0 +1,57 @@
+// The original of this file is in @coterie/options. Packages that must not load it have a copy, which a test keeps identical.
+
+type Test = (error: Error & { readonly code?: unknown }) => unknown;
+
+interface ErrorClass {
+  readonly name: string;
+  readonly prototype: Error;
+  readonly shared?: unknown;
+}
+
+/**
+ * Makes `instanceof` accept the errors of this class from every copy of its package. Assign the result to the static field
+ * `shared`, so that a bundler can drop an unused class. `id` is `package.ClassName`, and stays even if the class moves.
+ * @internal
+ */
+export function shareClass(Class: ErrorClass, id: string, acceptsUnmarked?: Test): unknown {
+  const mark = Symbol.for(`coterie.${id}`);
+  Object.defineProperty(Class.prototype, mark, { value: true });
+  Object.defineProperty(Class, Symbol.hasInstance, {
+    value(this: unknown, value: unknown): unknown {
+      // Subclasses inherit this method, but must not accept the errors of their base.
+      return this === Class
+        ? typeof value === "object" && value !== null && (mark in value || acceptsUnmarked?.(value as Error))
+        : Object[Symbol.hasInstance].call(this, value);
+    },
+  });
+  // Bundlers rename classes, and some errors take their name from their class.
+  return Object.defineProperty(Class, "name", { value: id.split(".")[1] });
+}
+
+/**
+ * `shareClass` for a class of release 0.2.0 or earlier. The errors of those releases have no mark, so it recognizes them by the
+ * names of their classes and by `evidence`: their code, or a test of their fields.
+ * @internal
+ */
+export function shareOldClass(Class: ErrorClass, id: string, evidence: string | RegExp | Test): unknown {
+  // The class does not have its own field yet, so this is its nearest shared base.
+  const Base = Class.shared as ErrorConstructor | undefined;
+  const fits: Test =
+    typeof evidence === "function"
+      ? evidence
+      : ({ code }) =>
+          typeof code === "string" &&
+          (typeof evidence === "string" ? code === evidence : evidence.test(code));
+  return shareClass(
+    Class,
+    id,
+    (error) => fits(error) && hasUnmarkedClass(error, Class.name) && (!Base || error instanceof Base),
+  );
+}
+
+function hasUnmarkedClass(error: object, name: string): boolean {
+  if (Object.prototype.toString.call(error) !== "[object Error]") return false;
+  for (let one = Object.getPrototypeOf(error); one; one = Object.getPrototypeOf(one))
+    if (one.constructor?.name === name && !Object.hasOwn(one.constructor, Symbol.hasInstance)) return true;
+  return false;
+}
