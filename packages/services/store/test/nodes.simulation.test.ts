@@ -12,6 +12,7 @@ import "./replicas.simulation.cases.ts";
 import "./resuming.simulation.cases.ts";
 import "./sharded-clients.simulation.cases.ts";
 import "./store.simulation.cases.ts";
+import "./rules.simulation.cases.ts";
 import "./suite.simulation.cases.ts";
 import "./turns.simulation.cases.ts";
 import "./view.simulation.cases.ts";
