@@ -13,6 +13,7 @@ import "./connection.simulation.cases.ts";
 import "./peers.simulation.cases.ts";
 import "./calls.simulation.cases.ts";
 import "./servers.simulation.cases.ts";
+import "./failing-ports.cases.ts";
 
 for (const seed of [1])
   test(`stored changes are not lost under any fault: seed ${seed}`, async (t) => {

@@ -8,3 +8,4 @@ import "./polling.cases.ts";
 import "./remote-log.cases.ts";
 import "./slow-links.cases.ts";
 import "./wire.cases.ts";
+import "./counts.cases.ts";

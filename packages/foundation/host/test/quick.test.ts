@@ -10,3 +10,4 @@ import "./part-stack.cases.ts";
 import "./remembered-addresses.cases.ts";
 import "./reserve.cases.ts";
 import "./settings.cases.ts";
+import "./failing-ports.cases.ts";

@@ -3,3 +3,4 @@ import "./contract.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./slow-disk.simulation.cases.ts";
 import "./leftovers.simulation.cases.ts";
+import "./counts.simulation.cases.ts";

@@ -10,10 +10,13 @@ import {
   memoryNetwork,
 } from "@coterie/transport";
 import test from "ava";
+import { countsOf, variablesOf } from "../../../testing/simulation/test/counts.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { text, textMethod } from "./support/text.ts";
 
 const echo = textMethod("test/Echo");
+/** The position in a buffer, and the pushers that a worker knows. */
+const lasting = "FastWriter root[].held";
 const timeoutMs = 1_000;
 /** Longer than every lease, timeout and series of attempts. */
 const longMs = 60_000;
@@ -54,7 +57,10 @@ function open(t) {
     }
   });
   const pusher = createPusher({ transport: a, clock }, text, { leaseMs: 3_000 });
-  createWorker({ transport: b, clock }, text, ["a"], () => turn(), { leaseMs: 3_000, credit: 2 });
+  const worker = createWorker({ transport: b, clock }, text, ["a"], () => turn(), {
+    leaseMs: 3_000,
+    credit: 2,
+  });
   const left = () => ({
     calls: client.metrics().calls,
     serving: server.metrics().serving,
@@ -63,7 +69,16 @@ function open(t) {
     tasks: pusher.metrics(),
     timers: clock.waiting,
   });
-  return { clock, client, reader, pusher, connect, disconnect, left };
+  const methods = [
+    client.serve,
+    server.serve,
+    reader.offer,
+    writer.offer,
+    pusher.push,
+    worker[Symbol.dispose],
+  ];
+  const counts = () => countsOf(methods.map(variablesOf), lasting, [clock, a, b]);
+  return { counts, clock, client, reader, pusher, connect, disconnect, left };
 }
 
 /** Lets the time pass in small steps, so that messages travel between two timers. */
@@ -121,6 +136,7 @@ for (const [name, { call, by = Object.keys(interruptions) }] of Object.entries(c
       return left();
     };
     const before = await settle();
+    const counts = nodes.counts();
     for (const interruption of by) {
       let failed = 0;
       for (let turns = 0, done = false; !done; turns++) {
@@ -149,4 +165,6 @@ for (const [name, { call, by = Object.keys(interruptions) }] of Object.entries(c
       }
       t.true(failed > 2, `${interruption} interrupted ${failed} calls`);
     }
+    await settle();
+    t.deepEqual(nodes.counts(), counts);
   });

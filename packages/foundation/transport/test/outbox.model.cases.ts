@@ -4,6 +4,7 @@ import { channelId } from "@coterie/node-kit/wire";
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
+import { countsOf } from "../../../testing/simulation/test/counts.ts";
 import { Counters } from "../src/metrics.ts";
 import { Outbox, outboxLimits } from "../src/outbox.ts";
 import { frameBytes } from "../src/wire/frame.ts";
@@ -107,6 +108,9 @@ test("records leave an outbox once and in order, its limits hold, and waiting se
         situations.reach("a sender waits", waiting > 0);
         t.deepEqual([counters.droppedOutboxFull, counters.droppedOversized], [refused, oversized]);
       }
+      while (outbox.take());
+      outbox.setInFlight(0);
+      t.deepEqual(countsOf(outbox, "FastWriter"), {});
     }),
     { numRuns: 50 },
   );

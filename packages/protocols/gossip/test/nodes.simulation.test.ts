@@ -6,3 +6,4 @@ import "./membership/membership-node.simulation.cases.ts";
 import "./networks.simulation.cases.ts";
 import "./replaced.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
+import "./failing-ports.cases.ts";

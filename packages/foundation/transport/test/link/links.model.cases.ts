@@ -4,9 +4,14 @@ import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
+import { countsOf } from "../../../../testing/simulation/test/counts.ts";
 import { step } from "../support/hand-network.ts";
 import { HandSockets } from "../support/hand-sockets.ts";
 
+/** Totals, and what a transport knows about its peers and open connections. */
+const lasting = `Arrivals.#complete Backlog.#overtaken Carriers Channels.#byId FastWriter IncomingConnections Opening.#steps
+  Pace Peers.#all RefusedPeers.#reported Window.#bytes Window.#bytesTaken Window.#frames Window.#overdraft
+  CarriedConnections ZmqLink.#ups ZmqTransport.#connections ZmqTransport.#open`;
 const id = fc.constantFrom("a", "b");
 const which = fc.nat();
 const send = step("send", {
@@ -113,6 +118,8 @@ test("messages of a lane arrive once and in order, and are lost only with a conn
       const { outboxBytes, outboxRecords, links, malformed } = node.metrics();
       assert.deepEqual([outboxBytes, outboxRecords, malformed], [0, 0, 0]);
       assert.equal(node.wires().filter(({ isClosed }) => !isClosed).length, links);
+      const outside = [sockets, sockets.clock, ...sockets.wires, ...processes];
+      t.deepEqual(countsOf(node.transport, lasting, outside), {});
     }
     for (const node of Object.values(nodes)) await node.close();
     assert.deepEqual([sockets.clock.waiting, open(0)], [0, undefined]);

@@ -4,6 +4,7 @@ import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
+import { countsOf } from "../../../../testing/simulation/test/counts.ts";
 import { Channels } from "../../src/channels.ts";
 import { bytesCodec } from "../../src/codecs.ts";
 import { Counters } from "../../src/metrics.ts";
@@ -11,6 +12,7 @@ import { Outbox, outboxLimits } from "../../src/outbox.ts";
 import { Assembly, pieceHeader, unfinishedBytesMax } from "../../src/wire/pieces.ts";
 import { arrived } from "../support/hand-sockets.ts";
 
+const lasting = "Backlog.#overtaken FastWriter";
 const noise = randomBytes(61_000);
 const ways = [undefined, { urgent: true }, { stream: "s" }];
 const push = fc.record({
@@ -77,6 +79,7 @@ test("each stream arrives intact and in order, however it is cut, interleaved an
       [expected.flat(2).length, counters.recordsReceived, outbox.bytes, outbox.records],
       [0, sent, 0, 0],
     );
+    t.deepEqual(countsOf([outbox, assembly], lasting), {});
   });
   const long = { channel: 0, way: 0, length: 60_000, count: 30 };
   fc.assert(property, { numRuns: depth(25), examples: [[[long]], [[long, { ...long, way: 2, count: 20 }]]] });
