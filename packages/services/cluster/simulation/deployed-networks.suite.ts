@@ -84,7 +84,7 @@ async function live(deployment: Deployment, plan: Plan): Promise<void> {
     hops: ["leader", "follower", "client"].indexOf(String(caller)) + 1,
     except: stage.except,
     write: (wait) =>
-      deployment.on(id, async ({ cluster }) => (await cluster.store()).put("large", value, wait)),
+      deployment.probe(id, async ({ cluster }) => (await cluster.store()).put("large", value, wait)),
   });
   if (terms() !== before) stage.violate("election", `the terms were ${before}, and are ${terms()}`);
   if (wrong) throw new Violation("collapse", wrong);

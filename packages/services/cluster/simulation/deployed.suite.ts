@@ -18,6 +18,8 @@ export const suite: Suite<Process, Call | Incident> = {
   durationMs: 15_000,
   calls: 60,
   exceptions: {
+    "full-disk-forgets-runs":
+      "A known fault: a full disk lowers the store's limit, so finished runs are deleted early, and their ids can start again.",
     "damage-before-founding":
       "A node that has not joined a cluster yet refuses its damaged journal, which no other node vouches for. The operator empties its folder.",
   },

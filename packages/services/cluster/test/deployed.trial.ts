@@ -1,9 +1,9 @@
 // Replays the plans in which the suite `deployed` has once failed, and shows that it reaches its rare cases.
 import { readdirSync, readFileSync } from "node:fs";
-import { drawPlan, parsePlan, simulate } from "@coterie/simulation";
+import { parsePlan, simulate } from "@coterie/simulation";
 import test from "ava";
-import { choices } from "../simulation/deployed/settings.ts";
 import { suite } from "../simulation/deployed.suite.ts";
+import { calmPlan } from "./deployed-plans.ts";
 
 const folder = new URL("plans/", import.meta.url);
 
@@ -13,8 +13,6 @@ for (const name of readdirSync(folder))
     const report = await simulate({ ...suite, plan: plan as never });
     t.true(report.ok, report.story);
   });
-
-const plainSettings = Object.fromEntries(Object.entries(choices).map(([name, [first]]) => [name, first]));
 
 for (const [nodes, shards, procedure, ending, ...counters] of [
   [3, 2, "crowd a disk", "after recovery", "serve beside a full disk", "recover"],
@@ -28,9 +26,30 @@ for (const [nodes, shards, procedure, ending, ...counters] of [
   [1, 2, "stay idle", "throttled", "upload nothing with shards", "throttle a restore"],
 ] as const)
   test.serial(`deployed survives "${procedure}" and the ending "${ending}"`, async (t) => {
-    const plan = drawPlan({ ...suite, nodes, faults: "nothing", calls: 0, durationMs: 1_000 }, 1);
-    const settings = { ...plainSettings, date: "2026-12-29", shards, procedure, ending };
-    const report = await simulate({ ...suite, plan: { ...plan, settings } });
+    const report = await simulate({ ...suite, plan: calmPlan(nodes, { shards, procedure, ending }) });
     t.true(report.ok, report.story);
     for (const counter of counters) t.true(report.faults.has(counter), counter);
   });
+
+test.serial("deployed finds that a disk which is full for seconds deletes finished runs", async (t) => {
+  const report = await simulate({ ...suite, plan: calmPlan(1, { procedure: "crowd a disk" }) });
+  t.true(report.ok, report.story);
+  t.deepEqual([...report.exceptions.keys()], ["full-disk-forgets-runs"]);
+});
+
+test.serial(
+  "deployed survives a rolling restart and a burst, with default attempts and short periods",
+  async (t) => {
+    const plan = calmPlan(3, {
+      procedure: "restart in turn",
+      attempts: "default",
+      periods: "short",
+      largeBurst: "when calm",
+      links: "thin",
+    });
+    const report = await simulate({ ...suite, plan });
+    t.true(report.ok, report.story);
+    for (const counter of ["make a large burst", "refuse a finished id", "free an id after its time"])
+      t.true(report.faults.has(counter), counter);
+  },
+);

@@ -5,9 +5,13 @@ import type { ClusterStatus } from "../../src/index.ts";
 import { Origin } from "../../src/node/founding/origin.ts";
 import { recoverOn } from "../../src/node/recovery.ts";
 import type { NodeStartOptions } from "../../src/node/start-options.ts";
+import type { Effect } from "../workload/application.ts";
 import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
+import { Causes, type Failure, isFaultError, isRefusal } from "./causes.ts";
+import { type Attempt, Ledger } from "./ledger.ts";
+import { Outages } from "./outages.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
 import { clients, type DeployedSettings, backupKey as key } from "./settings.ts";
 
@@ -21,19 +25,6 @@ export class Violation extends Error {
   }
 }
 
-/** The errors that faults may cause. Any other error of a call is a violation. */
-const transientErrors: ReadonlySet<string> = new Set([
-  "TimeoutError",
-  "StoppedError",
-  "OutcomeUnknownError",
-  "LeaseLostError",
-  "LockLostError",
-  "LockTimeoutError",
-  "MembersBehindError",
-  "DiskError",
-  "DiskFullError",
-]);
-
 /** The time in which a healthy cluster must do anything that a world waits for. */
 export const progressMs = 60_000;
 const callMs = 5_000;
@@ -45,6 +36,9 @@ export class Deployment implements Environment {
   readonly world: World<Process>;
   readonly settings: DeployedSettings;
   readonly random: Random;
+  readonly outages: Outages;
+  readonly causes: Causes;
+  readonly ledger: Ledger;
   readonly cleanup: DisposableStack = new DisposableStack();
   bucket: SimulatedBucket = new SimulatedBucket();
   /** The nodes that should run. */
@@ -84,6 +78,10 @@ export class Deployment implements Environment {
   mayBeFull = false;
   /** Whether a disk has been short of space, so that the store may have given up its history. */
   mayLackHistory = false;
+  /** When a procedure last had the store's quota filled. */
+  storeFullAt = 0;
+  /** The sum of all jumps of wall clocks. */
+  skewMs = 0;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
   readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
@@ -95,6 +93,9 @@ export class Deployment implements Environment {
     this.told = told;
     this.random = stage.world.random.fork("deployment");
     this.nodes = stage.world.ids.slice(0, nodes);
+    this.outages = new Outages(this.world, () => [...this.nodes, ...this.clients]);
+    this.causes = new Causes(this.outages);
+    this.ledger = new Ledger(this.world, this.causes);
     this.founders = this.nodes.slice(0, 3);
     if (settings.procedure === "move the folders") this.mark = "the first place";
   }
@@ -115,12 +116,39 @@ export class Deployment implements Environment {
     this.world.trace?.add({ what: "note", text: `${id}: ${text}` });
   }
 
-  /** Whether a fault explains an error. */
+  /** Whether a caller tries again after this error. `#judge` demands its cause. */
   isTransient(error: unknown): boolean {
-    const isRefusal =
-      this.mayBeFull && /^(Store|Queue|Object|Documents)\w*(Limit|Full)Error/.test(String(error));
-    if (isRefusal) this.stage.count("refuse a write on a full disk");
-    return isRefusal || transientErrors.has((error as Error).name);
+    return isFaultError(error as Error) || (this.mayBeFull && isRefusal(error));
+  }
+
+  /** Reports a failure that has no cause. A process that ends may fail its own calls. */
+  #judge(process: Process, what: string, from: number, error: Error): void {
+    const failure: Failure = { caller: process.host.id, what, from, to: this.world.now, error };
+    if (this.world.host(failure.caller) !== process.host) return;
+    if (process.isClosing && /^(Stopped|DocumentsFull)Error$/.test(error.name)) return;
+    if (this.causes.explains(failure)) return this.stage.count("fail a call for a cause");
+    const text = `${what} at ${failure.caller}, begun at ${from} ms: ${error}`;
+    this.stage.violate("failure without a cause", `${text}\n${this.causes.describe()}`);
+  }
+
+  /** Enters an attempt of a job or a step in the ledger, and runs it. */
+  async track<Value>(process: Process, effect: Effect, act: () => Promise<Value>): Promise<Value> {
+    const { world } = this;
+    const attempt: Attempt = { ...effect, process, from: world.now };
+    this.note(process.host.id, `runs ${effect.name} with the key ${effect.key}`);
+    const wrong = this.ledger.record(attempt);
+    if (wrong) this.stage.violate("repeated effect", `${wrong}\n${this.causes.describe()}`);
+    try {
+      return await act();
+    } catch (error) {
+      this.note(process.host.id, `${effect.name}: ${error}`);
+      // If the cluster has taken the work away, the ledger demands the cause.
+      attempt.mayRepeat ||= !effect.signal.aborted;
+      if (!effect.signal.aborted) this.#judge(process, effect.name, attempt.from, error as Error);
+      throw error;
+    } finally {
+      attempt.to = world.now;
+    }
   }
 
   /** Counts what the operator does. */
@@ -151,6 +179,7 @@ export class Deployment implements Environment {
   async #run(process: Process): Promise<void> {
     const { host } = process;
     const { id } = host;
+    const from = this.world.now;
     this.note(id, "starts");
     try {
       if (id === this.survivor) await recoverOn(host.disk, id, true);
@@ -176,6 +205,7 @@ export class Deployment implements Environment {
       // `openCluster` repeats such a start.
       if (isDiskFull(error) && !process.cluster) return this.restart(id, "process", 1_000);
       if (!this.isTransient(error) || !(process.cluster || id in clients)) return host.fail(error as Error);
+      this.#judge(process, "the start", from, error as Error);
       // A program whose first calls time out exits, and its supervisor starts it again.
       await this.restart(id, "process", 100);
     }
@@ -203,8 +233,28 @@ export class Deployment implements Environment {
     return this.#timers.get(process)!.size;
   }
 
+  /** Like `probe`, and a transient error needs a cause. The caller must handle or throw any other error. */
+  on<Value>(
+    id: NodeId,
+    act: (process: Required<Process>) => Value | Promise<Value>,
+    what = "a call",
+  ): Promise<Value> {
+    const from = this.world.now;
+    return this.probe(id, async (process) => {
+      try {
+        return await act(process);
+      } catch (error) {
+        if (this.isTransient(error)) this.#judge(process, what, from, error as Error);
+        throw error;
+      }
+    });
+  }
+
   /** Runs `act` in a machine's process. Throws if that process has not started, or ends before `act` does. */
-  async on<Value>(id: NodeId, act: (process: Required<Process>) => Value | Promise<Value>): Promise<Value> {
+  async probe<Value>(
+    id: NodeId,
+    act: (process: Required<Process>) => Value | Promise<Value>,
+  ): Promise<Value> {
     const { world } = this;
     const process = world.node(id);
     if (!process?.cluster || !(process.application || id === "admin"))
@@ -239,8 +289,10 @@ export class Deployment implements Environment {
     this.told.push(operation);
     this.history.push(operation);
     try {
-      const output = await this.on(id, ({ application }) =>
-        application.perform(input, { timeoutMs: callMs }),
+      const output = await this.on(
+        id,
+        ({ application }) => application.perform(input, { timeoutMs: callMs }),
+        input.op,
       );
       Object.assign(operation, { outcome: "ok", output, completedAt: world.now });
       world.mix(`${JSON.stringify(output)}`);
@@ -299,6 +351,7 @@ export class Deployment implements Environment {
     if (how === "close" && process?.cluster) {
       const wasCalm = this.isCalm;
       process.isClosing = true;
+      if (wasCalm) this.outages.planned.add(id);
       const closing = this.on(id, ({ cluster }) => cluster.close()).then(() => undefined, String);
       // Container platforms kill a process after ten seconds.
       const wrong = await Promise.race([closing, this.sleep(10_000).then(() => "it takes more than 10 s")]);

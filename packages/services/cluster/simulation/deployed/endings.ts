@@ -59,6 +59,8 @@ async function continueOn(deployment: Deployment, id: NodeId, from: number, to: 
   const { world, random, tokens } = deployment;
   for (const one of world.ids) world.crash(one);
   await deployment.sleep(1_100);
+  deployment.ledger.restore(from);
+  deployment.outages.planned.clear();
   deployment.history = restoredHistory(deployment.history, from, to);
   for (const [name, { createdAt, revokedAt = 0 }] of tokens)
     if (Math.max(createdAt, revokedAt) >= from) tokens.delete(name);

@@ -27,7 +27,10 @@ export function addNodes(deployment: Deployment, ids: readonly NodeId[]): void {
   // The operator of a single founder removes this setting when adding nodes.
   if (deployment.founders.length === 1) deployment.founders = [];
   deployment.nodes = [...new Set([...deployment.nodes, ...ids])];
-  for (const id of ids) deployment.world.start(id);
+  for (const id of ids) {
+    if (deployment.isCalm) deployment.outages.planned.add(id);
+    deployment.world.start(id);
+  }
 }
 
 /** Data survives the loss of one disk at a time, once every group has three voters. */

@@ -1,11 +1,13 @@
 import type { NodeId } from "@coterie/host";
-import { calmNetwork, type Pair, type Plan, pick, shuffle } from "@coterie/simulation";
+import { calmNetwork, type Pair, type Plan, pick, type Step, shuffle } from "@coterie/simulation";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterStatus } from "../../src/index.ts";
 import { audit, auditNumbers } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
+import { burst } from "./bursts.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { loseTwice, recover, restore, survivors } from "./endings.ts";
+import { auditFinishedIds } from "./finished-ids.ts";
 import { type Incident, incidents, refusals } from "./incidents.ts";
 import { procedures } from "./procedures.ts";
 import {
@@ -16,12 +18,15 @@ import {
   nodesHeal,
   workEnds,
 } from "./progress.ts";
-import { retentionMs, retentionOf } from "./settings.ts";
+import { retentionMs, retentionOf, thinLink } from "./settings.ts";
 import { auditTokens } from "./tokens.ts";
 
 const generations = 3;
 /** Each wait has its own limit. This one catches a call that ignores its timeout. */
 const lifeMsMax = 900_000;
+
+/** The most that a step moves a wall clock. */
+const gainOf = (step: Step): number => (step.do === "jump" ? step.byMs : step.do === "drift" ? 500 : 0);
 
 /** The phases of one world, from the first start of its cluster to the audit of the restored one. */
 export class Life {
@@ -41,10 +46,12 @@ export class Life {
   }
 
   async run(): Promise<void> {
-    const { world, stage, clients } = this.#deployment;
+    const { world, stage, clients, settings, outages } = this.#deployment;
     let isOver = false;
+    const thin = settings.links === "thin" && thinLink;
+    if (thin) world.network.remodel(world.ids, { ...this.#plan.network, ...thin });
     // TCP hides lost packets from a client. Its connections are cut instead.
-    const reliable = { ...calmNetwork, delay: this.#plan.network.delay };
+    const reliable = { ...calmNetwork, delay: this.#plan.network.delay, ...thin };
     for (const client of clients) for (const id of world.ids) world.network.remodel([client, id], reliable);
     this.#deployment.mayBeFull = this.#plan.steps.some((step) => step.do === "disk-full");
     this.#deployment.mayLackHistory = this.#deployment.mayBeFull;
@@ -53,12 +60,17 @@ export class Life {
         world.at(step.atMs, () =>
           this.#steps.push(this.#take(step.call, step.node).catch((error) => this.#fail(error))),
         );
+    for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step));
+    if (settings.largeBurst === "at a fault") this.#steps.push(this.#burstAtFault());
     world.at(0, async () => {
       this.#observe();
       await this.#live().catch((error) => this.#fail(error));
       isOver = true;
     });
-    await world.run(lifeMsMax, () => stage.stop() || isOver);
+    await world.run(lifeMsMax, () => {
+      outages.observe();
+      return stage.stop() || isOver;
+    });
     if (!isOver) this.#fail(new Violation("no progress", "a call has never ended"));
   }
 
@@ -75,7 +87,7 @@ export class Life {
 
   async #live(): Promise<void> {
     const deployment = this.#deployment;
-    const { procedure, ending } = deployment.settings;
+    const { procedure, ending, largeBurst } = deployment.settings;
     await deployment.sleep(this.#plan.durationMs);
     if (this.#plan.livenessMs === 0) return;
     this.#begin("healthy majority");
@@ -83,12 +95,16 @@ export class Life {
     await this.#serveWithMajority();
     this.#begin("healing");
     await this.#healAll();
+    deployment.world.network.remodel(deployment.world.ids, calmNetwork);
     [deployment.isCalm, deployment.mayBeFull] = [true, false];
     this.#begin(procedure);
     await procedures[procedure](deployment);
     await nodesHeal(deployment);
     this.#begin("generations");
     await this.#completeGenerations();
+    this.#begin("burst");
+    const caller = pick(deployment.random, [deployment.nodes[0]!, deployment.nodes.at(-1)!, "web"]);
+    await burst(deployment, caller, largeBurst === "when calm" ? "large" : "small");
     await this.#audit();
     if (ending === "twice" || (ending === "after recovery" && survivors(deployment).length > 0)) {
       this.#begin(ending === "twice" ? "first restore" : "recovery");
@@ -121,9 +137,36 @@ export class Life {
     const caller = op === "edit" ? node : pick(random, [node, node, "web", "worker"]);
     if (random.float() < 0.25)
       world.at(world.now + 40 * random.float() ** 2, () =>
-        world.on(caller, (process) => process.cutConnections?.()),
+        world.on(caller, ({ cutConnections }) => {
+          if (cutConnections) deployment.causes.cutAt.set(caller, world.now);
+          cutConnections?.();
+        }),
       );
     return deployment.call(caller, { op: op as Call["op"], id });
+  }
+
+  async #burstAtFault(): Promise<void> {
+    const deployment = this.#deployment;
+    const { world, nodes, outages, settings } = deployment;
+    const random = world.random.fork("burst");
+    const times = this.#plan.steps.flatMap((step) => (step.do === "call" ? [] : step.atMs));
+    const caller = pick(random, [...nodes, "web"]);
+    await deployment.sleep(
+      Math.max(0, pick(random, [...times, this.#plan.durationMs]) - 200 ** random.float()),
+    );
+    if (settings.links === "thin") outages.overloaded.add(caller);
+    await burst(deployment, caller, "large");
+    outages.overloaded.clear();
+  }
+
+  #heal(ids: readonly NodeId[]): void {
+    const { stage, world, settings, causes } = this.#deployment;
+    stage.heal(ids);
+    causes.setMinority(
+      world.ids.filter((id) => !ids.includes(id)),
+      world.now,
+    );
+    if (settings.links === "thin") world.network.remodel(ids, thinLink);
   }
 
   #observe(): void {
@@ -148,17 +191,14 @@ export class Life {
 
   /** Sets all wall clocks to a time that none has reached. Delays that follow a wrong clock would otherwise look like stuck work. */
   #setClocks(): void {
-    const aheadMs = this.#plan.steps.reduce(
-      (sum, step) => sum + (step.do === "jump" ? Math.max(0, step.byMs) : step.do === "drift" ? 500 : 0),
-      0,
-    );
+    const aheadMs = this.#plan.steps.reduce((sum, step) => sum + Math.max(0, gainOf(step)), 0);
     this.#deployment.setClocks(Date.parse(this.#deployment.settings.date) + aheadMs);
   }
 
   async #healAll(): Promise<void> {
     const deployment = this.#deployment;
     deployment.keptDown.clear();
-    deployment.stage.heal(deployment.world.ids);
+    this.#heal(deployment.world.ids);
     this.#setClocks();
     await Promise.all(this.#steps);
     await nodesHeal(deployment);
@@ -182,14 +222,14 @@ export class Life {
 
   async #serveWithMajority(): Promise<void> {
     const deployment = this.#deployment;
-    const { world, stage, settings } = deployment;
+    const { world, settings } = deployment;
     // Founding needs all founders, and nodes that come and go change what a majority is.
     if (this.#hasChangedMembers || deployment.nodes.some((id) => !this.#statuses.has(id)))
       await this.#healAll();
     const minority = this.#drawMinority();
     const majority = deployment.nodes.filter((id) => !minority.includes(id));
     deployment.note("operator", `[${minority}] are ${settings.minority}`);
-    stage.heal(world.ids.filter((id) => !minority.includes(id)));
+    this.#heal(world.ids.filter((id) => !minority.includes(id)));
     for (const id of minority) {
       const how = settings.minority;
       if (how === "down") {
@@ -223,6 +263,7 @@ export class Life {
     const deployment = this.#deployment;
     const { nodes } = deployment;
     await workEnds(deployment, nodes[0]!);
+    await auditFinishedIds(deployment);
     await countsReturn(deployment);
     await auditTokens(deployment);
     for (const id of [...nodes, "web"]) {

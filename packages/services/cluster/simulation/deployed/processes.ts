@@ -11,10 +11,17 @@ import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { inStep } from "../../src/node/in-step.ts";
 import { measureMachine } from "../../src/node/quota/capacity.ts";
 import type { NodeStartOptions } from "../../src/node/start-options.ts";
-import { type Application, openApplication } from "../workload/application.ts";
+import { type Application, type Effect, openApplication } from "../workload/application.ts";
 import type { SimulatedBucket } from "./bucket.ts";
 import { linkTo, serveClients } from "./connections.ts";
-import { backupKey, clients, type DeployedSettings, quotaBytes, retentionOf } from "./settings.ts";
+import {
+  backupKey,
+  clients,
+  type DeployedSettings,
+  quotaBytes,
+  retentionOf,
+  shortPeriodMs,
+} from "./settings.ts";
 
 /** A process has its members as far as it has started. */
 export interface Process {
@@ -40,6 +47,7 @@ export interface Environment {
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
   note(id: NodeId, text: string): void;
+  track<Value>(process: Process, effect: Effect, act: () => Promise<Value>): Promise<Value>;
 }
 
 /** Puts a node together as `openNode` does. */
@@ -100,11 +108,14 @@ export async function startClient(process: Process, environment: Environment): P
 }
 
 export async function startApplication(process: Process, environment: Environment): Promise<void> {
-  const { workers } = environment.settings;
+  const { workers, attempts, periods } = environment.settings;
   const isWorker = process.node ? workers !== "client" : process.host.id === "worker" && workers !== "nodes";
   process.application = await openApplication(process.cluster!, {
     library,
     isWorker,
+    hasDefaultAttempts: attempts === "default",
+    periodMs: periods === "short" ? shortPeriodMs : undefined,
+    track: (effect, act) => environment.track(process, effect, act),
     mayLackHistory: () => environment.mayLackHistory,
   });
 }

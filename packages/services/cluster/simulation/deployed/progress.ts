@@ -63,7 +63,7 @@ export async function nodesHeal(deployment: Deployment, readyMs = 5_000): Promis
   await deployment.until("no healing", async () => {
     await Promise.all(
       [...nodes, ...deployment.clients].map((id) =>
-        deployment.on(id, ({ cluster }) => cluster.ready({ timeoutMs: readyMs })),
+        deployment.probe(id, ({ cluster }) => cluster.ready({ timeoutMs: readyMs })),
       ),
     );
     return nodes.flatMap(wrongOn)[0];

@@ -33,6 +33,7 @@ export async function misleadClock(deployment: Deployment): Promise<void> {
   const byMs = pick(random, [7_200_000, 7_200_000, -7_200_000]);
   // A delay that began now would last for hours.
   await workEnds(deployment, uploader);
+  deployment.skewMs += Math.abs(byMs);
   world.jump(uploader, byMs);
   for (let i = random.between(1, 3); i > 0; i--)
     await write(deployment).then(() => backupCatchesUp(deployment));

@@ -23,6 +23,13 @@ export const choices = {
   checkpointBytes: [262_144, 65_536],
   backlogBytesMax: [2 ** 24, 2 ** 24, 4_096],
   replaceAfterMs: [60_000, 4_000],
+  attempts: ["many", "default", "default"],
+  /** With `short`, ids and finished work are kept for seconds, and idle objects soon leave the memory. */
+  periods: ["default", "default", "short"],
+  /** When a process makes hundreds of calls at once. */
+  largeBurst: ["never", "never", "never", "never", "at a fault", "when calm"],
+  /** Thin links last from the first fault until the cluster has healed. */
+  links: ["wide", "wide", "wide", "thin"],
   /** The processes that run jobs and objects. */
   workers: ["nodes", "client", "all"],
   /** What the nodes outside the healthy majority do. */
@@ -56,6 +63,9 @@ export const choices = {
 
 export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
 
+/** 1 Mbit/s. Without an overload, such a link explains no failure. */
+export const thinLink = { bytesPerMs: 125, delay: { minMs: 10, meanMs: 12 } } as const;
+export const shortPeriodMs = 20_000;
 export const quotaBytes: number = 2 ** 19;
 export const smallDiskBytes: number = 2 ** 26;
 /** The backup takes a full copy after about half of this time. */

@@ -132,6 +132,7 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
   for (let i = 0; i * filler.length < quotaBytes / 3; i++)
     await deployment.until("no room", () => putFiller(deployment, "admin", i).then(() => undefined, String));
   await deleteFillers(deployment);
+  deployment.storeFullAt = deployment.world.now;
   deployment.did("drop finished runs");
   // The worker removes the empty records of these runs a little later.
   await deployment.sleep(3_000);

@@ -2,11 +2,20 @@
 /// <reference lib="esnext.array" />
 import { sleep, TimeoutError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
-import type { Run } from "@coterie/objects/workflows";
+import type { Run, StepContext } from "@coterie/objects/workflows";
 import type { Store } from "@coterie/store";
-import type { TasksHandle } from "@coterie/tasks";
+import type { TaskContext, TasksHandle } from "@coterie/tasks";
 import type * as Library from "../../src/index.ts";
 import { batchOf, type Call, type Contents, registerOf, textOf } from "./calls.ts";
+
+/** What a job or a step does outside the cluster. */
+export interface Effect {
+  /** The same for all attempts of work that must happen once. */
+  readonly name: string;
+  /** The idempotency key that the cluster has given to the work. */
+  readonly key: string;
+  readonly signal: AbortSignal;
+}
 
 export interface ApplicationOptions {
   /** The release that has opened the cluster. */
@@ -15,6 +24,12 @@ export interface ApplicationOptions {
   readonly isWorker: boolean;
   /** Whether a watch may have missed changes, because a full disk has cost the store its history. */
   readonly mayLackHistory?: () => boolean;
+  /** Whether jobs and steps have the default attempts and backoffs. Otherwise no fault uses their attempts up. */
+  readonly hasDefaultAttempts?: boolean;
+  /** How long ids and finished work are kept. Other periods of minutes or days shrink with it. */
+  readonly periodMs?: number | undefined;
+  /** Runs each attempt of a job or a step. */
+  readonly track?: <Value>(effect: Effect, act: () => Promise<Value>) => Promise<Value>;
   /** Further types of objects. */
   readonly definitions?: Definitions;
   /** Called when a step begins, and when a job runs again although it has not failed. */
@@ -24,6 +39,8 @@ export interface ApplicationOptions {
 export interface Application {
   readonly objects: Objects<Definitions>;
   perform(call: Call, wait: Wait): Promise<unknown>;
+  /** Repeats a finished call that has its own id, with an input that does nothing. Returns whether the id was free. */
+  startAgain(call: Call): Promise<boolean>;
   /** Reads what the calls up to this id have stored. */
   read(lastId: number): Promise<Contents>;
   /** The ids of the calls whose work has ended. */
@@ -34,7 +51,9 @@ export const jobNames: readonly string[] = ["app-note", "app-parent", "app-doubl
 
 /** Faults must not use up the attempts of a job. */
 const patient = { attemptsMax: 1_000, lostAttemptsMax: 1_000, backoffMs: 100, backoffMsMax: 1_000 };
-const stepOptions = { retries: 1_000, backoffMs: 100, backoffMsMax: 1_000 };
+const patientStep = { retries: 1_000, backoffMs: 100, backoffMsMax: 1_000 };
+
+const untracked: NonNullable<ApplicationOptions["track"]> = (_, act) => act();
 
 /** Writes a key once. A repetition with another value leaves a key for the audit. */
 async function writeOnce(store: Store, key: string, value: string): Promise<void> {
@@ -51,70 +70,92 @@ const finish = (store: Store, id: number, doubled: unknown, identity: string | n
   writeOnce(store, `app/done/${id}`, `${doubled} ${identity}`);
 
 function definitionsOf(
-  { library: { defineObject, defineWorkflow }, onWork }: ApplicationOptions,
+  {
+    library: { defineObject, defineWorkflow },
+    onWork,
+    track = untracked,
+    hasDefaultAttempts,
+    periodMs,
+  }: ApplicationOptions,
   store: Store,
 ) {
   const list = defineObject({
     initial: [] as number[],
     methods: { append: (object, id: number) => object.state.push(id), read: (object) => object.state },
   });
-  async function order(run: Run, id: number): Promise<void> {
-    await run.step(
-      "append",
-      ({ objects, key }) => {
-        onWork?.({ type: "step", run: run.id });
-        return objects.call("list", `${batchOf(id)}`, "append", [id], { id: key }).then(Number);
-      },
-      stepOptions,
+  async function order(run: Run, id: number | null): Promise<void> {
+    if (id === null) return;
+    const step = (name: string, act: (context: StepContext) => Promise<unknown>): Promise<unknown> =>
+      run.step(
+        name,
+        async (context) => {
+          onWork?.({ type: "step", run: run.id });
+          await track({ name: `${name} ${id}`, key: context.key, signal: context.signal }, () =>
+            act(context),
+          );
+        },
+        hasDefaultAttempts ? {} : patientStep,
+      );
+    await step("append", ({ objects, key }) =>
+      objects.call("list", `${batchOf(id)}`, "append", [id], { id: key }),
     );
     await run.sleep("pause", 300);
     const doubled = await run.task<number>("app-double", id);
-    await run.step(
-      "finish",
-      ({ key }) => {
-        onWork?.({ type: "step", run: run.id });
-        return finish(store, id, doubled, key);
-      },
-      stepOptions,
-    );
+    await step("finish", ({ key }) => finish(store, id, doubled, key));
   }
-  return { list, order: defineWorkflow({ run: order }) };
+  return { list, order: defineWorkflow({ run: order, ...(periodMs && { keepMs: periodMs }) }) };
 }
 
 async function startWorkers(
   { host }: Library.ClusterHandle,
   tasks: TasksHandle,
   store: Store,
-  { onWork }: ApplicationOptions,
+  { onWork, track = untracked }: ApplicationOptions,
 ): Promise<void> {
   const options = { concurrency: 8, onError() {} };
+  const work = (
+    name: string,
+    subjectOf: (job: TaskContext<number>) => number,
+    act: (job: TaskContext<number>) => Promise<unknown>,
+  ): Promise<unknown> =>
+    tasks.work<number, unknown>(
+      name,
+      (job) =>
+        track({ name: `${name} ${subjectOf(job)}`, key: `${job.id}`, signal: job.signal }, () => act(job)),
+      options,
+    );
   await Promise.all([
-    tasks.work<number, void>(
+    tasks.work<number | null, void>(
       "app-note",
       async ({ input, attempt, id, signal }) => {
+        if (input === null) return;
         if (input % 5 === 0 && attempt === 1) throw new Error("The first attempt fails.");
         if (input % 5 !== 0 && attempt > 1) onWork?.({ type: "redelivered" });
-        await sleep(host.clock, 200 * (input % 4), signal);
-        await finish(store, input, 2 * input, id);
+        await track({ name: `app-note ${input}`, key: `${id}`, signal }, async () => {
+          await sleep(host.clock, 200 * (input % 4), signal);
+          await finish(store, input, 2 * input, id);
+        });
       },
       options,
     ),
-    tasks.work<number, number>(
+    // Several calls may double the same number.
+    work(
       "app-double",
+      ({ id }) => id,
       async ({ input, signal }) => {
         await sleep(host.clock, 150 * (input % 3), signal);
         return 2 * input;
       },
-      options,
     ),
-    tasks.work<number, void>(
+    work(
       "app-parent",
+      ({ input }) => input,
       async ({ input, id, signal }) =>
         finish(store, input, await tasks.run("app-double", input, { signal }), id),
-      options,
     ),
-    tasks.work<number, void>(
+    work(
       "app-sum",
+      ({ input }) => input,
       ({ input, id, children }) =>
         finish(
           store,
@@ -122,12 +163,12 @@ async function startWorkers(
           children.reduce((sum, { output }) => sum + Number(output), 0),
           id,
         ),
-      options,
     ),
-    tasks.work(
+    // A restored schedule adds its lost runs again, as new jobs.
+    work(
       "app-beat",
+      ({ id }) => id,
       ({ id, scheduledAt }) => writeOnce(store, `app/beat/${Number(scheduledAt)}`, `${id}`),
-      options,
     ),
   ]);
   tasks.every("app-beat", "*/10 * * * * *", null, { stored: true, catchUp: "latest" });
@@ -165,7 +206,11 @@ export async function openApplication(
   cluster: Library.ClusterHandle,
   options: ApplicationOptions,
 ): Promise<Application> {
-  const { library, isWorker } = options;
+  const { library, isWorker, hasDefaultAttempts, periodMs } = options;
+  const jobOptions = {
+    ...(!hasDefaultAttempts && patient),
+    ...(periodMs && { rememberMs: periodMs, keepMs: periodMs / 2 }),
+  };
   const { clock } = cluster.host;
   const { store, tasks, queues, coordination } = await cluster.services([
     "store",
@@ -176,10 +221,14 @@ export async function openApplication(
   const [objects, { revision }] = await Promise.all([
     cluster.objects(
       { ...options.definitions, ...definitionsOf(options, store) },
-      { runs: isWorker, lostAttemptsMax: 1_000 },
+      {
+        runs: isWorker,
+        ...(!hasDefaultAttempts && { lostAttemptsMax: 1_000 }),
+        ...(periodMs && { idleMs: periodMs / 20, moveMs: periodMs / 2 }),
+      },
     ),
     store.range("app/news"),
-    ...jobNames.map((name) => tasks.configure(name, patient)),
+    ...jobNames.map((name) => tasks.configure(name, jobOptions)),
   ]);
   if (isWorker)
     await Promise.all([library.connectTasks(objects, tasks), startWorkers(cluster, tasks, store, options)]);
@@ -190,6 +239,7 @@ export async function openApplication(
   const calls: Record<Call["op"], (id: number, wait: Wait) => Promise<unknown>> = {
     get: async (id, wait) => JSON.parse((await store.get(registerOf(id), wait))?.value ?? "null"),
     put: (id, wait) => store.put(registerOf(id), `${id}`, wait),
+    set: (id, wait) => store.put(`app/set/${id}`, "", wait),
     async pair(id, wait) {
       const puts = ["left", "right"].map((side) => ({ put: `app/${side}/${id}`, value: textOf(id) }));
       return (await store.txn({ do: puts }, wait)).revision;
@@ -259,6 +309,11 @@ export async function openApplication(
   return {
     objects: objects as unknown as Objects<Definitions>,
     perform: ({ op, id }, wait) => calls[op](id, wait),
+    async startAgain({ op, id }) {
+      if (op === "workflow") return Boolean(await objects.call("order", `${id}`, "start", [null]));
+      const job = await tasks.add("app-note", null, { id: `${id}` });
+      return (await store.get(`app/done/${id}`))?.value !== `${2 * id} ${job}`;
+    },
     finished: () =>
       Array.fromAsync(store.entries({ prefix: "app/done/" }), ({ key }) => Number(key.split("/")[2])),
     async read(lastId) {

@@ -90,6 +90,9 @@ function* auditCall(
   const result = (expected: unknown): string[] =>
     isOk && output !== expected ? [`it has returned ${output} instead of ${expected}`] : [];
   switch (op) {
+    case "set":
+      yield* effects(entry("set")?.version);
+      return yield* result(entry("set")?.revision);
     case "pair":
       yield* effects(entry("left")?.version);
       yield* result(entry("left")?.revision);

@@ -8,8 +8,8 @@ export const callKinds = [
 ] as const;
 
 export interface Call {
-  /** `edit` changes a document, which only a node can do. */
-  readonly op: (typeof callKinds)[number] | "edit";
+  /** `edit` changes a document, which only a node can do. `set` writes a key of its own, in a burst. */
+  readonly op: (typeof callKinds)[number] | "edit" | "set";
   /** No two calls have the same id. It also chooses the call's keys, sizes and options. */
   readonly id: number;
 }
@@ -29,6 +29,9 @@ export interface Contents {
 
 /** These calls resolve once their work is accepted. The work ends by writing the key `app/done/ID`. */
 export const acceptsWork = ({ op }: Call): boolean => ["job", "parent", "flow", "workflow"].includes(op);
+
+/** These calls give their work an id, which guards against a second start. */
+export const hasOwnId = ({ op, id }: Call): boolean => op === "workflow" || (op === "job" && id % 3 === 2);
 
 /** A long run uses several lists and queues, so that each can be read in one call. */
 export const batchOf = (id: number): number => Math.floor(id / 1_000);

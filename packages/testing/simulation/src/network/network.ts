@@ -105,6 +105,11 @@ export class Network {
     return source && target && this.#between(source, target);
   }
 
+  /** The model of a link, and the factor by which disturbances multiply its delays. Undefined for unknown machines. */
+  conditionOf(pair: Pair): { readonly model: NetworkModel; readonly factor: number } | undefined {
+    return this.#link(pair)?.wire;
+  }
+
   /** Begins a disturbance; `lift` ends it. */
   disturb(disturbance: Disturbance): void {
     for (const pair of disturbance.pairs)

@@ -1,0 +1,64 @@
+// Stands for an outside service, such as a payment API. No crash and no restore takes an effect back.
+import type { World } from "@coterie/simulation";
+import type { Effect } from "../workload/application.ts";
+import { type Causes, recoveryMs } from "./causes.ts";
+import type { Process } from "./processes.ts";
+
+/** One run of a job's handler, or of a step. */
+export interface Attempt extends Effect {
+  readonly process: Process;
+  readonly from: number;
+  to?: number;
+  /** Whether it has failed, or a restore has lost its outcome. */
+  mayRepeat?: boolean;
+}
+
+/** The time in which a healthy cluster stores the outcome of an attempt. */
+const storeMs = 500;
+/** No shorter outage costs a lease. The shortest lease has 3 s, and is renewed after a third. */
+const lapseMs = 1_500;
+
+export class Ledger {
+  readonly #world: World<Process>;
+  readonly #causes: Causes;
+  /** The attempts of each effect, by its name. */
+  readonly #attempts: Map<string, Attempt[]> = new Map();
+
+  constructor(world: World<Process>, causes: Causes) {
+    this.#world = world;
+    this.#causes = causes;
+  }
+
+  /** Records an attempt that begins. Returns what is wrong with it. */
+  record(attempt: Attempt): string | undefined {
+    const { name, key, process } = attempt;
+    const earlier = this.#attempts.get(name) ?? [];
+    this.#attempts.set(name, [...earlier, attempt]);
+    const last = earlier.at(-1);
+    if (last === undefined) return undefined;
+    if (last.key !== key) return `${name} had the key ${last.key}, and now has ${key}`;
+    // A worker that has lost its lease may begin its attempt after its successor.
+    if (this.#mayBeLost(last) || (last.process !== process && this.#mayBeLost(attempt))) return undefined;
+    return `${name} ran on ${last.process.host.id} from ${last.from} to ${last.to} ms, and runs again on ${process.host.id}`;
+  }
+
+  /** The cluster goes back to its state of this time, or of a later one. */
+  restore(time: number): void {
+    for (const attempt of [...this.#attempts.values()].flat())
+      attempt.mayRepeat ||= (attempt.to ?? time) + storeMs >= time;
+  }
+
+  /** Whether a crash or a lost lease can have kept the cluster from storing the outcome. */
+  #mayBeLost({ process, from, to = this.#world.now, mayRepeat }: Attempt): boolean {
+    const { id } = process.host;
+    const hasEnded = process.isClosing || this.#world.node(id) !== process;
+    return (
+      mayRepeat ||
+      this.#causes
+        .hindering([id], from - recoveryMs)
+        .some(
+          (outage) => outage.from <= to + storeMs && (hasEnded || this.#world.now - outage.from >= lapseMs),
+        )
+    );
+  }
+}

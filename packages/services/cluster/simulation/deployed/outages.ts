@@ -1,0 +1,96 @@
+// Records when each machine had which fault. It reads the world's state, so a fault that hits nothing leaves no record.
+import type { NodeId } from "@coterie/host";
+import type { World } from "@coterie/simulation";
+import type { Process } from "./processes.ts";
+import { thinLink } from "./settings.ts";
+
+export interface Outage {
+  readonly kind:
+    | "down"
+    | "paused"
+    | "cut"
+    | "bad link"
+    | "slow disk"
+    | "failing disk"
+    | "full disk"
+    | "overload";
+  /** One machine, or both ends of a link. */
+  readonly machines: readonly NodeId[];
+  readonly from: number;
+  to: number;
+}
+
+const everyMs = 50;
+/** A call can take dozens of messages and syncs, one after the other. */
+const slowMs = 20;
+
+export class Outages {
+  readonly all: Outage[] = [];
+  /** Machines that the operator of a healthy cluster restarts or adds. That is no fault. */
+  readonly planned: Set<NodeId> = new Set();
+  /** Machines that make more calls than their links can carry. */
+  readonly overloaded: Set<NodeId> = new Set();
+  readonly #world: World<Process>;
+  readonly #machines: () => readonly NodeId[];
+  #open: Map<string, Outage> = new Map();
+  #processes: Map<NodeId, Process | undefined> = new Map();
+  #dueAt = 0;
+
+  /** `machines` returns those that should run. */
+  constructor(world: World<Process>, machines: () => readonly NodeId[]) {
+    this.#world = world;
+    this.#machines = machines;
+  }
+
+  /** Call this after each event. */
+  observe(): void {
+    if (this.#world.now >= this.#dueAt) this.#record();
+  }
+
+  /** The outages that have lasted until this time, or longer. */
+  since(time: number): Outage[] {
+    this.#record();
+    return this.all.filter(({ to }) => to >= time);
+  }
+
+  #record(): void {
+    const { now } = this.#world;
+    const before = this.#open;
+    [this.#open, this.#dueAt] = [new Map(), now + everyMs];
+    for (const outage of before.values()) outage.to = now;
+    for (const [kind, ...machines] of this.#current()) {
+      const name = `${kind} ${machines}`;
+      if (this.#open.has(name)) continue;
+      if (!before.has(name)) this.all.push({ kind, machines, from: now - everyMs, to: now });
+      this.#open.set(name, before.get(name) ?? this.all.at(-1)!);
+    }
+  }
+
+  *#current(): Generator<[Outage["kind"], ...NodeId[]]> {
+    const [world, machines] = [this.#world, this.#machines()];
+    for (const [id, process] of this.#processes)
+      if (process?.cluster && !process.isClosing && world.node(id) !== process) yield ["down", id];
+    this.#processes = new Map(machines.map((id) => [id, world.node(id)]));
+    for (const [id, process] of this.#processes) {
+      const { full, freeBytes, failingSyncs, model } = world.platter(id);
+      if (process?.cluster && !process.isClosing) this.planned.delete(id);
+      else if (!this.planned.has(id)) yield ["down", id];
+      if (world.isPaused(id)) yield ["paused", id];
+      if (this.overloaded.has(id)) yield ["overload", id];
+      if (full || freeBytes < 2 ** 20) yield ["full disk", id];
+      if (failingSyncs > 0) yield ["failing disk", id];
+      if (process?.node && Math.max(model.sync.meanMs, model.read.meanMs) >= slowMs) yield ["slow disk", id];
+      for (const other of machines) {
+        const kind = other !== id && this.#faultOfLink(id, other);
+        if (kind) yield [kind, ...[id, other].sort()];
+      }
+    }
+  }
+
+  #faultOfLink(from: NodeId, to: NodeId): Outage["kind"] | undefined {
+    const { factor, model } = this.#world.network.conditionOf([from, to])!;
+    if (factor === Number.POSITIVE_INFINITY) return "cut";
+    const isNarrow = model.bytesPerMs > 0 && model.bytesPerMs < thinLink.bytesPerMs;
+    return isNarrow || model.loss > 0 || factor * model.delay.meanMs >= slowMs ? "bad link" : undefined;
+  }
+}
