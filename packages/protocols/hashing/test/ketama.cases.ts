@@ -34,7 +34,7 @@ needs(
     numRuns: 100,
   });
   const random = [3, 65_536, 2 ** 32 - 1].flatMap((max) =>
-    fc.sample(fc.array(fc.integer({ min: 1, max }), { minLength: 1 }), { seed: 1, numRuns: 15 }),
+    fc.sample(fc.array(fc.integer({ min: 1, max }), { minLength: 1 }), { numRuns: 15 }),
   );
   const entries = [
     { servers: unequal, keys: [...nodeIds(50_000, "user:"), ...nodeIds(50_000, "é鍵😀")] },

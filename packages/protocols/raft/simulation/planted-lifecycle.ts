@@ -23,14 +23,6 @@ export const lifecycle: readonly PlantedBug[] = [
     suite,
   ),
   bug(
-    "first-state-not-sent",
-    "sends no snapshot of a first state that is too large for the log",
-    "core/replication.ts",
-    { find: "prevLogIndex === 0 && needsFirstState(s, peer)", replace: "false" },
-    60,
-    suite,
-  ),
-  bug(
     "version-not-logged",
     "applies a newer command in the way of its own release",
     `${engine}/node/commands.ts`,

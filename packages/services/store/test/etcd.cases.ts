@@ -101,7 +101,7 @@ needs(
 )("returns the same as etcd for random transactions and old revisions", async (t) => {
   await using etcd = await Etcd.start();
   const state = new State(stateLimits);
-  for (const [i, drawn] of fc.sample(transaction, { numRuns: 150, seed: 1 }).entries()) {
+  for (const [i, drawn] of fc.sample(transaction, { numRuns: 150 }).entries()) {
     // Revisions near the latest, so that some conditions hold.
     const near = ({ target, operand, ...rest }: Comparison): Comparison => {
       const isRevision = target === "created" || target === "revision";

@@ -92,7 +92,7 @@ test("whatever the timing, links that have delivered everything are open", (t) =
     });
   };
   const steps = fc.array(step, { maxLength: 100, size: "max" });
-  t.notThrows(() => fc.assert(fc.property(steps, staysOpen), { seed: 1, numRuns: 300 }));
+  t.notThrows(() => fc.assert(fc.property(steps, staysOpen), { numRuns: 300 }));
 });
 
 test("a link whose route has become longer while it was idle keeps a wide window under load", (t) => {

@@ -39,7 +39,12 @@ import { Quiescence } from "./quiescence-state.ts";
 
 /** The messages between a leader and its followers. Fields that only the core itself uses are not part of this public type. */
 export type LeaderBody =
-  | { $case: "appendRequest"; value: AppendRequest }
+  | {
+      $case: "appendRequest";
+      value: {
+        [Key in keyof AppendRequest]: Key extends "entries" ? Omit<Entry, "version">[] : AppendRequest[Key];
+      };
+    }
   | { $case: "appendResponse"; value: AppendResponse }
   | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm" | "noLease"> }
   | { $case: "heartbeatResponse"; value: Omit<HeartbeatResponse, "suspects"> }

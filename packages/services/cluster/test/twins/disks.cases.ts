@@ -39,7 +39,7 @@ async function realEvents(t) {
     "strace",
     [
       ...["-f", "-y", "-z", "-o", trace, "-e", "trace=/^(p?write|ftruncate|f(data)?sync|mkdir)"],
-      // A sync that nobody awaits then ends after its step.
+      // A sync that is not awaited then ends after its step.
       ...["-e", "inject=fsync,fdatasync:delay_enter=5000"],
       // The trace would not show what goes through io_uring.
       ...["-E", "UV_USE_IO_URING=0", process.execPath, "--conditions=@coterie/source"],
