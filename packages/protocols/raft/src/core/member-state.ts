@@ -27,13 +27,13 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     for (const entry of recovered.configurations) this.adopt(entry);
   }
 
-  send(to: NodeId, body: Body | LeaderBody, term: number = this.term): void {
+  send(to: NodeId, body: NoInfer<Body> | LeaderBody, term: number = this.term): void {
     const message = this.#message(to, term, body);
     if (this.persistence.stateIsDurable) this.outbox.push({ type: "send", to, message });
     else this.persistence.whenDurable.push({ type: "send", to, message });
   }
 
-  sendOnceDurable(to: NodeId, body: Body | LeaderBody, index: number): void {
+  sendOnceDurable(to: NodeId, body: NoInfer<Body> | LeaderBody, index: number): void {
     if (index <= this.persistence.stable) return this.send(to, body);
     this.persistence.whenDurable.push({ type: "send", to, message: this.#message(to, this.term, body) });
   }

@@ -19,7 +19,6 @@ import {
   HardState,
   type Heartbeat,
   type HeartbeatResponse,
-  type Proposal,
   type ProposeRequest,
   type ProposeResponse,
   type ReadRequest,
@@ -39,24 +38,11 @@ import { Quiescence } from "./quiescence-state.ts";
 
 /** The messages between a leader and its followers. Fields that only the core itself uses are not part of this public type. */
 export type LeaderBody =
-  | {
-      $case: "appendRequest";
-      value: {
-        [Key in keyof AppendRequest]: Key extends "entries" ? Omit<Entry, "version">[] : AppendRequest[Key];
-      };
-    }
+  | { $case: "appendRequest"; value: AppendRequest }
   | { $case: "appendResponse"; value: AppendResponse }
   | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm" | "noLease"> }
   | { $case: "heartbeatResponse"; value: Omit<HeartbeatResponse, "suspects"> }
-  | {
-      $case: "proposeRequest";
-      value: {
-        epoch: number;
-        sequence: number;
-        proposals: Omit<Proposal, "version">[];
-        request?: number | undefined;
-      };
-    }
+  | { $case: "proposeRequest"; value: Omit<ProposeRequest, "process"> }
   | { $case: "proposeResponse"; value: Omit<ProposeResponse, "process"> }
   | { $case: "readRequest"; value: Omit<ReadRequest, "admission"> }
   | { $case: "readResponse"; value: Omit<ReadResponse, "admission"> }
