@@ -1,5 +1,6 @@
 import { type Host, type NodeId, sleep } from "@coterie/host";
 import { type Bucket, RefusedError } from "../../src/backup/bucket.ts";
+import { numberIn, parseBaseName } from "../../src/backup/layout.ts";
 
 /** With `unanswered`, a request takes effect and then fails. With `late`, it takes effect after its caller has given up. */
 export const bucketFaults = ["refused", "unanswered", "slow", "late"] as const;
@@ -34,6 +35,16 @@ export class SimulatedBucket {
   newestCopy(): string[] {
     const base = this.bases.at(-1)!;
     return [base, ...this.names(base.replace(/bases\/(\d+).*/, "parts/$1"))];
+  }
+
+  /** Whether one machine has deleted this part or segment before another completed a full copy that needs it. */
+  wasCompletedLate(lost: string): boolean {
+    const at = this.served.findIndex(({ method, name }) => method === "remove" && name === lost);
+    const isLate = ({ method, from, name }: BucketRequest): boolean =>
+      method === "create" &&
+      from !== this.served[at]!.from &&
+      Number(parseBaseName(name)?.first) <= Number(numberIn(lost));
+    return at >= 0 && this.served.slice(at).some(isLate);
   }
 
   /** The bucket as one process uses it. */

@@ -11,5 +11,12 @@ const sizes = {
 export async function burst(deployment: Deployment, id: NodeId, size: keyof typeof sizes): Promise<void> {
   const kinds = Object.entries(sizes[size]).flatMap(([op, count]) => Array(count).fill(op) as Call["op"][]);
   deployment.did(`make a ${size} burst`, id);
-  await Promise.all(kinds.map((op) => deployment.call(id, { op, id: ++deployment.lastId })));
+  // Each call reaches the process as an event of its own, but only the calls of one turn share a batch.
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let arrived = 0;
+  const meet = (): Promise<void> => {
+    if (++arrived === kinds.length) resolve();
+    return promise;
+  };
+  await Promise.all(kinds.map((op) => deployment.call(id, { op, id: ++deployment.lastId }, meet)));
 }

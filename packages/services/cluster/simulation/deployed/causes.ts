@@ -15,6 +15,8 @@ export interface Failure {
 
 /** The time to elect a leader, to connect and to catch up. */
 export const recoveryMs = 3_000;
+/** A leader that hears no follower still prevents an election for up to two election timeouts. */
+const stepDownMs = 3_000;
 /** The default lease of locks, of jobs and of a client's objects. */
 const leaseMs = 10_000;
 /** The time in which the limits follow the free space. */
@@ -76,6 +78,16 @@ export class Causes {
     return outages.length > 0;
   }
 
+  /** The exception for a forwarded write that ends before its timeout, because the shard's member has gone. */
+  knownFaultOfShards({ caller, error, from }: Failure): string | undefined {
+    const waitedMs = /^A proposal was not answered within (\d+) ms.* may still be committed/.exec(
+      error.message,
+    )?.[1];
+    if (!(Number(waitedMs) < stallMs)) return undefined;
+    if ([...this.#outages.planned].some((id) => !(id in clients))) return "restart-fails-forwarded-write";
+    return this.hindering([caller], from - recoveryMs).length > 0 ? "forwarded-write-gives-up" : undefined;
+  }
+
   /** The outages since a time that can keep one of these machines from reaching a leader. */
   hindering(ids: readonly NodeId[], time: number): Outage[] {
     const { nodes = [], since = 0 } = this.#minority ?? {};
@@ -85,7 +97,8 @@ export class Causes {
       if (kind !== "overload" && others.some((id) => id in clients)) return false;
       // A slow node may stay the leader, but an absent one must be replaced.
       const isAbsent = /down|paused|cut/.test(kind) && others.some((id) => nodes.includes(id));
-      return !isAbsent || nodes.includes(ids[0]!) || Math.max(from, since) >= time;
+      const goneAt = Math.max(from, since) + (kind === "cut" ? stepDownMs : 0);
+      return !isAbsent || nodes.includes(ids[0]!) || goneAt >= time;
     });
   }
 

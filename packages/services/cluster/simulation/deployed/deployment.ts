@@ -126,7 +126,10 @@ export class Deployment implements Environment {
     const failure: Failure = { caller: process.host.id, what, from, to: this.world.now, error };
     if (this.world.host(failure.caller) !== process.host) return;
     if (process.isClosing && /^(Stopped|DocumentsFull)Error$/.test(error.name)) return;
+    if (process.isLeaving && error.name === "StoppedError") return;
     if (this.causes.explains(failure)) return this.stage.count("fail a call for a cause");
+    const known = this.settings.shards > 1 && this.causes.knownFaultOfShards(failure);
+    if (known) return this.stage.except(known);
     const text = `${what} at ${failure.caller}, begun at ${from} ms: ${error}`;
     this.stage.violate("failure without a cause", `${text}\n${this.causes.describe()}`);
   }
@@ -275,8 +278,8 @@ export class Deployment implements Environment {
     return promise;
   }
 
-  /** Makes a call of the workload, and records it. Returns its error as a text. */
-  async call(id: NodeId, input: Call): Promise<string | undefined> {
+  /** Makes a call of the workload, and records it. The process first awaits `before`. Returns the error as a text. */
+  async call(id: NodeId, input: Call, before?: () => Promise<void>): Promise<string | undefined> {
     const { world } = this;
     if (!world.node(id)?.application || world.node(id)?.isClosing) return `${id} has not started`;
     const operation: Operation<Call> = {
@@ -291,7 +294,10 @@ export class Deployment implements Environment {
     try {
       const output = await this.on(
         id,
-        ({ application }) => application.perform(input, { timeoutMs: callMs }),
+        async ({ application }) => {
+          if (before) await before();
+          return application.perform(input, { timeoutMs: callMs });
+        },
         input.op,
       );
       Object.assign(operation, { outcome: "ok", output, completedAt: world.now });

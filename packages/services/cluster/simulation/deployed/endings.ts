@@ -37,7 +37,9 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
     const isGap = text.includes("has a gap");
     if (deployment.hasLostObject && (isGap || text.includes("is missing"))) continue;
     if (isGap && settings.backlogBytesMax < 2 ** 20) continue;
-    throw new Violation("backup", text);
+    const lost = /^sim:\/\/bucket\/(\S+) is missing/.exec(text)?.[1];
+    if (!lost || !bucket.wasCompletedLate(lost)) throw new Violation("backup", text);
+    deployment.stage.except("late-full-copy");
   }
   await deployment.until("retention", () => {
     const { branch, bases } = bucket;

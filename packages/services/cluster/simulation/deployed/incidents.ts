@@ -124,7 +124,10 @@ export const incidents = {
     }
     // A node that starts again joins again.
     await deployment
-      .on(id, ({ cluster }) => cluster.leave({ timeoutMs: 8_000 }))
+      .on(id, (process) => {
+        process.isLeaving = true;
+        return process.cluster.leave({ timeoutMs: 8_000 });
+      })
       .finally(() => deployment.restart(id, "close", 500));
   },
   // The store moves keys by itself only when it has megabytes.

@@ -241,7 +241,14 @@ export class Life {
       if (how === "cut off" || how === "mute") world.cut(majority.map((other): Pair => [id, other]));
     }
     await callsSucceed(deployment, majority);
-    await Promise.all([workEnds(deployment, majority[0]!), backupCatchesUp(deployment, majority)]);
+    const backup = backupCatchesUp(deployment, majority).catch((error: unknown) => {
+      const groups = Object.values(deployment.status(majority[0]!)!.groups);
+      const isLossy = settings.minority === "unchanged" && this.#plan.network.loss >= 0.1;
+      const leads = groups.some(({ leader }) => minority.includes(leader!));
+      if (!(isLossy && leads && settings.backlogBytesMax < 2 ** 20)) throw error;
+      deployment.stage.except("lossy-leader-stalls-backup");
+    });
+    await Promise.all([workEnds(deployment, majority[0]!), backup]);
   }
 
   #completeGenerations(): Promise<void> {

@@ -56,9 +56,10 @@ export class Outages {
   #record(): void {
     const { now } = this.#world;
     const before = this.#open;
+    const current = [...this.#current()];
     [this.#open, this.#dueAt] = [new Map(), now + everyMs];
     for (const outage of before.values()) outage.to = now;
-    for (const [kind, ...machines] of this.#current()) {
+    for (const [kind, ...machines] of current) {
       const name = `${kind} ${machines}`;
       if (this.#open.has(name)) continue;
       if (!before.has(name)) this.all.push({ kind, machines, from: now - everyMs, to: now });
@@ -88,9 +89,14 @@ export class Outages {
   }
 
   #faultOfLink(from: NodeId, to: NodeId): Outage["kind"] | undefined {
-    const { factor, model } = this.#world.network.conditionOf([from, to])!;
+    const { factor, model, isOpening } = this.#world.network.conditionOf([from, to])!;
     if (factor === Number.POSITIVE_INFINITY) return "cut";
-    const isNarrow = model.bytesPerMs > 0 && model.bytesPerMs < thinLink.bytesPerMs;
+    // A handshake that has begun on a slow link keeps its pace.
+    if (isOpening && this.#world.isUp(to) && this.#open.has(`bad link ${[from, to].sort()}`))
+      return "bad link";
+    const isNarrow = [model.bytesPerMs, model.uplinkBytesPerMs].some(
+      (rate) => rate && rate < thinLink.bytesPerMs,
+    );
     return isNarrow || model.loss > 0 || factor * model.delay.meanMs >= slowMs ? "bad link" : undefined;
   }
 }

@@ -34,6 +34,7 @@ export interface Process {
   connect?(token: string): Promise<{ client: library.ClusterHandle; link: Link }>;
   cutConnections?(): void;
   isClosing?: boolean;
+  isLeaving?: boolean;
 }
 
 /** What a process learns from its deployment. */

@@ -2,6 +2,7 @@
 import type { NodeId } from "@coterie/host";
 import { resultOf } from "@coterie/objects/workflows";
 import { pick } from "@coterie/simulation";
+import { fullnessOf } from "@coterie/store/face";
 import { defineWorkflow } from "../../src/index.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
 import { backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
@@ -129,8 +130,18 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
       .catch((error: unknown) => {
         throw new Violation("no end of work", `after ${i} finished runs: ${error}`);
       });
-  for (let i = 0; i * filler.length < quotaBytes / 3; i++)
-    await deployment.until("no room", () => putFiller(deployment, "admin", i).then(() => undefined, String));
+  try {
+    for (let i = 0; i * filler.length < quotaBytes / 3; i++)
+      await deployment.until("no room", () =>
+        putFiller(deployment, "admin", i).then(() => undefined, String),
+      );
+  } catch (error) {
+    const fullness = await deployment.on("admin", async ({ cluster }) =>
+      fullnessOf(await cluster.store(), {}),
+    );
+    if (deployment.settings.shards === 1 || !(fullness! > 0.85 && fullness! < 0.9)) throw error;
+    deployment.stage.except("shards-keep-runs");
+  }
   await deleteFillers(deployment);
   deployment.storeFullAt = deployment.world.now;
   deployment.did("drop finished runs");

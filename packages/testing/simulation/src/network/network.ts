@@ -105,9 +105,12 @@ export class Network {
     return source && target && this.#between(source, target);
   }
 
-  /** The model of a link, and the factor by which disturbances multiply its delays. Undefined for unknown machines. */
-  conditionOf(pair: Pair): { readonly model: NetworkModel; readonly factor: number } | undefined {
-    return this.#link(pair)?.wire;
+  /** A link's model, the factor of its disturbances, and whether its handshake is running. Undefined for unknown machines. */
+  conditionOf(pair: Pair): { model: NetworkModel; factor: number; isOpening: boolean } | undefined {
+    const link = this.#link(pair);
+    if (link === undefined) return undefined;
+    const { model, factor } = link.wire;
+    return { model, factor, isOpening: link.lanes.control?.isOpening ?? false };
   }
 
   /** Begins a disturbance; `lift` ends it. */
