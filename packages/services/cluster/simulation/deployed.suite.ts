@@ -18,6 +18,8 @@ export const suite: Suite<Process, Call | Incident> = {
   durationMs: 15_000,
   calls: 60,
   exceptions: {
+    "false-hint-moves-step":
+      "Amid false hints of crashes and late messages, another node repeats a step that a healthy node still runs. The key is the same.",
     "forwarded-write-gives-up":
       "A known fault: a node forwards a write to a shard that it does not hold. If that member goes silent, the write times out long before its limit.",
     "restart-fails-forwarded-write":

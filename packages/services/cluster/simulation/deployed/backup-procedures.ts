@@ -29,7 +29,13 @@ export async function loseObject(deployment: Deployment): Promise<void> {
   bucket.objects.delete(name);
   deployment.hasLostObject = true;
   const restart = random.float() < 0.5 && deployment.restart(deployment.uploader, "close", 200);
-  await Promise.all([copyFollows(deployment), restart]);
+  const copies = bucket.bases.length;
+  // If the last segment is lost, a new uploader continues after the one before it.
+  const isReplaced = (): boolean => bucket.bases.length > copies || bucket.objects.has(name);
+  await Promise.all([
+    deployment.until("no full copy", () => (isReplaced() ? undefined : `${name} is still missing`)),
+    restart,
+  ]);
   deployment.did("replace a lost object");
 }
 

@@ -95,7 +95,7 @@ export class Deployment implements Environment {
     this.nodes = stage.world.ids.slice(0, nodes);
     this.outages = new Outages(this.world, () => [...this.nodes, ...this.clients]);
     this.causes = new Causes(this.outages);
-    this.ledger = new Ledger(this.world, this.causes);
+    this.ledger = new Ledger(stage, this.causes);
     this.founders = this.nodes.slice(0, 3);
     if (settings.procedure === "move the folders") this.mark = "the first place";
   }

@@ -1,5 +1,5 @@
 // Stands for an outside service, such as a payment API. No crash and no restore takes an effect back.
-import type { World } from "@coterie/simulation";
+import type { Stage, World } from "@coterie/simulation";
 import type { Effect } from "../workload/application.ts";
 import { type Causes, recoveryMs } from "./causes.ts";
 import type { Process } from "./processes.ts";
@@ -19,12 +19,16 @@ const storeMs = 500;
 const lapseMs = 1_500;
 
 export class Ledger {
+  /** Until this time, nodes get false hints of crashes, and the messages that refute them may be late. */
+  falseHintsUntil = 0;
+  readonly #except: (name: string) => void;
   readonly #world: World<Process>;
   readonly #causes: Causes;
   /** The attempts of each effect, by its name. */
   readonly #attempts: Map<string, Attempt[]> = new Map();
 
-  constructor(world: World<Process>, causes: Causes) {
+  constructor({ world, except }: Stage<Process>, causes: Causes) {
+    this.#except = except;
     this.#world = world;
     this.#causes = causes;
   }
@@ -39,6 +43,8 @@ export class Ledger {
     if (last.key !== key) return `${name} had the key ${last.key}, and now has ${key}`;
     // A worker that has lost its lease may begin its attempt after its successor.
     if (this.#mayBeLost(last) || (last.process !== process && this.#mayBeLost(attempt))) return undefined;
+    const isMovedStep = !name.startsWith("app-") && last.process !== process && last.to === undefined;
+    if (isMovedStep && attempt.from < this.falseHintsUntil) return void this.#except("false-hint-moves-step");
     return `${name} ran on ${last.process.host.id} from ${last.from} to ${last.to} ms, and runs again on ${process.host.id}`;
   }
 

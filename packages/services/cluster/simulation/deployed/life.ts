@@ -18,7 +18,7 @@ import {
   nodesHeal,
   workEnds,
 } from "./progress.ts";
-import { retentionMs, retentionOf, thinLink } from "./settings.ts";
+import { quotaBytes, retentionMs, retentionOf, thinLink } from "./settings.ts";
 import { auditTokens } from "./tokens.ts";
 
 const generations = 3;
@@ -61,6 +61,8 @@ export class Life {
           this.#steps.push(this.#take(step.call, step.node).catch((error) => this.#fail(error))),
         );
     for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step));
+    if (this.#plan.hints?.falseEveryMs && this.#plan.network.reorder > 0)
+      this.#deployment.ledger.falseHintsUntil = this.#plan.durationMs;
     if (settings.largeBurst === "at a fault") this.#steps.push(this.#burstAtFault());
     world.at(0, async () => {
       this.#observe();
@@ -179,6 +181,10 @@ export class Life {
         this.#fail(new Violation("stop on a full disk", `${node}: ${(error as Error).stack}`));
     for (const id of deployment.nodes) {
       const status = deployment.status(id);
+      const { usedBytes = 0 } = status?.quotas?.find(({ service }) => service === "store") ?? {};
+      // This procedure leaves the store so full that later calls can fill it again.
+      if (deployment.settings.procedure === "finish many runs" && usedBytes > 0.85 * quotaBytes)
+        deployment.storeFullAt = world.now;
       if (status) this.#statuses.set(id, status);
       for (const [group, { snapshotIndex }] of Object.entries(status?.groups ?? {}))
         if (snapshotIndex > 0)
