@@ -1,5 +1,5 @@
 // Rejects words that hide who acts, in source, tests and documents. Name the actor instead: the caller, the leader, a client.
-// It also keeps the older names of jobs and workflows out of the manual.
+// It also keeps the older names of jobs and workflows out of the manual, and the names of our programs away from npx.
 // Changelogs, generated code, golden files and data are not checked.
 //
 //   node tools/ci/words.ts                  checks everything
@@ -44,6 +44,14 @@ export function findOlderNames(page: string): ReturnType<typeof findWords> {
   });
 }
 
+const programAsPackage = /\b(?:npx|pnpx|bunx|dlx|npm (?:exec|x))(?: -\S+)* coterie-[\w-]+/g;
+
+/** Finds commands that pass the name of a program as that of a package. They would run a stranger's package: write `@coterie/NAME`. */
+export const findForeignPackages = (text: string): ReturnType<typeof findWords> =>
+  text
+    .split("\n")
+    .flatMap((content, i) => (content.match(programAsPackage) ?? []).map((word) => ({ line: i + 1, word })));
+
 if (import.meta.main) {
   let count = 0;
   for (const path of pathsToCheck([...documentPaths, "tools"]))
@@ -51,7 +59,7 @@ if (import.meta.main) {
       if (file === import.meta.filename) continue;
       const text = readFileSync(file, "utf8");
       const older = manual.test(relative(root, file).replaceAll(sep, "/")) ? findOlderNames(text) : [];
-      for (const { line, word } of [...findWords(text), ...older]) {
+      for (const { line, word } of [...findWords(text), ...findForeignPackages(text), ...older]) {
         console.error(`words: ${relative(root, file)}:${line}: ${word}`);
         count++;
       }

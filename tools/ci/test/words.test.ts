@@ -1,5 +1,5 @@
 import test from "ava";
-import { findOlderNames, findWords } from "../words.ts";
+import { findForeignPackages, findOlderNames, findWords } from "../words.ts";
 
 test("words are found in any case, in names, and with their line", (t) => {
   // In two parts, because the check reads this file, too.
@@ -30,4 +30,11 @@ test("the manual may have the older names only in their table", (t) => {
 
 test("longer words that contain one are allowed", (t) => {
   t.deepEqual(findWords("broadcast on the roadmap, abroad"), []);
+});
+
+test("finds commands that would fetch a package with the name of one of our programs", (t) => {
+  for (const runner of ["npx", "npx --yes", "pnpm dlx", "bunx", "npm exec --"]) {
+    t.is(findForeignPackages(`${runner} coterie-server status`).length, 1);
+    t.deepEqual(findForeignPackages(`${runner} @coterie/server status; ${runner} coterie status`), []);
+  }
 });

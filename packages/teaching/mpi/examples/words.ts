@@ -1,5 +1,5 @@
 // Counts the words of all text files in a folder, with a part of the files in each process:
-//   npx coterie-mpirun -n 4 words.ts FOLDER
+//   npx @coterie/mpi -n 4 words.ts FOLDER
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { world } from "@coterie/mpi";
