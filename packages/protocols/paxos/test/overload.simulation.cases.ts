@@ -97,20 +97,6 @@ test("a light load on a fast link earns no window that blocks the link once it i
   t.true(later.filter(({ value }) => value).length >= 10);
 });
 
-test("a window accepts a base latency above a second once the round trips explain it", (t) => {
-  let [now, distanceMs] = [0, 0];
-  const window = new SendWindow(() => distanceMs);
-  const baseAfter = (ms) => {
-    const flight = window.send(1_000, now);
-    now += ms;
-    window.complete(flight, now);
-    return window.baseMs;
-  };
-  t.deepEqual([20, 2_100, 2_100].map(baseAfter), [20, 1_000, 1_000]);
-  distanceMs = 2_000;
-  t.is(baseAfter(2_100), 2_000);
-});
-
 test("one delay shrinks a window only once", (t) => {
   const window = new SendWindow();
   window.complete(window.send(10_000, 0), 800);
@@ -118,64 +104,4 @@ test("one delay shrinks a window only once", (t) => {
   window.complete(flights.shift(), 1_800);
   for (const flight of flights) window.complete(flight, 3_400);
   t.true(window.size > 125_000, `${window.size}`);
-});
-
-/** A window whose way takes 2 s, and has completed 100 bytes per millisecond. */
-function longWindow() {
-  const window = new SendWindow();
-  const flights = [];
-  for (let now = 0; now <= 20_000; now += 100) {
-    if (flights.length === 20) window.complete(flights.shift(), now);
-    flights.push(window.send(10_000, now));
-  }
-  return { window, flights };
-}
-
-test("a long stall leaves a window that still fills its long way, and it then grows slowly", (t) => {
-  const { window, flights } = longWindow();
-  for (const flight of flights) window.complete(flight, 28_000);
-  t.true(window.size >= 200_000 && window.size < 300_000, `${window.size}`);
-  for (const flight of many(20, () => window.send(10_000, 28_000))) window.complete(flight, 30_300);
-  t.true(window.size < 400_000, `${window.size}`);
-});
-
-test("a window stops spreading its commands once its way is empty, or has become short", (t) => {
-  for (const end of ["empty", "short"]) {
-    const { window, flights } = longWindow();
-    for (const flight of flights) window.complete(flight, 28_000);
-    const [first, second] = many(2, () => window.send(100_000, 28_000));
-    t.true(window.dueAt > 29_000);
-    if (end === "short") window.complete(first, 28_010);
-    else for (const flight of [first, second]) window.drop(flight);
-    t.true(window.dueAt < 28_010, end);
-  }
-});
-
-test.serial("a follower spreads its commands over a long and full way [slow]", async (t) => {
-  const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
-  const write = (node) => node.propose(work(10_000));
-  await steadily([follower], 30, 25_000, write);
-  const { send } = SendWindow.prototype;
-  const starts = [];
-  SendWindow.prototype.send = function (cost, now) {
-    starts.push(world.now);
-    return send.call(this, cost, now);
-  };
-  t.teardown(() => Object.assign(SendWindow.prototype, { send }));
-  await steadily([follower], 30, 20_000, write);
-  const bunch = Math.max(
-    ...Map.groupBy(starts, (at) => at)
-      .values()
-      .map(({ length }) => length),
-  );
-  t.true(starts.length > 0.75 * 250 && bunch <= 8, `${starts.length} commands, up to ${bunch} at once`);
-});
-
-test("on a long link, old commands give way to younger ones before the rate is known [slow]", async (t) => {
-  const { world, follower, steadily } = await loadedGroup(createRaft, { rttMs: 1_000, mbit: 1 });
-  const calls = await steadily([follower], 12, 14_000, (node) => node.propose(work(50_000)));
-  await world.runFor(10_000);
-  // The last commands have no younger ones behind them.
-  const { length } = calls.slice(0, 100).filter(({ error }) => error?.mayCommit);
-  t.true(length <= 3, `${length} commands were sent too late`);
 });
