@@ -1,12 +1,12 @@
 // Three nodes with default settings and a secret, and three of etcd, behind a proxy that delays and narrows their links.
-// npm run bench -- networks [--only import-2,import-10,import-100,large,burst,leader,idle] [--without-etcd]
+// npm run bench -- networks [--only import-2,import-10,import-100,large,burst,client-burst,leader,idle] [--without-etcd]
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Bench, etcdVersion, LinkProxy } from "@coterie/bench";
 import { build } from "./deployed/checkout.ts";
 import { idleLinks } from "./networks/idle-links.ts";
 import { etcdStarter, type Start, startCoterie } from "./networks/systems.ts";
-import { burst, importAt, largeWrite, slowLeader, type Trial } from "./networks/trials.ts";
+import { burst, clientBurst, importAt, largeWrite, slowLeader, type Trial } from "./networks/trials.ts";
 
 export const peers: Readonly<Record<string, string>> = { etcd3: "1.1.2" };
 
@@ -16,6 +16,7 @@ const trials: Readonly<Record<string, readonly [title: string, trial: Trial]>> =
   "import-100": ["import at 100 Mbit/s", importAt(100)],
   large: ["one write of 900 KB at 2 Mbit/s", largeWrite],
   burst: ["five times the capacity, with retries", burst],
+  "client-burst": ["burst through a follower's client", clientBurst],
   leader: ["leader behind links of 800 ms", slowLeader],
 };
 

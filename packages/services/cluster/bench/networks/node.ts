@@ -1,5 +1,8 @@
-// A node with default settings. It answers the calls of its parent process, many at a time.
+// A node or a client with default settings. It answers the calls of its parent process, many at a time.
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { openCluster } from "@coterie/cluster";
 
 process.on("disconnect", () => process.exit());
@@ -15,6 +18,11 @@ const calls = {
   lead: async (to: string) => void (await cluster.transferLeadership({ to, timeoutMs: 20_000 })),
   leader: async () => cluster.status().groups.store?.leader,
   terms: async () => Object.values(cluster.status().groups).reduce((sum, { term }) => sum + term, 0),
+  async serveClients() {
+    const server = createServer().on("upgrade", (...request) => cluster.upgrade(...request));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return (server.address() as AddressInfo).port;
+  },
   async lock() {
     lock = await new Promise((resolve, reject) => {
       coordination.withLock("import", ({ signal }) => new Promise(() => resolve(signal))).catch(reject);

@@ -1,12 +1,16 @@
 import type { ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { EtcdGroup, type LinkProxy } from "@coterie/bench";
-import { Processes, reply } from "../deployed/processes.ts";
+import { newSecret, Processes, reply } from "../deployed/processes.ts";
+
+type Put = (key: string, bytes: number, timeoutMs: number) => Promise<unknown>;
 
 /** Three nodes behind a proxy. The callers reach the first leader directly. */
 export interface System {
   readonly firstLeader: string;
-  put(key: string, bytes: number, timeoutMs: number): Promise<unknown>;
+  readonly put: Put;
+  /** Connects a client directly to a follower. */
+  clientOfFollower(): Promise<Put>;
   /** Whether another node knows another leader. */
   hasNewLeader(): Promise<boolean>;
   /** The sum of the terms of all groups. */
@@ -22,14 +26,16 @@ const ids = ["a", "b", "c"];
 export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack): Promise<System> {
   const processes = stack.use(new Processes());
   const variables = await processes.variablesOf(ids);
+  const [program, token] = [new URL("./node.ts", import.meta.url), newSecret()];
   const fronts: string[] = [];
   for (const [i, id] of ids.entries())
     fronts.push(
       `tcp://127.0.0.1:${await proxy.front(id, Number(new URL(variables[i]!.COTERIE_LISTEN!).port))}`,
     );
   const children = variables.map((own, i) =>
-    processes.start(new URL("./node.ts", import.meta.url), [], {
+    processes.start(program, [], {
       ...own,
+      COTERIE_TOKENS: token,
       COTERIE_ADVERTISE: fronts[i],
       COTERIE_SEEDS: fronts.join(),
     }),
@@ -41,6 +47,13 @@ export async function startCoterie(proxy: LinkProxy, stack: AsyncDisposableStack
   return {
     firstLeader: "a",
     put: (...args) => a("put", ...args),
+    async clientOfFollower() {
+      const url = `http://127.0.0.1:${await b("serveClients")}`;
+      const child = processes.start(program, [], { COTERIE_URL: url, COTERIE_TOKEN: token });
+      await reply(child);
+      const client = callerOf(child);
+      return (...args) => client("put", ...args);
+    },
     hasNewLeader: async () => ((await b("leader")) ?? "a") !== "a",
     terms: async () => Math.max(await a<number>("terms"), await b<number>("terms")),
     lock: () => a("lock").then(() => () => a<boolean>("hasLock")),
@@ -80,14 +93,18 @@ export function etcdStarter(etcd3: Parameters<typeof EtcdGroup.start>[0]): Start
     const all = await Promise.all(ids.map((_, n) => status(n)));
     const first = all.findIndex(({ header, leader }) => header.member_id === leader);
     const client = group.client(first);
-    return {
-      firstLeader: ids[first]!,
-      put: (key, bytes, timeoutMs) =>
-        client
+    const putThrough =
+      (through: typeof client): Put =>
+      (key, bytes, timeoutMs) =>
+        through
           .put(key)
           .value(noise.subarray(0, bytes))
           .options({ deadline: Date.now() + timeoutMs })
-          .exec(),
+          .exec();
+    return {
+      firstLeader: ids[first]!,
+      put: putThrough(client),
+      clientOfFollower: async () => putThrough(group.client(first + 1)),
       hasNewLeader: async () => !["0", all[first].leader].includes((await status(first + 1)).leader),
       terms: async () => Number((await status(first + 1)).raftTerm),
       async lock() {

@@ -98,6 +98,9 @@ export const burst: Trial = async (system, proxy) => {
   };
 };
 
+export const clientBurst: Trial = async (system, proxy) =>
+  burst({ ...system, put: await system.clientOfFollower() }, proxy);
+
 export const slowLeader: Trial = async (system, proxy) => {
   await proxy.shape({ roundTripMs: 800 }, system.firstLeader);
   for (const began = performance.now(); performance.now() - began < patienceMs; await sleep(200)) {
