@@ -1247,7 +1247,7 @@ importers:
         specifier: workspace:^
         version: link:../host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../log-engine
       '@coterie/state-machine':
         specifier: workspace:^
@@ -1275,7 +1275,7 @@ importers:
         specifier: workspace:^
         version: link:../state-machine
       '@coterie/storage':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage
     devDependencies:
       '@coterie/test-support':
@@ -1401,7 +1401,7 @@ importers:
         specifier: workspace:*
         version: link:../host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../log-engine
       '@coterie/state-machine':
         specifier: workspace:^
@@ -1478,7 +1478,7 @@ importers:
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../node-kit
       '@coterie/options':
         specifier: workspace:^
@@ -1830,7 +1830,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
@@ -1983,7 +1983,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
@@ -2069,7 +2069,7 @@ importers:
         specifier: workspace:*
         version: link:../queue
       '@coterie/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../protocols/raft
       '@coterie/server-shell':
         specifier: workspace:*

@@ -33,9 +33,9 @@ const serverCode: readonly RegExp[] = [
 
 /**
  * A client stores nothing, listens on no port, and starts no process. It starts threads only for the handlers of tasks, and uses
- * `node:fs/promises` only to read its token.
+ * `node:fs` only to read its token.
  */
-const serverBuiltins = /^node:(fs|sqlite|net|dgram|child_process)$/;
+const serverBuiltins = /^node:(fs\/promises|sqlite|net|dgram|child_process)$/;
 
 export interface Contents {
   /** The source files that have left code in the bundle, as `PACKAGE/FILE`. */

@@ -1,18 +1,18 @@
-import { close, closeSync, constants, fsync, openSync, read, readSync, renameSync, statSync } from "node:fs";
-import { type FileHandle, mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { close, closeSync, constants, openSync, readSync, renameSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { promisify } from "node:util";
 import type { StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/host";
 import { fileDisk } from "@coterie/storage";
-import { checkpointInThread } from "./checkpoint-thread.ts";
-import { lacksDescriptor } from "./sqlite-errors.ts";
+import { FileSystem, fileMode, folderMode, isFolder, withDescriptor } from "@coterie/storage/internal";
+import { checkpointInThread } from "./checkpoints.ts";
+
+const systemOf = (file: string): FileSystem => new FileSystem(dirname(file));
 
 /** The machine's file system and `node:sqlite`. Services use it on each host that has no `stateDisk`. */
 export const realStateDisk: StateDisk = {
   connect,
-  checkpoint: (path) => checkpointInThread(locationsOf(path)),
+  checkpoint: (path) => checkpointInThread(...locationsOf(path)),
   stat(path) {
     const found = statSync(path, { bigint: true, throwIfNoEntry: false });
     return found && { identity: found.ino, size: Number(found.size) };
@@ -20,17 +20,17 @@ export const realStateDisk: StateDisk = {
   openReader,
   openWriter,
   createFolder,
-  rename: (from, to) => rename(from, to),
+  rename: (from, to) => systemOf(to).call("rename", from, to),
   renameNow,
-  remove: (path) => rm(path, { force: true }),
+  remove: (path) => systemOf(path).call("unlink", path).catch(ifMissing(undefined)),
   // Windows syncs only files that are open for writing.
   syncFile: (path) => sync(path, "r+"),
   // Windows syncs folders only on some file systems, so a failure is ignored there.
   syncFolder: (path) => (process.platform === "win32" ? sync(path, "r+").catch(() => {}) : sync(path, "r")),
   availableBytes,
   usage: async (folder) => ({
-    files: new Map(await sizesBelow(folder)),
-    freeBytes: await freeBytes(resolve(folder)),
+    files: new Map(await sizesBelow(new FileSystem(folder), folder)),
+    ...(await volumeOf(resolve(folder))),
   }),
   // biome-ignore lint/plugin: This is the real implementation of the port.
   workTime: () => performance.now(),
@@ -45,6 +45,12 @@ export const realStateDisk: StateDisk = {
 function connect(path: string): StateDatabase | undefined {
   const Database = process.getBuiltinModule("node:sqlite")?.DatabaseSync;
   if (!Database) return undefined;
+  try {
+    // SQLite would let all users read a new file. Its write-ahead log gets the file's mode.
+    if (path !== ":memory:") closeSync(openSync(path, "wx", fileMode()));
+  } catch {
+    // The file exists, or SQLite reports what is wrong.
+  }
   try {
     return new Database(locationsOf(path)[0]);
   } catch {
@@ -61,7 +67,7 @@ function locationsOf(path: string): readonly [uri: string, path: string] {
 function openReader(path: string): StateReader {
   const fd = openSync(path, "r");
   return {
-    read: async (position, into) => (await promisify(read)(fd, into, 0, into.length, position)).bytesRead,
+    read: (position, into) => systemOf(path).read(fd, position, into),
     readNow: (position, into) => readSync(fd, into, 0, into.length, position),
     close: () => closeSync(fd),
   };
@@ -81,68 +87,80 @@ function renameNow(from: string, to: string): void {
 }
 
 async function createFolder(path: string): Promise<void> {
-  await mkdir(path, { recursive: true });
+  await new FileSystem(path).call("mkdir", path, { recursive: true, mode: folderMode() });
   // This syncs the path to the folder. If the folder has files, an earlier call has done so.
   if ((await fileDisk(path).list("")).length === 0) await fileDisk(path).createFolder("");
 }
 
-/** A burst of connections may take all file descriptors for a moment. */
-async function openPatiently(path: string, flags: string | number): Promise<FileHandle> {
-  for (;;)
-    try {
-      return await open(path, flags);
-    } catch (error) {
-      if (!lacksDescriptor(error)) throw error;
-      // This call warns, and waits up to a minute for a descriptor.
-      await fileDisk(dirname(path)).list("");
-    }
-}
-
 async function openWriter(path: string): Promise<StateWriter> {
-  const file = await openPatiently(path, constants.O_WRONLY | constants.O_CREAT);
+  const system = systemOf(path);
+  let fd = await withDescriptor(() => system.open(path, constants.O_WRONLY | constants.O_CREAT));
+  let length = 0;
+  let calls: Promise<unknown> | undefined;
+  const track = (call: Promise<void>): Promise<void> => {
+    calls = Promise.allSettled([calls, call]).then(() => {});
+    return call;
+  };
   return {
-    async write(bytes) {
-      for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
+    write(bytes) {
+      length += bytes.length;
+      return track(system.write(fd, length - bytes.length, bytes));
     },
-    sync: () => promisify(fsync)(file.fd),
-    close: () => file.close(),
+    sync: () => track(system.call("fsync", fd)),
+    async close() {
+      // The system reuses the number, so no call may have it afterwards.
+      const closing = fd;
+      fd = -1;
+      await calls;
+      if (closing >= 0) await system.close(closing);
+    },
   };
 }
 
 async function sync(path: string, flags: string): Promise<void> {
-  const file = await openPatiently(path, flags);
-  try {
-    // Under Yarn's Plug'n'Play, file handles have no working `sync`.
-    await promisify(fsync)(file.fd);
-  } finally {
-    await file.close();
-  }
+  const system = systemOf(path);
+  const fd = await withDescriptor(() => system.open(path, flags));
+  await system.call("fsync", fd).finally(() => system.close(fd));
 }
 
 async function availableBytes(folder: string): Promise<number> {
-  const files = (await readdir(folder).catch(ifMissing([]))).filter((name) => name.includes(".sqlite"));
-  const stats = await Promise.all(
-    files.map((name) => stat(join(folder, name)).catch(ifMissing({ size: 0 }))),
-  );
-  return stats.reduce((sum, { size }) => sum + size, await freeBytes(resolve(folder)));
+  const system = new FileSystem(folder);
+  let bytes = 0;
+  for (const name of await system.call("readdir", folder).catch(ifMissing([])))
+    if (name.includes(".sqlite"))
+      bytes += (await system.call("stat", join(folder, name)).catch(ifMissing(noFile))).size;
+  return bytes + (await volumeOf(resolve(folder))).freeBytes;
 }
 
+const noFile = { mode: 0, size: 0 };
+
 /** Files may vanish during the search. A folder such as `lost+found` cannot be read, and is not ours. */
-async function sizesBelow(folder: string, prefix = ""): Promise<[path: string, bytes: number][]> {
-  const entries = await readdir(folder, { withFileTypes: true }).catch(prefix ? () => [] : ifMissing([]));
-  const sizes = entries.map(async (entry): ReturnType<typeof sizesBelow> => {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) return sizesBelow(path, `${prefix}${entry.name}/`);
-    return [[prefix + entry.name, (await stat(path).catch(ifMissing({ size: 0 }))).size]];
-  });
-  return (await Promise.all(sizes)).flat();
+async function sizesBelow(
+  system: FileSystem,
+  folder: string,
+  prefix = "",
+): Promise<[path: string, bytes: number][]> {
+  const sizes: [string, number][][] = [];
+  // One call at a time, so that no sync waits behind many.
+  for (const name of await system.call("readdir", folder).catch(prefix ? () => [] : ifMissing([]))) {
+    const path = join(folder, name);
+    const found = await system.call("lstat", path).catch(ifMissing(noFile));
+    const isLink = (found.mode & constants.S_IFMT) === constants.S_IFLNK;
+    const { size } = isLink ? await system.call("stat", path).catch(ifMissing(noFile)) : found;
+    sizes.push(
+      isFolder(found) ? await sizesBelow(system, path, `${prefix}${name}/`) : [[prefix + name, size]],
+    );
+  }
+  return sizes.flat();
 }
 
 /** A service creates its folder only when it is first used. */
-async function freeBytes(folder: string): Promise<number> {
-  const found = await statfs(folder).catch(ifMissing(undefined));
-  if (found) return found.bavail * found.bsize;
-  return dirname(folder) === folder ? 0 : freeBytes(dirname(folder));
+async function volumeOf(folder: string): Promise<{ freeBytes: number; totalBytes?: number }> {
+  const found = await new FileSystem(folder).call("statfs", folder).catch(ifMissing(undefined));
+  if (!found) return dirname(folder) === folder ? { freeBytes: 0 } : volumeOf(dirname(folder));
+  // `bsize` is the best size for a transfer, which may be many blocks. Older versions of Node.js report nothing else.
+  const blockBytes = found.frsize || found.bsize;
+  return { freeBytes: found.bavail * blockBytes, totalBytes: found.blocks * blockBytes };
 }
 
 function ifMissing<Value>(value: Value): (error: NodeJS.ErrnoException) => Value {

@@ -9,7 +9,7 @@ import {
   withHead,
 } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
-import { syncedCheckpoints } from "./checkpoint-thread.ts";
+import { syncedCheckpoints } from "./checkpoints.ts";
 import { FileCopies, rewrite, writeCopy } from "./file-copies.ts";
 import { shrinkable, unjournaled } from "./file-rebuild.ts";
 import { Inbox } from "./inbox.ts";

@@ -1,7 +1,7 @@
-import { promises, writeFileSync } from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BusyError } from "@coterie/host";
+import { FileSystem } from "@coterie/storage/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { realStateDisk, StateFiles } from "../src/internal.ts";
@@ -9,16 +9,14 @@ import { realStateDisk, StateFiles } from "../src/internal.ts";
 test.serial("syncs and writers wait for a free file descriptor", async (t) => {
   const root = temporaryFolder(t);
   const path = join(root, "file");
-  const { open } = promises;
+  const { open } = FileSystem.prototype;
   let refusals = 0;
-  promises.open = (...given) =>
+  FileSystem.prototype.open = (...given) =>
     refusals-- > 0
       ? Promise.reject(Object.assign(new Error("too many"), { code: "EMFILE" }))
-      : open(...given);
-  syncBuiltinESMExports();
+      : open.apply(new FileSystem(root), given);
   t.teardown(() => {
-    promises.open = open;
-    syncBuiltinESMExports();
+    FileSystem.prototype.open = open;
   });
   writeFileSync(path, "");
   for (const call of [

@@ -12,7 +12,7 @@ export const planted = [
     name: "unsynced-real-copy",
     what: "does not sync a real copy of a state",
     file: "src/real-state-disk.ts",
-    find: "promisify(fsync)(file.fd),",
+    find: 'track(system.call("fsync", fd)),',
     replace: "Promise.resolve(),",
     test: "test/syncs.cases.ts",
   },

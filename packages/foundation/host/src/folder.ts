@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { stat } from "node:fs/promises";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { isNodeId, type NodeId } from "@coterie/ports";
 import {
@@ -133,7 +133,7 @@ export async function folderOwner(
 
 /** The creation time of the lock file, which differs in each copy. Undefined if the file system does not store it. */
 export async function birthOf(directory: string): Promise<string | undefined> {
-  const { birthtimeNs } = await stat(join(directory, "host/lock"), { bigint: true });
+  const { birthtimeNs } = statSync(join(directory, "host/lock"), { bigint: true });
   return birthtimeNs > 0n ? String(birthtimeNs) : undefined;
 }
 

@@ -7,3 +7,4 @@ export type { HandlerCall, Middleware } from "./handlers/handler-call.ts";
 export * from "./handlers/hook.ts";
 export { checkMiddleware } from "./handlers/middleware.ts";
 export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";
+export { LastAnswers } from "./last-answers.ts";

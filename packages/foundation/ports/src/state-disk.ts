@@ -59,9 +59,12 @@ export interface StateDisk {
   /** The free bytes plus the size of the folder's SQLite files. The folder may be missing. */
   availableBytes(folder: string): Promise<number>;
   /** The free bytes, and the sizes of all files below a folder by their relative paths. The folder may be missing. */
-  usage?(
-    folder: string,
-  ): Promise<{ readonly freeBytes: number; readonly files: ReadonlyMap<string, number> }>;
+  usage?(folder: string): Promise<{
+    readonly freeBytes: number;
+    /** The size of the volume. */
+    readonly totalBytes?: number;
+    readonly files: ReadonlyMap<string, number>;
+  }>;
   /** Milliseconds that also pass during synchronous work. A service reads them to divide long work into steps. */
   workTime(): number;
   /** Lets other events run between two such steps. */

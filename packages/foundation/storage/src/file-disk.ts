@@ -1,5 +1,4 @@
-import { constants, fdatasync, readSync, writeSync } from "node:fs";
-import { type FileHandle, open, readdir, rename, unlink } from "node:fs/promises";
+import { constants, readSync, writeSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Disk, DiskFile } from "@coterie/ports";
 import { lacksDescriptor, withDescriptor } from "./descriptors.ts";
@@ -8,10 +7,11 @@ import { DiskError, type DiskFault, DiskFullError, FileNotFoundError } from "./e
 import { makeFolder, syncNames, syncPathTo } from "./folders.ts";
 import { checkCase, onceUnused } from "./other-systems.ts";
 import { checkPath } from "./path.ts";
+import { FileSystem } from "./threads/file-system.ts";
 
 /**
- * Writes up to this size run on the calling thread: they only copy into the page cache, which is faster than a switch to the
- * thread pool. Larger writes could stall the event loop. Syncs never run on the calling thread.
+ * Writes up to this size run on the calling thread: they only copy into the page cache, which is faster than a switch to
+ * another thread. Larger writes could stall the event loop. Syncs never run on the calling thread.
  */
 const inlineBytesMax = 128 * 1024;
 
@@ -63,33 +63,32 @@ async function attempt<T>(watch: DiskWatch, call: string, at: string, work: () =
 class RealFile implements DiskFile {
   readonly path: string;
   readonly #at: string;
-  readonly #handle: FileHandle;
+  readonly #system: FileSystem;
+  /** -1 once the file is closed, because the system reuses the number. */
+  #fd: number;
   readonly #watch: DiskWatch;
   /** Calls take effect in order. Each of these functions starts a call that waits for the previous call. */
   readonly #waiting: (() => void)[] = [];
   #isBusy = false;
   #closed = false;
 
-  constructor(path: string, at: string, handle: FileHandle, watch: DiskWatch) {
+  constructor(path: string, at: string, system: FileSystem, fd: number, watch: DiskWatch) {
     this.path = path;
     this.#at = at;
-    this.#handle = handle;
+    this.#system = system;
+    this.#fd = fd;
     this.#watch = watch;
   }
 
   size(): Promise<number> {
-    return this.#inOrder("size", async () => (await this.#handle.stat()).size);
+    return this.#inOrder("size", async () => (await this.#system.call("fstat", this.#fd)).size);
   }
 
   read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
     return this.#inOrder("read", async () => {
       const bytes = into?.subarray(0, length) ?? new Uint8Array(length);
-      let filled = 0;
-      while (filled < length) {
-        const { bytesRead } = await this.#handle.read(bytes, filled, length - filled, position + filled);
-        if (bytesRead === 0) break;
-        filled += bytesRead;
-      }
+      if (bytes.length < length) throw new RangeError(`the buffer is shorter than ${length} bytes`);
+      const filled = await this.#system.read(this.#fd, position, bytes);
       return filled === length ? bytes : bytes.subarray(0, filled);
     });
   }
@@ -99,7 +98,7 @@ class RealFile implements DiskFile {
     try {
       let filled = 0;
       for (let count = -1; filled < length && count !== 0; filled += count)
-        count = readSync(this.#handle.fd, bytes, filled, length - filled, position + filled);
+        count = readSync(this.#fd, bytes, filled, length - filled, position + filled);
       return filled === length ? bytes : bytes.subarray(0, filled);
     } catch (error) {
       throw failure(`read of ${this.path}`, this.#at, error);
@@ -113,7 +112,7 @@ class RealFile implements DiskFile {
     try {
       let written = 0;
       while (written < chunk.length)
-        written += writeSync(this.#handle.fd, chunk, written, chunk.length - written, position + written);
+        written += writeSync(this.#fd, chunk, written, chunk.length - written, position + written);
       return Promise.resolve();
     } catch (error) {
       return Promise.reject(failure(`write to ${this.path}`, this.#at, error));
@@ -121,24 +120,25 @@ class RealFile implements DiskFile {
   }
 
   truncate(length: number): Promise<void> {
-    return this.#inOrder("truncate", () => this.#handle.truncate(length));
+    return this.#inOrder("truncate", () => this.#system.call("ftruncate", this.#fd, length));
   }
 
   sync(): Promise<void> {
-    // Every durable write waits for a sync, so this call uses a single promise.
+    // Every durable write waits for a sync, so this call uses few promises.
     return new Promise((resolve, reject) =>
       this.#enqueue("sync", () =>
-        // The sync starts at the end of the turn of the event loop. Waking a pool thread may preempt this thread, and a protocol
+        // The sync starts at the end of the turn of the event loop. Waking another thread may preempt this thread, and a protocol
         // that writes to disk usually also has messages to send in the same turn.
         setImmediate(() => {
           const call = `sync of ${this.path}`;
           const end = this.#watch.begin(call);
-          fdatasync(this.#handle.fd, (error) => {
+          const done = (error: unknown): void => {
             end();
             if (error) reject(failure(call, this.#at, error));
             else resolve();
             this.#startNext();
-          });
+          };
+          this.#system.call("fdatasync", this.#fd).then(() => done(undefined), done);
         }),
       ),
     );
@@ -146,7 +146,11 @@ class RealFile implements DiskFile {
 
   async close(): Promise<void> {
     if (this.#closed) return;
-    const closing = this.#inOrder("close", () => this.#handle.close());
+    const closing = this.#inOrder("close", () => {
+      const fd = this.#fd;
+      this.#fd = -1;
+      return this.#system.close(fd);
+    });
     this.#closed = true;
     await closing;
   }
@@ -158,11 +162,7 @@ class RealFile implements DiskFile {
   async #writeAll(position: number, chunks: readonly Uint8Array[]): Promise<void> {
     let at = position;
     for (const chunk of chunks) {
-      let written = 0;
-      while (written < chunk.length) {
-        const rest = chunk.length - written;
-        written += (await this.#handle.write(chunk, written, rest, at + written)).bytesWritten;
-      }
+      await this.#system.write(this.#fd, at, chunk);
       at += chunk.length;
     }
   }
@@ -194,6 +194,7 @@ class RealFile implements DiskFile {
 
 class RealDisk implements Disk {
   readonly #root: string;
+  readonly #system: FileSystem;
   /** Whether the names of the root folder and its parents are durable. */
   #isRootDurable = false;
   /** Folders that this process has made durable, including the names of their parents. */
@@ -202,15 +203,17 @@ class RealDisk implements Disk {
 
   constructor(root: string, onStall: OnStall | undefined) {
     this.#root = root;
+    this.#system = new FileSystem(root);
     this.#watch = new DiskWatch(root, onStall);
   }
 
   async open(path: string, { create = false } = {}): Promise<DiskFile> {
     const at = this.#locate(path);
     return attempt(this.#watch, `open of ${path}`, at, async () => {
-      await checkCase(path, at);
+      await checkCase(this.#system, path, at);
       const flags = constants.O_RDWR | (create ? constants.O_CREAT : 0);
-      return new RealFile(path, at, await withDescriptor(() => open(at, flags, 0o644)), this.#watch);
+      const fd = await withDescriptor(() => this.#system.open(at, flags));
+      return new RealFile(path, at, this.#system, fd, this.#watch);
     });
   }
 
@@ -218,7 +221,9 @@ class RealDisk implements Disk {
     const at = this.#locate(folder);
     return attempt(this.#watch, `list of ${folder}`, at, async () => {
       try {
-        return (await withDescriptor(() => readdir(at))).filter((name) => !systemFile.test(name)).sort();
+        return (await withDescriptor(() => this.#system.call("readdir", at)))
+          .filter((name) => !systemFile.test(name))
+          .sort();
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
         throw error;
@@ -230,14 +235,14 @@ class RealDisk implements Disk {
   async createFolder(folder: string): Promise<void> {
     const at = this.#locate(folder);
     return attempt(this.#watch, `creation of ${folder || "the root folder"}`, at, async () => {
-      await makeFolder(at, (made) => this.#durable.delete(made));
-      await checkCase(folder, at);
+      await makeFolder(this.#system, this.#root, at, (made) => this.#durable.delete(made));
+      await checkCase(this.#system, folder, at);
       const synced: string[] = [];
       for (let path = at; path.length > this.#root.length && !this.#durable.has(path); path = dirname(path)) {
-        await syncNames(dirname(path));
+        await syncNames(this.#system, dirname(path));
         synced.push(path);
       }
-      if (!this.#isRootDurable) await syncPathTo(this.#root);
+      if (!this.#isRootDurable) await syncPathTo(this.#system, this.#root);
       this.#isRootDurable = true;
       for (const path of synced) this.#durable.add(path);
     });
@@ -246,7 +251,7 @@ class RealDisk implements Disk {
   async rename(from: string, to: string): Promise<void> {
     const [source, target] = [this.#locate(from), this.#locate(to)];
     return attempt(this.#watch, `rename of ${from} to ${to}`, target, () =>
-      onceUnused(() => rename(source, target)),
+      onceUnused(() => this.#system.call("rename", source, target)),
     );
   }
 
@@ -254,7 +259,7 @@ class RealDisk implements Disk {
     const at = this.#locate(path);
     return attempt(this.#watch, `removal of ${path}`, at, async () => {
       try {
-        await onceUnused(() => unlink(at));
+        await onceUnused(() => this.#system.call("unlink", at));
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
       }
@@ -263,7 +268,7 @@ class RealDisk implements Disk {
 
   async syncFolder(folder: string): Promise<void> {
     const at = this.#locate(folder);
-    return attempt(this.#watch, `sync of folder ${folder}`, at, () => syncNames(at));
+    return attempt(this.#watch, `sync of folder ${folder}`, at, () => syncNames(this.#system, at));
   }
 
   #locate(path: string): string {
@@ -279,8 +284,8 @@ export interface FileDiskOptions {
 
 /**
  * A disk that stores its files below `root`. The first call of `createFolder` creates `root` if necessary. Symbolic links are
- * followed. Syncs are `fdatasync` and run on the thread pool: with several busy disks in one process, consider a larger
- * `UV_THREADPOOL_SIZE`. `list` leaves out the operating system's own files, such as `.DS_Store` and `._NAME`.
+ * followed. Syncs are `fdatasync`, and do not wait for Node's thread pool. New files and folders are closed to users outside
+ * their group. `list` leaves out the operating system's own files, such as `.DS_Store` and `._NAME`.
  */
 export function fileDisk(root: string, { onStall }: FileDiskOptions = {}): Disk {
   return new RealDisk(resolve(root), onStall);

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
-import { realpath } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import type { Disk } from "@coterie/ports";
 import { type DiskError, FolderInUseError, FolderLockError } from "./errors.ts";
 import { fileDisk } from "./file-disk.ts";
 import { type FileLock, lockFile } from "./file-lock.ts";
+import { FileSystem } from "./threads/file-system.ts";
 
 /** An empty file in the folder. It may be copied with the folder, and must not be removed. */
 const lockPath = "host/lock";
@@ -23,7 +23,7 @@ export async function lockFolder(
   directory: string,
   lost: (error: FolderInUseError) => void = () => {},
 ): Promise<AsyncDisposable> {
-  const folder = await realpath(directory);
+  const folder = await new FileSystem(directory).call("realpath", directory);
   const socket = await lockSocketName(folder, directory);
   try {
     const file = await lockFileIn(folder, directory, () => lost(new FolderInUseError(directory)));

@@ -1,7 +1,7 @@
 // Covers the differences between the file systems of Linux and those of macOS and Windows.
-import { realpath } from "node:fs/promises";
 import { sep } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { FileSystem } from "./threads/file-system.ts";
 
 /** How long a call waits for another handle to be closed. */
 const waitMsMax = 5_000;
@@ -30,9 +30,9 @@ export async function onceUnused(change: () => Promise<void>): Promise<void> {
  * Throws if `path` leads to an existing file or folder whose name differs in case. macOS and Windows ignore case by default, so
  * the groups `orders` and `Orders` would otherwise write to one journal. `at` is the absolute form of `path`.
  */
-export async function checkCase(path: string, at: string): Promise<void> {
+export async function checkCase(system: FileSystem, path: string, at: string): Promise<void> {
   if (process.platform === "linux" || path === "") return;
-  const real = await realpath(at).catch(() => "");
+  const real = await system.call("realpath", at).catch(() => "");
   const stored = real.slice(-path.length).replaceAll(sep, "/");
   if (stored !== path && stored.toLowerCase() === path.toLowerCase())
     throw new Error(

@@ -9,6 +9,7 @@ import { setImmediate } from "node:timers/promises";
 import { needs } from "@coterie/test-support";
 import test from "ava";
 import { fileDisk, isDamage, lockFolder, openJournal } from "../src/index.ts";
+import { FileSystem } from "../src/internal.ts";
 import { canMount, ownMounts } from "./support/namespaces.ts";
 
 async function folder(use: (root: string) => Promise<unknown>): Promise<void> {
@@ -191,23 +192,22 @@ test.serial.skipIf(process.platform === "win32")(
     }),
 );
 
-/** Runs `use` as if on another system, whose functions of `node:fs/promises` are `replaced`. */
+/** Runs `use` as if on another system, whose calls are `replaced`. */
 async function on(
   platform: string,
   replaced: Partial<typeof fs.promises>,
   use: () => Promise<unknown>,
 ): Promise<void> {
-  const [real, functions] = [process.platform, { ...fs.promises }];
-  const set = (value: string, others: object): void => {
-    Object.defineProperty(process, "platform", { value });
-    Object.assign(fs.promises, others);
-    syncBuiltinESMExports();
+  const [real, { call }] = [process.platform, FileSystem.prototype];
+  Object.defineProperty(process, "platform", { value: platform });
+  FileSystem.prototype.call = function (name, ...args) {
+    return replaced[name]?.(...args) ?? call.call(this, name, ...args);
   };
-  set(platform, replaced);
   try {
     await use();
   } finally {
-    set(real, Object.fromEntries(Object.keys(replaced).map((name) => [name, Reflect.get(functions, name)])));
+    Object.defineProperty(process, "platform", { value: real });
+    FileSystem.prototype.call = call;
   }
 }
 

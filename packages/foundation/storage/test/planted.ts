@@ -12,8 +12,8 @@ export const planted = [
     name: "unsynced-real-file",
     what: "does not sync a real file",
     file: "src/file-disk.ts",
-    find: "fdatasync(this.#handle.fd,",
-    replace: "((_, done) => done(null))(this.#handle.fd,",
+    find: 'this.#system.call("fdatasync", this.#fd)',
+    replace: "Promise.resolve()",
     test: "test/file-disk.test.ts",
   },
   {

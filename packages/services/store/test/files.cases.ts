@@ -1,6 +1,5 @@
 // The files of a state on disk: the order of their steps, their rows, and the time while they are replaced.
 import fs, { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
 import { basename, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
@@ -8,6 +7,7 @@ import { gunzipSync } from "node:zlib";
 import { KeyIndex, keyIndexSchema, Parts, SqliteFile } from "@coterie/disk-state/internal";
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
+import { FileSystem } from "../../../foundation/storage/src/internal.ts";
 import { compact } from "../src/core/codec.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { Machine } from "../src/core/machine.ts";
@@ -42,29 +42,21 @@ function runSql(path, sql) {
 function traceFiles(t, folder) {
   const [steps, paths] = [[], new Map()];
   const nameOf = (path) => (path === folder ? "folder" : basename(path));
-  const [before, { fsync }] = [{ ...fs.promises }, fs];
-  const traced =
-    (name, isStep = () => true) =>
-    (path, ...rest) => {
-      if (isStep(path)) steps.push(`${name} ${nameOf(path)}`);
-      return before[name](path, ...rest);
-    };
-  Object.assign(fs.promises, {
-    rm: traced("rm", existsSync),
-    rename: traced("rename"),
+  const { call, open } = FileSystem.prototype;
+  Object.assign(FileSystem.prototype, {
+    async call(name, target, ...rest) {
+      if (name === "unlink" && existsSync(target)) steps.push(`rm ${nameOf(target)}`);
+      if (name === "rename") steps.push(`rename ${nameOf(target)}`);
+      const result = await call.call(this, name, target, ...rest);
+      if (name === "fsync") steps.push(`sync ${nameOf(paths.get(target))}`);
+      return result;
+    },
     open(path, flags) {
       if (flags & fs.constants.O_CREAT) steps.push(`create ${nameOf(path)}`);
-      return before.open(path, flags).then((file) => paths.set(file.fd, path) && file);
+      return open.call(this, path, flags).then((fd) => paths.set(fd, path) && fd);
     },
   });
-  fs.fsync = (fd, done) => setImmediate(() => steps.push(`sync ${nameOf(paths.get(fd))}`) && done());
-  syncBuiltinESMExports();
-  t.teardown(() => {
-    const { rm, rename, open } = before;
-    Object.assign(fs.promises, { rm, rename, open });
-    fs.fsync = fsync;
-    syncBuiltinESMExports();
-  });
+  t.teardown(() => Object.assign(FileSystem.prototype, { call, open }));
   return steps;
 }
 

@@ -1,5 +1,5 @@
-import { lookup } from "node:dns/promises";
 import type { Dealer, Event } from "zeromq";
+import { addressesOf } from "../name-lookup.ts";
 import { readLinkFrame } from "../wire/link-frame.ts";
 import { reversedMagic } from "../wire/reversed.ts";
 import { type Connection, type ConnectionUser, handshakeFailures } from "../zmq/sockets.ts";
@@ -74,7 +74,7 @@ export class LibzmqConnection implements Connection {
     this.sending = true;
     queueMicrotask(() => this.#closed || this.#user.progressed?.("lookup"));
     try {
-      const all = await lookup(host, { all: true, order: "ipv4first" });
+      const all = await addressesOf(host, { order: "ipv4first" });
       if (this.#closed) return;
       const { address, family } = all[failures % all.length]!;
       this.#dealer.connect(`tcp://${family === 6 ? `[${address}]` : address}:${port}`);

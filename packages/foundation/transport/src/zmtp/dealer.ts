@@ -1,5 +1,6 @@
 import { connect, type Socket } from "node:net";
 import type { Cancel, Clock } from "@coterie/ports";
+import { lookup } from "../name-lookup.ts";
 import { frameBytesMax } from "../outbox.ts";
 import type { TlsDialer } from "../tls/tls-links.ts";
 import { readLinkFrame } from "../wire/link-frame.ts";
@@ -123,6 +124,7 @@ export class NetConnection implements Connection {
     );
     const target = {
       ...endpoint,
+      lookup,
       autoSelectFamilyAttemptTimeout,
       noDelay: true,
       onread: { buffer: readBuffer, callback },

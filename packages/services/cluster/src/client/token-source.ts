@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { plainValue } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
 
@@ -38,10 +38,15 @@ function accessTokenVariable(): string | undefined {
 
 /** The errors leave out the path, which may be a token by mistake. */
 async function tokenIn(path: string): Promise<string> {
-  const text = await readFile(path, "utf8").catch(({ code }: NodeJS.ErrnoException) => {
+  let text: string;
+  try {
+    // An asynchronous read would wait while the application fills Node's thread pool.
+    text = readFileSync(path, "utf8");
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
     throw new ClusterOptionError(
       `COTERIE_TOKEN_FILE must be the path of a file that this process can read (${code}).`,
     );
-  });
+  }
   return checkedToken(text.trim(), "The content of COTERIE_TOKEN_FILE");
 }

@@ -65,7 +65,7 @@ export function webSocketDialer(
     );
   // Many clients with the same list spread over its nodes.
   let next = randomInt(urls.length);
-  const lookup = sharedLookup(randomInt(2 ** 16));
+  const lookup = sharedLookup(randomInt(2 ** 16), urls);
   const patience = new Patience(addressMs, 8 * addressMs);
   return async (signal, token) => {
     const url = new URL(urls[next++ % urls.length]!);

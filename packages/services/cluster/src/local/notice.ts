@@ -1,6 +1,7 @@
 // The file `host/local`, in which the process that has a data folder tells the others how to reach its node. The socket itself is
 // not in the folder: the folder's path may be too long or its file system unfit, and a socket stops programs that copy the folder.
-import { chmod, chown, readFile, rm, stat, writeFile } from "node:fs/promises";
+// The calls are synchronous, like those of the folder's lock, so that a takeover does not wait for Node's thread pool.
+import { chmodSync, chownSync, readFileSync, statSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Carrier } from "@coterie/client-protocol/internal";
 import { connectLocally, type Endpoint } from "./local-socket.ts";
@@ -20,37 +21,43 @@ const resultBytesMax = 2 ** 30;
 const pathIn = (directory: string): string => join(directory, "host/local");
 
 /** A copy of the folder has the notice too, but another lock file. */
-async function folderIdOf(directory: string): Promise<string> {
-  const { dev, ino } = await stat(join(directory, "host/lock"), { bigint: true });
+function folderIdOf(directory: string): string {
+  const { dev, ino } = statSync(join(directory, "host/lock"), { bigint: true });
   return `${dev}/${ino}`;
 }
 
 /** Only those who may write to the folder can read the file. The caller must hold the folder's lock. */
 export async function writeNotice(directory: string, notice: Notice): Promise<void> {
   const path = pathIn(directory);
-  const { uid, gid, mode } = await stat(join(directory, "host"));
+  const { uid, gid, mode } = statSync(join(directory, "host"));
   await removeNotice(directory);
-  await writeFile(path, JSON.stringify({ folder: await folderIdOf(directory), ...notice }), {
+  writeFileSync(path, JSON.stringify({ folder: folderIdOf(directory), ...notice }), {
     mode: 0o600,
     flag: "wx",
   });
-  // Only root can give a file away, and some file systems have no owners.
-  await chown(path, process.getuid?.() === 0 ? uid : -1, gid)
-    .then(() => chmod(path, 0o600 | ((mode & 0o022) << 1)))
-    .catch(() => {});
+  try {
+    chownSync(path, process.getuid?.() === 0 ? uid : -1, gid);
+    chmodSync(path, 0o600 | ((mode & 0o022) << 1));
+  } catch {
+    // Only root can give a file away, and some file systems have no owners.
+  }
 }
 
-export function removeNotice(directory: string): Promise<void> {
-  return rm(pathIn(directory), { force: true }).catch(() => {});
+export async function removeNotice(directory: string): Promise<void> {
+  try {
+    unlinkSync(pathIn(directory));
+  } catch {
+    // A notice that stays leads to a socket at which nobody answers.
+  }
 }
 
 /** Resolves with undefined if the file is missing, half written, copied, or not for this user. */
 export async function readNotice(directory: string): Promise<Notice | undefined> {
   try {
-    const notice = JSON.parse(await readFile(pathIn(directory), "utf8")) as Notice & {
+    const notice = JSON.parse(readFileSync(pathIn(directory), "utf8")) as Notice & {
       readonly folder: string;
     };
-    return notice.folder === (await folderIdOf(directory)) ? notice : undefined;
+    return notice.folder === folderIdOf(directory) ? notice : undefined;
   } catch {
     return undefined;
   }

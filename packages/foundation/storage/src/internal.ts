@@ -1,0 +1,3 @@
+export { withDescriptor } from "./descriptors.ts";
+export { fileMode, folderMode } from "./modes.ts";
+export { FileSystem, isFolder } from "./threads/file-system.ts";
