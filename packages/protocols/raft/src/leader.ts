@@ -39,6 +39,10 @@ export {
   TransferRefused,
 } from "./gen/leader.ts";
 export * from "./node/consensus-groups.ts";
+export {
+  /** @deprecated Only Coterie's own packages need it. Use a cluster's `preferredZone`, or a group's `priorities`. */
+  placeLeaders,
+} from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
 export { committedLogOf, holdProposals, openConsensus } from "./node/member.ts";
 export { type GroupsRecovery, type GroupsRecoveryReport, recoverGroups } from "./node/recover-groups.ts";

@@ -2,7 +2,6 @@ import type { NodeId } from "@coterie/host";
 import {
   checkHeavyLoad,
   type HeavyLoad,
-  heavyLoadExceptions,
   type Plan,
   type Suite,
   wideAreaNetwork,
@@ -27,7 +26,6 @@ export const suite: Suite<Process> = {
   },
   node: deployed.node,
   faults: "nothing",
-  exceptions: heavyLoadExceptions,
   calls: 0,
   workload: { draw() {}, perform() {} },
   script(plan) {
@@ -76,16 +74,17 @@ async function live(deployment: Deployment, plan: Plan): Promise<void> {
   await holdLock(deployment, id);
   const value = "x".repeat(load === "one value" ? 400_000 : 80 * Number(bytesPerMs));
   deployment.did(String(load), id);
+  if (load !== "one value") deployment.causes.overloader = id;
   const wrong = await checkHeavyLoad(world, {
     kind: load as HeavyLoad["kind"],
     valueBytes: value.length,
     bytesPerMs: Number(bytesPerMs),
     roundTripMs: Number(roundTripMs),
     hops: ["leader", "follower", "client"].indexOf(String(caller)) + 1,
-    except: stage.except,
     write: (wait) =>
       deployment.probe(id, async ({ cluster }) => (await cluster.store()).put("large", value, wait)),
   });
+  deployment.causes.overloader = undefined;
   if (terms() !== before) stage.violate("election", `the terms were ${before}, and are ${terms()}`);
   if (wrong) throw new Violation("collapse", wrong);
   // `ready` takes about five round trips, one after the other.

@@ -1,8 +1,6 @@
-import { DrainRate } from "./drain-rate.ts";
-
 /** Commands may queue for this long on their way, in addition to up to twice the base latency. */
 const queueMs = 500;
-/** The size before any measurement. A link of 0.5 Mbit/s carries it in two seconds. */
+/** The size before any measurement. A link of 1 Mbit/s carries it in a second. */
 const firstSize = 131_072;
 /** The latency of this much work says little about any rate. */
 const smallCost = 32_768;
@@ -15,10 +13,6 @@ const sharedBaseMsMax = 1_000;
 const shareMin = 1 / 8;
 /** The size stays within this multiple of a load that was really carried, because a fast link may become slow at any moment. */
 const growthMax = 32;
-/** A command that takes less than this multiple of the base latency has met no queue. */
-export const unqueuedFactor = 1.2;
-/** A long way is full with this multiple of what it completes within its base latency. */
-const fullFactor = 1.25;
 
 /** Commands that were sent nearly at once. */
 interface Train {
@@ -50,13 +44,8 @@ export interface Flight {
  * @internal
  */
 export class SendWindow {
-  readonly #distanceMs: () => number;
   #size: number = firstSize;
   #sizedAt = Number.NEGATIVE_INFINITY;
-  #shrunkAt = Number.NEGATIVE_INFINITY;
-  /** Measured only on a long way. */
-  readonly #rate: DrainRate = new DrainRate();
-  #dueAt = Number.NEGATIVE_INFINITY;
   #cost = 0;
   #count = 0;
   #passedCost = 0;
@@ -73,9 +62,12 @@ export class SendWindow {
   /** The first in a row of similarly late commands. */
   #late: { readonly endedAt: number; readonly tookMs: number; readonly load: number } | undefined;
 
-  /** `distanceMs` returns the latency that the round trips of the links can explain. */
-  constructor(distanceMs: () => number = () => 0) {
-    this.#distanceMs = distanceMs;
+  // biome-ignore lint/complexity/noUselessConstructor: programs for earlier releases pass this argument.
+  constructor(_distanceMs?: () => number) {}
+
+  /** @deprecated A command is due as soon as it fits. */
+  get dueAt(): number {
+    return Number.NEGATIVE_INFINITY;
   }
 
   /** The cost of the commands on the way. */
@@ -96,23 +88,9 @@ export class SendWindow {
     return this.#count === 0 || this.#cost + cost <= this.#size;
   }
 
-  /**
-   * When the next command should leave. On a long and full way, commands that leave together also return together, and the links
-   * are idle in between. So a sender that has a timer spreads the window over the base latency.
-   */
-  get dueAt(): number {
-    return this.#dueAt;
-  }
-
   send(cost: number, now: number): Flight {
-    if (this.#count === 0 && now - this.#sizedAt > memoryMs) {
-      this.#size = firstSize;
-      this.#rate.reset();
-    }
+    if (this.#count === 0 && now - this.#sizedAt > memoryMs) this.#size = firstSize;
     if (now - this.#train.at > 1 + this.baseMs / 8) this.#train = { at: now, cost: 0 };
-    if (this.baseMs > sharedBaseMsMax && now - this.#shrunkAt <= memoryMs)
-      this.#dueAt =
-        Math.max(this.#dueAt, now - this.baseMs / 8) + this.baseMs * Math.min(1, cost / this.#size);
     this.#count++;
     this.#cost += cost;
     this.#lastLoad = this.#cost;
@@ -137,7 +115,7 @@ export class SendWindow {
 
   /** Frees the room of a command that has failed. */
   drop({ cost }: Flight): void {
-    if (--this.#count === 0) this.#dueAt = Number.NEGATIVE_INFINITY;
+    this.#count--;
     this.#cost -= cost;
   }
 
@@ -149,18 +127,11 @@ export class SendWindow {
     this.passed(flight.cost);
     if (this.#baseMs === undefined || tookMs < 0.8 * this.#baseMs) this.#setBase(tookMs, load);
     else if (tookMs < this.#baseMs) this.#setBase(tookMs, Math.min(load, this.#baseLoad));
-    // The links report a longer round trip only seconds after the first late command.
-    else if (this.#baseMs === sharedBaseMsMax && this.#distanceMs() > sharedBaseMsMax)
-      this.#setBase(Math.min(tookMs, this.#distanceMs()), load);
     else if (tookMs > this.#targetMs) this.#reviewBase(flight, tookMs, load);
     this.#lastTookMs = tookMs;
     this.#isTrainEnding = this.#count > 0 && flight.trainCost < flight.train.cost;
-    if (this.baseMs > sharedBaseMsMax) this.#rate.add(flight.cost, now, this.baseMs);
-    else this.#rate.reset();
     const share = shareMin * (this.#passedCost - flight.passedCost);
-    // On a long way, the target is close to the base latency, and would open the window too slowly while it has met no limit.
-    const scaleMin = tookMs < unqueuedFactor * this.baseMs && now - this.#shrunkAt > memoryMs ? 2 : 0;
-    const scale = Math.min(growthMax, Math.max(scaleMin, this.#targetMs / tookMs));
+    const scale = Math.min(growthMax, this.#targetMs / tookMs);
     // A disk completes commands in batches. One that leaves while a batch ends is fast, but has not waited for that batch's work.
     const growth =
       (flight.aheadMs ?? 0) > 2 * tookMs
@@ -168,11 +139,8 @@ export class SendWindow {
         : scale;
     if (scale >= 1) return this.#grow(flight, Math.max(flight.load, share) * growth + flight.cost, now);
     // One delay makes all commands on the way late. If each shrank the window by what is left of them, the links would run dry.
-    const scaled = Math.max(load, this.#lastLoad, share) * Math.min(scale, 0.7);
-    // Less than a full way would shorten no queue, and a long way takes many seconds to fill again.
-    const full = fullFactor * this.baseMs * (this.#rate.perMs ?? 0);
-    this.#size = Math.min(this.#size, Math.max(scaled, full));
-    this.#sizedAt = this.#shrunkAt = now;
+    this.#size = Math.min(this.#size, Math.max(load, this.#lastLoad, share) * Math.min(scale, 0.7));
+    this.#sizedAt = now;
   }
 
   /** A long way gets a shorter queue in proportion, because leases and timeouts do not grow with it. */
@@ -183,7 +151,6 @@ export class SendWindow {
   #setBase(ms: number, load: number): void {
     this.#baseMs = ms;
     this.#baseLoad = load;
-    this.#dueAt = Number.NEGATIVE_INFINITY;
   }
 
   #grow({ sentAt, train, trainCost }: Flight, scaled: number, now: number): void {
@@ -212,8 +179,7 @@ export class SendWindow {
     if (!isFew && !hasJumped && !hasLasted) return;
     const isBeyondContest = load <= smallCost && tookMs > 3 * sharedBaseMsMax;
     const wantedMs = isFew || hasJumped ? tookMs : (1.5 * tookMs - queueMs) / 2;
-    const baseMsMax = Math.max(sharedBaseMsMax, this.#distanceMs());
-    const baseMs = isBeyondContest ? wantedMs : Math.min(wantedMs, baseMsMax);
+    const baseMs = isBeyondContest ? wantedMs : Math.min(wantedMs, sharedBaseMsMax);
     if (baseMs <= this.baseMs) return;
     this.#setBase(baseMs, load);
     this.#size = Math.max(this.#size, this.#late.load);

@@ -37,11 +37,6 @@ const emptyRoundsMin = 3;
 const halfLifeSpans = 20;
 /** In each period, the link lets its queue drain once, and measures the bare round trip. */
 const periodMs = 5_000;
-/**
- * A full drain leaves a long link idle for long. A brief one idles for `idleMs` of a round trip, and ends `holdMs` after the queue
- * is gone. It may miss a part of the queue, so it is enough only while the round trip stays within `rise` times the lowest one.
- */
-const briefDrain = { idleMs: 125, holdMs: 250, rise: 1.2 } as const;
 const rateLifeMs = 10_000;
 
 /** The measurements of one round, which lasts a little longer than a round trip. */
@@ -95,8 +90,6 @@ export class Pace {
   readonly #wayBack = new RecentMinimum();
   /** The round trip down to which the link drains. Under load it rises slowly, because a queue can outlast two periods. */
   #trustedMs: number = Number.POSITIVE_INFINITY;
-  /** The shortest round trip since the link was idle. */
-  #lowestMs: number = Number.POSITIVE_INFINITY;
   #drainsUntil: number = Number.NEGATIVE_INFINITY;
   /** Until when, on the peer's clock, answers count as waiting behind data in the other direction. */
   #heldUntil: number = Number.NEGATIVE_INFINITY;
@@ -127,14 +120,6 @@ export class Pace {
     return 1.5 * (this.roundTripMs ?? 0) + queueMs;
   }
 
-  get #drainsBriefly(): boolean {
-    return this.#trustedMs <= briefDrain.rise * this.#lowestMs;
-  }
-
-  get #drainingSpanMs(): number {
-    return Math.max(0.75 * this.#trustedMs, this.#drainsBriefly ? this.#trustedMs - briefDrain.idleMs : 0);
-  }
-
   get #restingBytes(): number {
     return firstWindowBytes + restingBytesPerMs * (this.roundTripMs ?? 0);
   }
@@ -155,8 +140,7 @@ export class Pace {
     const peerNow = peerClock ?? now;
     const isBusy = inFlight >= this.windowBytes / 2;
     if (sample !== undefined) this.#measureDelays(now, peerNow, sample.roundTripMs, isBusy);
-    if (sample !== undefined && this.#isIdle(now, inFlight))
-      this.#trustedMs = this.#lowestMs = this.roundTripMs!;
+    if (sample !== undefined && this.#isIdle(now, inFlight)) this.#trustedMs = this.roundTripMs!;
     this.#round ??= new Round(now);
     const round = this.#round;
     const spanMs = this.#spanMs;
@@ -177,7 +161,7 @@ export class Pace {
     round.windowBytes = Math.max(round.windowBytes, justified);
     this.#bytes = Math.min(this.#bytesMax, Math.max(this.#bytes, justified));
     if (now - round.begunAt >= Math.max(spanMs, roundMsMin)) this.#endRound(round, now);
-    const share = now < this.#drainsUntil ? this.#drainingSpanMs / spanMs : 1;
+    const share = now < this.#drainsUntil ? (0.75 * this.#trustedMs) / spanMs : 1;
     this.windowBytes = Math.min(this.#bytesMax, Math.max(windowBytesMin, this.#bytes * share));
   }
 
@@ -197,12 +181,8 @@ export class Pace {
     if (formerSpanMs > this.#spanMs + growth * queueMs)
       this.#bytes = Math.max(windowBytesMin, (this.#bytes * this.#spanMs) / formerSpanMs);
     this.#trustedMs = Math.min(bareMs, isNewPeriod ? 2 * this.#trustedMs + queueMs / 4 : this.#trustedMs);
-    this.#lowestMs = Math.min(this.#lowestMs, bareMs);
     // Otherwise the link would take its own queue for distance, and lengthen the queue in each period.
-    if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) {
-      const briefMs = ms - this.#drainingSpanMs + briefDrain.holdMs;
-      this.#drainsUntil = now + (this.#drainsBriefly ? Math.min(1.25 * ms, briefMs) : 1.25 * ms);
-    }
+    if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
     if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
     const heldMs = now - peerNow - this.#wayBack.add(now - peerNow, isNewPeriod);
     if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;

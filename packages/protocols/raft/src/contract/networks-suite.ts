@@ -3,7 +3,6 @@ import { Registers } from "@coterie/log-engine/contract";
 import {
   checkHeavyLoad,
   type HeavyLoad,
-  heavyLoadExceptions,
   type Plan,
   type RegisterCall,
   type Stage,
@@ -32,7 +31,6 @@ export function networksSuite({ name, create }: Tried): Suite<RegistersMember, R
     node: (host, voters) => create(host, { group: "registers", voters, stateMachine: new Registers() }),
     invariants: leaderInvariants,
     faults: "nothing",
-    exceptions: heavyLoadExceptions,
     calls: 0,
     workload,
     script(plan) {
@@ -48,10 +46,7 @@ export function networksSuite({ name, create }: Tried): Suite<RegistersMember, R
   };
 }
 
-async function run(
-  { world, stop, violate, count, except }: Stage<RegistersMember>,
-  plan: Plan,
-): Promise<void> {
+async function run({ world, stop, violate, count }: Stage<RegistersMember>, plan: Plan): Promise<void> {
   const { load, valueMs, caller, bytesPerMs, roundTripMs } = plan.settings!;
   const statuses = () => world.ids.map((id) => world.node(id)?.status());
   const agree = (): boolean =>
@@ -78,7 +73,6 @@ async function run(
       roundTripMs: Number(roundTripMs),
       hops: id === leader ? 1 : 2,
       write,
-      except,
     });
     if (wrong) violate("collapse", wrong);
     isOver = true;

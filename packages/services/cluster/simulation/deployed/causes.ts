@@ -53,6 +53,8 @@ export class Causes {
   readonly #outages: Outages;
   /** When the connections of each client were last cut. It connects again at once. */
   readonly cutAt: Map<NodeId, number> = new Map();
+  /** The process that writes more than its links can carry. Only its own calls may be refused for that. */
+  overloader: NodeId | undefined;
   #minority: { readonly nodes: readonly NodeId[]; readonly since: number } | undefined;
 
   constructor(outages: Outages) {
@@ -69,6 +71,7 @@ export class Causes {
       return this.#outages.since(from - limitsMs).some(({ kind }) => kind === "full disk");
     if (error.name.startsWith("Disk"))
       return this.#outages.since(from - recoveryMs).some(({ kind }) => /full|failing/.test(kind));
+    if (error.name === "BusyError") return caller === this.overloader;
     if (!waitErrors.test(error.name)) return false;
     if (error.name === "OutcomeUnknownError" && (this.cutAt.get(caller) ?? -1) >= from) return true;
     const isPrompt = promptKinds.test(what);

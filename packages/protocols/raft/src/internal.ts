@@ -1,0 +1,1 @@
+export { placeLeaders } from "./node/consensus-groups.ts";
