@@ -26,12 +26,8 @@ export const suite: Suite<Process, Call | Incident> = {
       "A known fault: a member of a shard that closes fails the writes that other nodes have just forwarded to it.",
     "lossy-leader-stalls-backup":
       "A known fault: a node whose links lose a tenth of the messages stays a leader, and a backup with a tiny backlog does not catch up.",
-    "shards-keep-runs":
-      "A known fault: the limits of shards add up to more than the quota, so finished runs stay although over 90 % of the quota is in use.",
     "late-full-copy":
       "A known fault: a former uploader completes a full copy whose objects its successor has deleted. The cluster reports a missing object.",
-    "full-disk-forgets-runs":
-      "A known fault: a full disk lowers the store's limit, so finished runs are deleted early, and their ids can start again.",
     "damage-before-founding":
       "A node that has not joined a cluster yet refuses its damaged journal, which no other node vouches for. The operator empties its folder.",
   },

@@ -34,6 +34,7 @@ const nodeVariables = [
   "ZONE",
   "PREFERRED_ZONE",
   "QUOTA",
+  "HISTORY_MS",
   "SHARDS",
   "REPLICAS",
   "SECRET",

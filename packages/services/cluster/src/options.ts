@@ -1,4 +1,4 @@
-import type { NodeId, OptionTable } from "@coterie/host";
+import { type NodeId, type OptionTable, parseSize } from "@coterie/host";
 import type { ShardCounts } from "./core/shard-nodes.ts";
 import { ClusterOptionError } from "./errors.ts";
 
@@ -61,18 +61,21 @@ export function checkZone(zone: unknown, setting: string = "zone (COTERIE_ZONE)"
   );
 }
 
-const sizeUnits = ["", "k", "m", "g", "t"];
-
 /** Checks a quota, which may be a text such as `20GB` or `1.5 GiB`. Returns its bytes. Throws `ClusterOptionError`. */
 export function checkQuota(quota: unknown): number | undefined {
   if (quota === undefined) return undefined;
-  const [, digits, unit = "", binary] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i)?)?b?$/i.exec(String(quota)) ?? [];
-  const bytes = Math.floor(
-    Number(digits) * (binary ? 1_024 : 1_000) ** sizeUnits.indexOf(unit.toLowerCase()),
-  );
-  if (bytes >= 65_536 && Number.isSafeInteger(bytes)) return bytes;
+  const bytes = parseSize(String(quota)) ?? 0;
+  if (bytes >= 65_536) return bytes;
   throw new ClusterOptionError(
     `quotaBytes (COTERIE_QUOTA) must be a size of at least 64 KiB, such as 20GB, 1.5GiB or 500000000, not ${typeof quota === "string" ? JSON.stringify(quota) : String(quota)}.`,
+  );
+}
+
+/** Checks the store's option `historyMs`. Throws `ClusterOptionError`. */
+export function checkHistory(ms: unknown): number | undefined {
+  if (ms === undefined || (typeof ms === "number" && ms >= 60_000)) return ms;
+  throw new ClusterOptionError(
+    `store.historyMs (COTERIE_HISTORY_MS) must be at least a minute, or Infinity, not ${String(ms)}.`,
   );
 }
 

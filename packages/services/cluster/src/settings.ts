@@ -3,6 +3,7 @@ import { isSeed } from "@coterie/gossip";
 import {
   folderOwner,
   type NodeId,
+  parseDuration,
   plainValue,
   splitList,
   unexpandedVariable,
@@ -15,7 +16,7 @@ import type { CertificateOptions } from "@coterie/transport";
 import type { BackupOptions, RestoreOptions } from "./backup/settings.ts";
 import { ClusterOptionError } from "./errors.ts";
 import type { GatewayOptions } from "./gateway/token-options.ts";
-import { checkIds, checkPreferredZone, checkQuota, checkZone } from "./options.ts";
+import { checkHistory, checkIds, checkPreferredZone, checkQuota, checkZone } from "./options.ts";
 import { addressesOf } from "./settings/addresses.ts";
 import { certificatesIn } from "./settings/certificates.ts";
 import { backupPathOf, checkDataFolder, dataFolderOf } from "./settings/paths.ts";
@@ -107,6 +108,7 @@ const variables = [
   "ZONE",
   "PREFERRED_ZONE",
   "QUOTA",
+  "HISTORY_MS",
   "SHARDS",
   "REPLICAS",
   "SECRET",
@@ -240,6 +242,12 @@ export function shardVariables(env: Environment = process.env): { shards?: numbe
     return text === "" ? [] : [[name.toLowerCase(), Number(text) || text]];
   });
   return Object.fromEntries(entries);
+}
+
+/** The variable for the store's option `historyMs`. Throws `ClusterOptionError`. */
+export function historyVariable(env: Environment = process.env): number | undefined {
+  const text = plainValue(literalIn(env, "HISTORY_MS") ?? "");
+  return text === "" ? undefined : checkHistory(parseDuration(text) ?? (Number(text) || text));
 }
 
 /** The host name as a node id. */

@@ -19,6 +19,7 @@ for (const [nodes, shards, procedure, ending, ...counters] of [
   [1, 1, "overwrite", "latest point", "stay within the disk", "give space back"],
   [1, 1, "work off a backlog", "beside staging", "empty full queues", "back up staging"],
   [1, 1, "finish many runs", "wrong clock after", "drop finished runs", "back up with a wrong clock"],
+  [3, 2, "finish many runs", "latest point", "drop finished runs"],
   [1, 1, "move the folders", "second loss", "back up moved folders", "lose a node without a full copy"],
   [1, 1, "lose an object", "latest point", "replace a lost object"],
   [1, 1, "deny deletes", "damaged copy", "back up without deletes", "damage the newest full copy"],
@@ -31,10 +32,11 @@ for (const [nodes, shards, procedure, ending, ...counters] of [
     for (const counter of counters) t.true(report.faults.has(counter), counter);
   });
 
-test.serial("deployed finds that a disk which is full for seconds deletes finished runs", async (t) => {
+test.serial("deployed keeps finished runs while a disk is full", async (t) => {
   const report = await simulate({ ...suite, plan: calmPlan(1, { procedure: "crowd a disk" }) });
   t.true(report.ok, report.story);
-  t.deepEqual([...report.exceptions.keys()], ["full-disk-forgets-runs"]);
+  t.deepEqual([...report.exceptions.keys()], []);
+  t.true(report.faults.has("refuse a finished id"));
 });
 
 test.serial(

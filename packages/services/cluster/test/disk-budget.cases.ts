@@ -4,13 +4,11 @@ import { heldGroupsOf } from "@coterie/store/face";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import {
-  fittingBytesOf,
-  heldAfter,
+  floorOf,
   historyOfDisk,
   logBoundsOf,
   pressureOf,
   quotaOfDisk,
-  roomOf,
   sharesOf,
 } from "../src/core/disk-budget.ts";
 import { limitsOf } from "../src/core/quota.ts";
@@ -19,21 +17,13 @@ import { excessText } from "../src/node/quota/quota-texts.ts";
 import { codeOf, founders, Nodes, together } from "./nodes.ts";
 
 const [KiB, MiB, GiB] = [2 ** 10, 2 ** 20, 2 ** 30];
-const useOf = (freeBytes, stateBytes = 0, journalBytes = 0) => ({
-  freeBytes,
-  stateBytes,
-  journalBytes,
-  writeAheadBytes: 0,
-  copyBytes: 0,
-});
 const spaces = (bytes) => ({ store: { kind: "disk", bytes }, queues: { kind: "disk", bytes } });
 
 test("budget: the data, its history and the logs of any number of shards fit into their shares", (t) => {
   for (const room of [1, 1.5, 2, 6, 20, 1_000].map((size) => size * GiB)) {
     const shares = sharesOf(room);
-    t.is(roomOf(shares), room);
-    t.true(quotaOfDisk(room) + historyOfDisk(room) <= shares.stateBytes);
-    t.is(fittingBytesOf(useOf(room), 0), undefined);
+    const rest = room - floorOf(room) - shares.journalBytes - shares.writeAheadBytes;
+    t.true(quotaOfDisk(room) + historyOfDisk(room) <= rest / 2);
     for (const shards of [1, 9, 63]) {
       const { log, backlogBytesMax, stateFile } = logBoundsOf(room, shards);
       const kept = Math.max(log.trailingBytes, log.catchUpBytesMax ?? 256 * MiB, backlogBytesMax);
@@ -43,26 +33,10 @@ test("budget: the data, its history and the logs of any number of shards fit int
   }
 });
 
-test("budget: with wasteful rows or too large a quota, history gives way, and growth ends before the disk is full", (t) => {
-  const room = 10 * GiB;
-  for (const [overhead, quotaBytes, filesMax] of [
-    [2, undefined, sharesOf(room).stateBytes],
-    [1.1, 50 * GiB, room - 256 * MiB],
-    [2, 8 * GiB, room - 256 * MiB],
-  ]) {
-    let data = 0;
-    const use = () => useOf(room - overhead * data, overhead * data);
-    while (data + 2 * MiB < (fittingBytesOf(use(), data, quotaBytes) ?? quotaBytes ?? quotaOfDisk(room)))
-      data += MiB;
-    t.true(use().stateBytes <= filesMax && use().stateBytes > 0.9 * filesMax);
-    t.is(pressureOf(use(), "none", quotaBytes), "short");
-  }
-});
-
-test("budget: deleted data leaves room in a file until the file shrinks", (t) => {
-  const held = (stateBytes, dataBytes) =>
-    heldAfter({ stateBytes: 200, dataBytes: 100 }, { stateBytes, dataBytes }).dataBytes;
-  t.deepEqual([held(200, 10), held(300, 10), held(50, 10), held(200, 120)], [100, 100, 25, 120]);
+test("budget: the warning and the floor depend only on the volume's size", (t) => {
+  let pressure = "none";
+  const at = (free) => (pressure = pressureOf({ freeBytes: free * MiB, totalBytes: GiB }, pressure));
+  t.deepEqual([200, 190, 65, 63, 70, 81, 200, 210].map(at), "none low low full full low low none".split(" "));
 });
 
 test("budget: each kind of file counts, and foreign files do not", async (t) => {
@@ -79,9 +53,9 @@ test("budget: each kind of file counts, and foreign files do not", async (t) => 
     mkdirSync(dirname(join(data, path)), { recursive: true });
     writeFileSync(join(data, path), Buffer.alloc(2 ** i));
   }
-  const { use, store, hasOtherFolders } = await measureMachine({ data, store: join(data, "state") });
+  const { use, store, volume } = await measureMachine({ data, store: join(data, "state") });
   t.like(use, { stateBytes: 1, writeAheadBytes: 2, journalBytes: 4, copyBytes: 24 });
-  t.deepEqual([store.bytes - use.freeBytes, hasOtherFolders], [31, false]);
+  t.deepEqual([store.availableBytes - use.freeBytes, store.bytes], [31, volume.totalBytes]);
 });
 
 test("budget: the majority of each group's voters decides", (t) => {
@@ -110,10 +84,10 @@ test("budget: the majority of each group's voters decides", (t) => {
   }
 });
 
-test("budget: a full minority reports a problem; a full majority gives up history, refuses growth and recovers", async (t) => {
+test("budget: a full minority reports a problem; a full majority keeps its history, refuses growth and recovers", async (t) => {
   const [nodes, free, lines] = [new Nodes("filled", founders), { a: GiB, b: GiB, c: GiB }, []];
   for (const id of founders) {
-    const measure = async () => ({ ...spaces(free[id] + 65 * MiB), use: useOf(free[id], MiB, 64 * MiB) });
+    const measure = async () => ({ ...spaces(GiB), volume: { freeBytes: free[id], totalBytes: GiB } });
     await nodes.start(id, { ...together, measure, log: (line) => lines.push(line) });
   }
   await nodes.up(...founders);
@@ -129,11 +103,12 @@ test("budget: a full minority reports a problem; a full majority gives up histor
       store.metrics().store_compacted_revision > revision,
     ];
   };
-  await after({});
+  t.deepEqual(await after({ c: 150 * MiB }), ["done", [], false]);
+  for (const text of [lines.join(), JSON.stringify(nodes.world.node("a").status().members)])
+    t.regex(text, /The disk of node c is filling up/);
   t.deepEqual(await after({ c: 20 * MiB }), ["done", ["c"], false]);
-  t.deepEqual(await after({ b: 20 * MiB }), ["STORE_LIMIT", [], true]);
+  t.deepEqual(await after({ b: 20 * MiB }), ["STORE_LIMIT", [], false]);
   t.regex(lines.join("\n"), /The store is full, because .* give the nodes b, c more disk space/);
-  t.regex(lines.join("\n"), /keeps only a few seconds of history/);
   t.is(await nodes.ask("a", () => codeOf(store.delete("key/0"))), "done");
   const namedBy = (id) =>
     nodes.world
@@ -143,7 +118,7 @@ test("budget: a full minority reports a problem; a full majority gives up histor
       .sort();
   for (const id of founders)
     t.deepEqual(namedBy(id), ["The disk of node b is almost full", "The disk of node c is almost full"]);
-  t.deepEqual(await after({ b: GiB, c: GiB }), ["done", [], true]);
+  t.deepEqual(await after({ b: GiB, c: GiB }), ["done", [], false]);
   t.deepEqual(namedBy("a"), []);
 });
 

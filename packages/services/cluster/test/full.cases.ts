@@ -116,10 +116,11 @@ test("full: failed jobs leave room for other names, and each advice works", asyn
 });
 
 for (const shards of [1, 2])
-  test(`full: the oldest finished runs of ${shards} shards give way, except one that a caller awaits [slow]`, async (t) => {
+  test(`full: the oldest finished runs of ${shards} shards are deleted, except an awaited one, and their ids stay taken [slow]`, async (t) => {
     const { nodes, ask } = await small("finished", shards);
     await ask(async ({ node, store }) => {
       const report = defineWorkflow({
+        keepMs: 120_000,
         async run(run) {
           await run.sleep("pause", 100);
           await run.step("fetch", () => text(60));
@@ -139,11 +140,17 @@ for (const shards of [1, 2])
       t.deepEqual(kept, [...ids.slice(1 - kept.length), "awaited"]);
       await sleep(node, 3_000);
       t.true((await fill((i) => store.put(`${i}`, text(100)).then(() => sleep(node, 1_100)))) >= 9);
+      await store.delete({ from: "0", to: ":" });
+      t.false(await objects.get("report", "10").start());
+      await sleep(node, 50_000);
+      t.false(await objects.get("report", "10").start());
+      await sleep(node, 80_000);
       const { entries } = await store.range({ prefix: "$objects/" });
       t.deepEqual(
         entries.filter(({ key }) => /report.*10(\0|$)/.test(key)),
         [],
       );
+      t.true(await objects.get("report", "10").start());
     });
     t.is(nodes.warnings.filter((line) => line.includes("oldest finished runs")).length, 1);
   });

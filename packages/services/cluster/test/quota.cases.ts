@@ -5,6 +5,7 @@ import { checkBackup } from "../src/index.ts";
 import { QuotaKeeper } from "../src/node/quota/quota-keeper.ts";
 import { settingsOf } from "../src/settings.ts";
 import "./disk-budget.cases.ts";
+import "./retention.cases.ts";
 import { FakeGroup, surroundings } from "./fakes.ts";
 import { addressOf, codeOf, founders, Nodes, together } from "./nodes.ts";
 
@@ -67,7 +68,7 @@ test("quota: the limits follow the majority's disks, also while a node is down [
   for (const id of founders) t.deepEqual(limits(id), [3_072, 3_072]);
   for (const [size, limit] of [
     [12.5, 4_096],
-    [6.5, 2_048],
+    [6.5, 4_096],
   ]) {
     disks.b = size * GiB;
     await nodes.world.runFor(20_000);
@@ -75,7 +76,7 @@ test("quota: the limits follow the majority's disks, also while a node is down [
   }
   nodes.world.crash("b");
   await nodes.world.runFor(30_000);
-  t.deepEqual(limits(), [2_048, 2_048]);
+  t.deepEqual(limits(), [4_096, 4_096]);
   disks.b = 90 * GiB;
   await nodes.start("b");
   await nodes.world.runFor(20_000);
@@ -186,7 +187,8 @@ test("quota: the size of a service lowers the other one's limit only once the no
   let bytesMax = GiB;
   store.answer = () => Promise.reject(new Error("No leader."));
   keeper.addStore({ metrics: () => ({ store_bytes: 6 * MiB }) }, {});
-  keeper.addQueues({ metrics: () => ({ bytesMax }), setLimit: (bytes) => (bytesMax = bytes) });
+  const machine = { state: { isVersion11: true, bytesMax, history: {} } };
+  keeper.addQueues({ machine, metrics: () => ({ bytesMax }), setLimit: (bytes) => (bytesMax = bytes) });
   await keeper.prepare("queues", {});
   await scene.clock.pass(3_000);
   t.is(inMiB(bytesMax), 8);

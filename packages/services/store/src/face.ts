@@ -82,7 +82,7 @@ export interface ServerApi extends StoreApi {
 /** @deprecated Use `StoreApi`. */
 export type Face = StoreApi;
 
-/** The size of a store's data as a share of its limit; null if that is not known, as with a gateway of an earlier release. */
+/** The size of a store's data as a share of its steady quota; null if that is not known, as with a gateway of an earlier release. */
 export async function fullnessOf(store: Store, wait: Wait): Promise<number | null> {
   return (store as { readonly base?: Base }).base?.fullness?.(wait).catch(() => null) ?? null;
 }

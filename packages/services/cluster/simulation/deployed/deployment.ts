@@ -76,10 +76,8 @@ export class Deployment implements Environment {
   isCalm = false;
   /** Whether the cluster may refuse writes because of full disks. */
   mayBeFull = false;
-  /** Whether a disk has been short of space, so that the store may have given up its history. */
+  /** Whether a procedure has written more history than the store keeps. */
   mayLackHistory = false;
-  /** When a procedure last had the store's quota filled. */
-  storeFullAt = 0;
   /** The sum of all jumps of wall clocks. */
   skewMs = 0;
   /** The wall time at the world's start, once the clocks have been set. */

@@ -1,7 +1,6 @@
 // A webhook that arrives twice must start no second run, and add no second job.
 import type { Operation } from "@coterie/simulation";
 import { type Call, hasOwnId } from "../workload/calls.ts";
-import { limitsMs } from "./causes.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { shortPeriodMs } from "./settings.ts";
 
@@ -17,13 +16,8 @@ export async function auditFinishedIds(deployment: Deployment): Promise<void> {
 }
 
 function judgeForgotten(deployment: Deployment, { input: { op, id }, invokedAt }: Operation<Call>): void {
-  const { world, settings, outages, log } = deployment;
+  const { world, settings } = deployment;
   if (settings.periods === "short" && world.now - invokedAt + deployment.skewMs >= shortPeriodMs)
     return deployment.did("free an id after its time");
-  if (op === "workflow" && log.some((text) => text.includes("the oldest finished runs are deleted"))) {
-    if (invokedAt < deployment.storeFullAt) return deployment.did("free an id for the quota");
-    const wasFull = outages.since(invokedAt - limitsMs).some(({ kind }) => kind === "full disk");
-    if (wasFull && deployment.mayLackHistory) return deployment.stage.except("full-disk-forgets-runs");
-  }
   throw new Violation("forgotten id", `${op} ${id} from ${invokedAt} ms has finished, and could start again`);
 }

@@ -18,7 +18,7 @@ import {
   nodesHeal,
   workEnds,
 } from "./progress.ts";
-import { quotaBytes, retentionMs, retentionOf, thinLink } from "./settings.ts";
+import { retentionMs, retentionOf, thinLink } from "./settings.ts";
 import { auditTokens } from "./tokens.ts";
 
 const generations = 3;
@@ -54,7 +54,6 @@ export class Life {
     const reliable = { ...calmNetwork, delay: this.#plan.network.delay, ...thin };
     for (const client of clients) for (const id of world.ids) world.network.remodel([client, id], reliable);
     this.#deployment.mayBeFull = this.#plan.steps.some((step) => step.do === "disk-full");
-    this.#deployment.mayLackHistory = this.#deployment.mayBeFull;
     for (const step of this.#plan.steps)
       if (step.do === "call")
         world.at(step.atMs, () =>
@@ -181,10 +180,6 @@ export class Life {
         this.#fail(new Violation("stop on a full disk", `${node}: ${(error as Error).stack}`));
     for (const id of deployment.nodes) {
       const status = deployment.status(id);
-      const { usedBytes = 0 } = status?.quotas?.find(({ service }) => service === "store") ?? {};
-      // This procedure leaves the store so full that later calls can fill it again.
-      if (deployment.settings.procedure === "finish many runs" && usedBytes > 0.85 * quotaBytes)
-        deployment.storeFullAt = world.now;
       if (status) this.#statuses.set(id, status);
       for (const [group, { snapshotIndex }] of Object.entries(status?.groups ?? {}))
         if (snapshotIndex > 0)

@@ -62,7 +62,6 @@ async function fillQuota(deployment: Deployment): Promise<void> {
       await deployment.until("no warning", () =>
         quotas().some(({ warning }) => warning) ? undefined : JSON.stringify(quotas()),
       );
-    deployment.storeFullAt = deployment.world.now;
     // A full service does not stop the other one.
     await deployment.on(id, () => (service === "store" ? queue.put("") : store.put("filler/small", "")));
     await deployment.on(id, () => Promise.all([store.delete({ prefix: "filler/" }), queue.purge()]));

@@ -2,7 +2,6 @@
 import type { NodeId } from "@coterie/host";
 import { resultOf } from "@coterie/objects/workflows";
 import { pick } from "@coterie/simulation";
-import { fullnessOf } from "@coterie/store/face";
 import { defineWorkflow } from "../../src/index.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
 import { backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
@@ -27,7 +26,6 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
   const id = pick(random, nodes);
   const others = nodes.filter((one) => one !== id);
   for (let i = 0; i < 10; i++) await putFiller(deployment, id, i);
-  deployment.mayLackHistory ||= others.length === 0;
   const platter = world.platter(id);
   const [{ sizeBytes }, lines] = [platter, deployment.log.length];
   platter.sizeBytes = platter.usedBytes + pick(random, [0, 50_000, 800_000]);
@@ -116,7 +114,7 @@ export async function workOffBacklog(deployment: Deployment): Promise<void> {
   await deployment.restart(id, "close", 0);
 }
 
-/** The results of finished runs add up to more than the quota. They give way to new runs, and to keys. */
+/** The results of finished runs add up to more than the quota. They are deleted to make room for new runs and keys. */
 export async function finishRuns(deployment: Deployment): Promise<void> {
   const text = filler.slice(0, 12_000);
   const report = defineWorkflow({ run: async (run) => (await run.step("fetch", () => text)).length });
@@ -130,22 +128,9 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
       .catch((error: unknown) => {
         throw new Violation("no end of work", `after ${i} finished runs: ${error}`);
       });
-  try {
-    for (let i = 0; i * filler.length < quotaBytes / 3; i++)
-      await deployment.until("no room", () =>
-        putFiller(deployment, "admin", i).then(() => undefined, String),
-      );
-  } catch (error) {
-    const fullness = await deployment.on("admin", async ({ cluster }) =>
-      fullnessOf(await cluster.store(), {}),
-    );
-    if (deployment.settings.shards === 1 || !(fullness! > 0.85 && fullness! < 0.9)) throw error;
-    deployment.stage.except("shards-keep-runs");
-  }
+  for (let i = 0; i * filler.length < quotaBytes / 3; i++)
+    await deployment.until("no room", () => putFiller(deployment, "admin", i).then(() => undefined, String));
   await deleteFillers(deployment);
-  deployment.storeFullAt = deployment.world.now;
   deployment.did("drop finished runs");
-  // The worker removes the empty records of these runs a little later.
-  await deployment.sleep(3_000);
   await deployment.restart("admin", "close", 0);
 }

@@ -22,7 +22,7 @@ export interface ApplicationOptions {
   readonly library: Pick<typeof Library, "connectTasks" | "defineObject" | "defineWorkflow">;
   /** Whether this process runs jobs and objects. */
   readonly isWorker: boolean;
-  /** Whether a watch may have missed changes, because a full disk has cost the store its history. */
+  /** Whether a watch may have missed changes, because the history has outgrown its share. */
   readonly mayLackHistory?: () => boolean;
   /** Whether jobs and steps have the default attempts and backoffs. Otherwise no fault uses their attempts up. */
   readonly hasDefaultAttempts?: boolean;

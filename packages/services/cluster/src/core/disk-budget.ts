@@ -14,11 +14,13 @@ export interface DiskUse {
   readonly copyBytes: number;
 }
 
-/** The shares of a disk, which add up to its room. `freeBytes` stays free, so that the node can always start and delete. */
-export type Shares = DiskUse;
+export interface Volume {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
 
-/** With `short`, history gives way. With `full`, nothing may grow. */
-export type Pressure = "none" | "short" | "full";
+/** With `low`, the node warns. With `full`, nothing may grow. Neither deletes anything. */
+export type Pressure = "none" | "low" | "full";
 
 /** The settings that keep the logs within their shares. */
 export interface LogBounds {
@@ -40,16 +42,16 @@ const within = (least: number, bytes: number, most: number): number =>
 export const roomOf = (use: DiskUse): number =>
   use.freeBytes + use.stateBytes + use.writeAheadBytes + use.journalBytes + use.copyBytes;
 
-export function sharesOf(room: number): Shares {
-  const freeBytes = within(Math.min(32 * MiB, room / 2), room / 16, 256 * MiB);
-  const journalBytes = Math.max(Math.min(room / 4, 384 * MiB), room / 16);
-  const writeAheadBytes = Math.max(Math.min(room / 16, 128 * MiB), room / 64);
-  // A node holds a file twice while it sends, receives or repairs it.
-  const stateBytes = (room - freeBytes - journalBytes - writeAheadBytes) / 2;
-  return { freeBytes, journalBytes, writeAheadBytes, stateBytes, copyBytes: stateBytes };
-}
+/** The space that must stay free on a volume of this size. */
+export const floorOf = (bytes: number): number =>
+  within(Math.min(32 * MiB, bytes / 4), bytes / 16, 256 * MiB);
 
-/** The data that fits into the state's share, next to the histories and the reserve, if the rows have the usual overhead. */
+export const sharesOf = (room: number): Pick<DiskUse, "journalBytes" | "writeAheadBytes"> => ({
+  journalBytes: Math.max(Math.min(room / 4, 384 * MiB), room / 16),
+  writeAheadBytes: Math.max(Math.min(room / 16, 128 * MiB), room / 64),
+});
+
+/** The data that fits twice, as during a repair, next to the logs, the histories and the reserve, if the rows have the usual overhead. */
 export const quotaOfDisk = (room: number): number => Math.max((room - 512 * MiB) / 3, room / 8);
 
 /** The share of the store's history, for all shards on the node together. */
@@ -79,44 +81,11 @@ export function logBoundsOf(room: number, shards: number): LogBounds {
   };
 }
 
-/** The free space that is not promised to the journal, and need not stay free. */
-function unpromised(use: DiskUse, shares: Shares): number {
-  const forJournal = Math.max(0, Math.min(shares.journalBytes, 384 * MiB) - use.journalBytes);
-  return Math.max(0, use.freeBytes - shares.freeBytes - forJournal);
-}
-
-/** With `quotaBytes`, the operator has chosen the state's share, so only the free space counts. */
-export function pressureOf(use: DiskUse, before: Pressure, quotaBytes?: number): Pressure {
-  const shares = sharesOf(roomOf(use));
+export function pressureOf({ freeBytes, totalBytes }: Volume, before: Pressure): Pressure {
+  const floor = floorOf(totalBytes);
   // The margin keeps a segment of the journal from changing the answer back and forth.
-  if (use.freeBytes < shares.freeBytes * (before === "full" ? 1.25 : 1)) return "full";
-  const isLarge = quotaBytes === undefined && use.stateBytes > 0.85 * shares.stateBytes;
-  return isLarge || unpromised(use, shares) < Math.min(shares.freeBytes, use.stateBytes) ? "short" : "none";
-}
-
-/** State files of this size have room for this much data. */
-export interface Held {
-  readonly stateBytes: number;
-  readonly dataBytes: number;
-}
-
-/** Files that have not shrunk since a delete can take the deleted amount again. So a delete does not lower the quota. */
-export function heldAfter(before: Held, now: Held): Held {
-  const kept = before.dataBytes * Math.min(1, now.stateBytes / Math.max(1, before.stateBytes));
-  return { ...now, dataBytes: Math.max(now.dataBytes, kept) };
-}
-
-/**
- * How much data fits, judged by the real files, which can hold `dataBytes`. Undefined if the whole quota fits. A row can take
- * twice its size, for example if it fills just over half a page.
- */
-export function fittingBytesOf(use: DiskUse, dataBytes: number, quotaBytes?: number): number | undefined {
-  const room = roomOf(use);
-  const [shares, quota] = [sharesOf(room), quotaBytes ?? quotaOfDisk(room)];
-  const free = unpromised(use, shares);
-  const byFreeSpace = dataBytes + free - Math.min(free / 2, 512 * MiB);
-  // A file that is much larger than its data has empty pages, which new data reuses.
-  const byFiles = Math.max(dataBytes + shares.stateBytes - use.stateBytes, quota / 3);
-  const bytes = quotaBytes === undefined ? Math.min(byFreeSpace, byFiles) : byFreeSpace;
-  return bytes < quota ? Math.floor(bytes) : undefined;
+  const isBelow = (bytes: number, wasBelow: boolean): boolean =>
+    freeBytes < bytes + (wasBelow ? floor / 4 : 0);
+  if (isBelow(floor, before === "full")) return "full";
+  return isBelow(floor + Math.min(totalBytes / 8, 4_096 * MiB), before !== "none") ? "low" : "none";
 }

@@ -1,6 +1,6 @@
 // How the cluster derives the limits of its groups from what the nodes can take.
 import type { NodeId } from "@coterie/host";
-import { type DiskUse, historyOfDisk, type Pressure, quotaOfDisk } from "./disk-budget.ts";
+import { type DiskUse, historyOfDisk, type Pressure, quotaOfDisk, type Volume } from "./disk-budget.ts";
 
 /** The services whose data grows with their use. */
 export const limitedServices = ["store", "queues"] as const;
@@ -12,8 +12,10 @@ export type Sizes = Readonly<Partial<Record<LimitedService, number>>>;
 /** Where a node keeps the state of a service, and how large that place is. */
 export interface Space {
   readonly kind: "disk" | "heap";
-  /** For a disk: its free space, and the files that hold the state and the logs now. */
+  /** For a disk: the size of the volume. */
   readonly bytes: number;
+  /** The part that other programs have left. */
+  readonly availableBytes?: number;
 }
 
 /** How much data a node can take. */
@@ -21,15 +23,15 @@ export interface Capacity extends Readonly<Record<LimitedService, Space>> {
   readonly quotaBytes?: number | undefined;
   /** Missing if the node has no data folder. */
   readonly use?: DiskUse | undefined;
-  /** Whether a service keeps its state in a folder that `use` does not cover. */
-  readonly hasOtherFolders?: boolean | undefined;
+  /** Of the volumes that the node writes to, the one that is closest to its floor. */
+  readonly volume?: Volume | undefined;
 }
 
 /** What a node tells the others about its capacity. */
 export interface Offer extends Pick<Capacity, LimitedService | "quotaBytes"> {
   readonly pressure: Pressure;
-  /** Set if the real files leave room for less data than the quota. */
-  readonly fittingBytes?: number | undefined;
+  /** False for an earlier release, whose sizes follow the free space. */
+  readonly isSteady: boolean;
 }
 
 /** A shard, or a whole service without shards. */
@@ -60,16 +62,11 @@ export interface Limit {
   readonly share: number;
 }
 
-export interface HistoryLimit {
-  readonly bytesMax: number;
-  /** Whether the data needs the history's space. */
-  readonly isShort: boolean;
-}
-
 /** The limit of a service that has never been given one. */
 export const initialBytesMax: number = 2 ** 30;
 /** The cluster sets only multiples of this prime. So it recognizes a limit that a program has set, even in a restored backup. */
 const unit = 1_021;
+export const managedLimit = (bytes: number): number => unit * Math.max(1, Math.floor(bytes / unit));
 
 /** The console and the log warn from this share of a limit. */
 export const warningShare = 0.8;
@@ -105,11 +102,10 @@ export function limitOfNode(
   if (kind === "heap") limits.push({ by: kind, bytesMax: bytes / 4 });
   if (offer.quotaBytes !== undefined)
     limits.push({ by: "quotaBytes", bytesMax: shareOf(offer.quotaBytes, sizes[other] ?? 0) });
-  const ofDisk = offer.fittingBytes ?? (offer.quotaBytes === undefined ? quotaOfDisk(bytes) : undefined);
-  if (kind === "disk" && ofDisk !== undefined)
+  else if (kind === "disk")
     limits.push({
       by: kind,
-      bytesMax: shareOf(ofDisk, offer[other].kind === "disk" ? (sizes[other] ?? 0) : 0),
+      bytesMax: shareOf(quotaOfDisk(bytes), offer[other].kind === "disk" ? (sizes[other] ?? 0) : 0),
     });
   return limits.sort((a, b) => a.bytesMax - b.bytesMax)[0]!;
 }
@@ -174,25 +170,36 @@ export function limitsOf(service: LimitedService, survey: Survey): (Limit | unde
     // More space on one node changes little while the others are about as small.
     const small = known.filter(({ by, bytesMax }) => by === limit.by && bytesMax <= 1.1 * limit.bytesMax);
     const nodes = small.flatMap((one) => one.nodes).sort();
-    return { ...limit, nodes, bytesMax: unit * Math.max(1, Math.floor(limit.bytesMax / unit)) };
+    return { ...limit, nodes, bytesMax: managedLimit(limit.bytesMax) };
   });
 }
 
-/** How much history one node can keep for each of its shards. */
-export function historyOfNode(node: NodeId, { offers, groups }: Survey): HistoryLimit {
+/**
+ * The quota by which a node lets a service delete. It ignores the free space and the other service, and is infinite while it is
+ * unknown. The largest voter decides, so that a small node deletes nothing.
+ */
+export function steadyQuotaOf(node: NodeId, service: LimitedService, { offers }: Survey): number {
   const offer = offers.get(node);
-  if (offer === undefined) return { bytesMax: Number.MAX_SAFE_INTEGER, isShort: false };
-  const { kind, bytes } = offer.store;
-  const total = kind === "heap" ? bytes / 8 : historyOfDisk(bytes);
-  const isShort = kind === "disk" && offer.pressure !== "none";
-  return { bytesMax: total / Math.max(1, heldBy(node, groups.store).length), isShort };
+  return offer?.isSteady ? Math.ceil(limitOfNode(offer, service, {}).bytesMax) : Number.POSITIVE_INFINITY;
 }
 
-/** How much history a majority of a group's voters can keep. */
-export function historyOf({ voters }: GroupUse, survey: Survey): HistoryLimit | undefined {
-  const limits = voters.map((node) => historyOfNode(node, survey));
-  const limit = ofMajority(limits, voters.length);
-  return limit && { ...limit, isShort: 2 * limits.filter(({ isShort }) => isShort).length >= voters.length };
+/** The share of the steady quota that the store uses on all voters of its fullest shard. */
+export function steadyShareOf(survey: Survey): number {
+  const shareOn = (node: NodeId): number =>
+    sizesOn(node, survey).store / steadyQuotaOf(node, "store", survey);
+  return Math.max(
+    ...survey.groups.store!.map(({ voters }) => voters.length && Math.min(...voters.map(shareOn))),
+  );
+}
+
+/** How much history one node can keep for each of its shards. */
+export function historyOfNode(node: NodeId, { offers, groups }: Survey): number {
+  const offer = offers.get(node);
+  if (!offer?.isSteady) return Number.POSITIVE_INFINITY;
+  const { kind, bytes } = offer.store;
+  return (
+    (kind === "heap" ? bytes / 8 : historyOfDisk(bytes)) / Math.max(1, heldBy(node, groups.store).length)
+  );
 }
 
 /** Whether a program has set this limit itself. The cluster leaves such a limit alone. */
@@ -202,7 +209,7 @@ export const isSetByProgram = (bytesMax: number): boolean =>
 /** Whether the cluster should replace a limit. Small differences are not worth a log entry. */
 export function isOutdated({ usedBytes, bytesMax }: GroupUse, wanted: Limit, isShard: boolean): boolean {
   if (bytesMax === undefined || bytesMax === wanted.bytesMax || isSetByProgram(bytesMax)) return false;
-  if (wanted.by === "full") return bytesMax > usedBytes;
+  if (wanted.by === "full") return bytesMax > usedBytes || wanted.bytesMax > bytesMax + unit;
   // The limit of a shard follows its size. A full shard would get a new reserve with each new limit.
   if (isShard && usedBytes >= Math.max(bytesMax, wanted.bytesMax)) return false;
   const slack = isShard ? (wanted.bytesMax - usedBytes) / 4 : 0;
@@ -212,10 +219,10 @@ export function isOutdated({ usedBytes, bytesMax }: GroupUse, wanted: Limit, isS
 /** The place in which a node could not hold this data at all, with the size that the place must have. */
 export function shortageOf(capacity: Capacity, sizes: Sizes): (Space & { neededBytes: number }) | undefined {
   for (const service of limitedServices) {
-    const space = capacity[service];
-    const together = limitedServices.filter((one) => capacity[one].kind === space.kind);
+    const { kind, bytes, availableBytes = bytes } = capacity[service];
+    const together = limitedServices.filter((one) => capacity[one].kind === kind);
     const neededBytes = Math.ceil(1.5 * together.reduce((sum, one) => sum + (sizes[one] ?? 0), 0));
-    if (neededBytes > space.bytes) return { ...space, neededBytes };
+    if (neededBytes > availableBytes) return { kind, bytes: availableBytes, neededBytes };
   }
   return undefined;
 }

@@ -22,7 +22,7 @@ import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
 import { withFolder } from "../services/options.ts";
-import { settingsAtStart, shardVariables } from "../settings.ts";
+import { historyVariable, settingsAtStart, shardVariables } from "../settings.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { addressesOfSeeds } from "./founding/seed-search.ts";
 import { inStep } from "./in-step.ts";
@@ -140,7 +140,11 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       ...options,
       ...more,
       ...machine,
-      store: { ...shardVariables(), ...options.store },
+      store: {
+        ...shardVariables(),
+        ...options.store,
+        historyMs: options.store?.historyMs ?? historyVariable(),
+      },
       gateway,
       ...logs,
       zone: settings.zone,

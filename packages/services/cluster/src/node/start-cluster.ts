@@ -2,8 +2,8 @@ import type { Membership } from "@coterie/gossip";
 import { type Host, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { createRaftGroups, type RaftGroupsOptions } from "@coterie/raft";
-import { placeLeaders } from "@coterie/raft/leader";
-import { type Group, openCalls } from "@coterie/server-shell/internal";
+import { placeLeaders } from "@coterie/raft/internal";
+import { type Group, onOwnView, openCalls } from "@coterie/server-shell/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import { NodeMeter } from "../metrics/node-meter.ts";
 import { ClusterNode } from "./cluster-node.ts";
@@ -57,7 +57,7 @@ export async function startNode(
   try {
     // 1. Check the options, and read what the folder says about the node's cluster.
     const settings = startSettings(options);
-    const { founders, zone, quotaBytes } = settings;
+    const { founders, zone, quotaBytes, historyMs } = settings;
     const { measure, logClock, seedAddresses, hasFixedAddress = false, inMemory = false } = options;
     const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
     if (inMemory) publishNoDisk(membership);
@@ -75,7 +75,9 @@ export async function startNode(
       if (options.log === undefined) host.warn?.(text);
     };
     const damagedLogs = new DamagedLogs({ host, membership, rpc, origin, warn: tell });
-    const quotas = stack.use(new QuotaKeeper({ host, membership, groups, log, measure, quotaBytes }));
+    const quotas = stack.use(
+      new QuotaKeeper({ host, membership, groups, log, measure, quotaBytes, historyMs }),
+    );
     watchHealth(stack, host, origin, tell);
     options.watchProblems?.((text) => log.write(text, true, "refusal"));
 
@@ -116,6 +118,7 @@ export async function startNode(
     // 6. Assemble the parts above the record, and open the services that the cluster uses.
     const backup = options.continuousBackup && quotas.withBacklogShare(options.continuousBackup);
     node = new ClusterNode({ ...parts, record, backup });
+    options[onOwnView]?.(node.ownView);
     await node.join(signal);
     // A test cluster skips days at once, which a timer for each minute would slow down.
     meter.start(node.inspector, logClock === undefined);

@@ -1,13 +1,16 @@
 import { type Chosen, type Clock, chooseOptions, type Log, type NodeId } from "@coterie/host";
 import type { RaftGroupsOptions } from "@coterie/raft";
+import type { OwnView, onOwnView } from "@coterie/server-shell/internal";
 import type { BackupSource, Restore } from "../backup/restore.ts";
 import type { BackupSettings } from "../backup/settings.ts";
+import type { ClusterHandle } from "../cluster.ts";
 import type { Capacity } from "../core/quota.ts";
 import { type Release, thisRelease } from "../core/release.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, type GatewaySettings, gatewaySettings } from "../gateway/token-options.ts";
 import {
+  checkHistory,
   checkIds,
   checkPreferredZone,
   checkQuota,
@@ -62,6 +65,7 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
 
 /** What `openCluster` and `testCluster` add to the options. */
 export interface NodeStartOptions extends StartOptions {
+  readonly [onOwnView]?: (view: OwnView<ClusterHandle>) => void;
   readonly continuousBackup?: BackupSettings | undefined;
   /** Takes the place of `restore`. */
   readonly continuousRestore?: Restore | undefined;
@@ -88,6 +92,7 @@ export interface StartSettings extends Chosen<ReportingOptions> {
   readonly zone: string | undefined;
   readonly preferredZone: string | undefined;
   readonly quotaBytes: number | undefined;
+  readonly historyMs: number | undefined;
   readonly counts: ShardCounts | undefined;
   readonly gatewaySettings: GatewaySettings;
   readonly serviceList: ServiceList;
@@ -110,6 +115,7 @@ export function startSettings(options: NodeStartOptions): StartSettings {
     zone: checkZone(options.zone),
     preferredZone: checkPreferredZone(options.preferredZone),
     quotaBytes: checkQuota(options.quotaBytes),
+    historyMs: checkHistory(options.store?.historyMs),
     counts: checkShards(options.store),
     gatewaySettings: gatewaySettings(options.gateway),
     serviceList: options.serviceList ?? nodeServices,

@@ -28,7 +28,13 @@ export interface ServicesOptions {
     "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas" | "servesCopies"
   > &
     StateOptions &
-    ShardOptions;
+    ShardOptions & {
+      /**
+       * How long old revisions are kept; `Infinity` sets no bound. The cluster stores the value. `COTERIE_HISTORY_MS`, such as
+       * `7d`. Default: a day, but no bound for a store from before 0.4.0.
+       */
+      readonly historyMs?: number | undefined;
+    };
   readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group" | "folder"> & StateOptions;
   readonly tasks?: TasksOptions;
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter" | "hasRoom">;

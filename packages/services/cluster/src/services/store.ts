@@ -36,7 +36,12 @@ export const storeService: ServiceDescription<Store> = {
     jump: (to) => ({ type: "advance", revision: jumpFactor * to }),
   },
   async open({ boundedHost, options, log, voters, shards, quotas }) {
-    const { shards: _, replicas: __, ...own } = withFolder("store", options.store, options.stateFolder);
+    const {
+      shards: _,
+      replicas: __,
+      historyMs: ___,
+      ...own
+    } = withFolder("store", options.store, options.stateFolder);
     const { sharding } = shards;
     const layout = sharding
       ? { groups: sharding.shards, replicas: sharding.replicas, members: () => shards.sharding!.nodes }

@@ -18,6 +18,8 @@ export interface ObjectRecord {
   readonly retry: readonly [failures: number, at: number] | null;
   /** When the remains of an object without state are removed. */
   readonly purgeAt: number | null;
+  /** The quota has deleted the run, and its id cannot start again before this time. Earlier releases ignore it. */
+  readonly takenUntil?: number;
   readonly i: Span;
   readonly b: Span;
   readonly r: Span;
@@ -86,7 +88,7 @@ const isNumbers = (values: readonly unknown[], length: number): boolean =>
 function isRecord(record: ObjectRecord): boolean {
   const { version, alarm, retry, purgeAt, base, sessions } = record;
   return (
-    isNumbers([version, alarm ?? 0, purgeAt ?? 0, base, sessions.evicted], 5) &&
+    isNumbers([version, alarm ?? 0, purgeAt ?? 0, base, sessions.evicted, record.takenUntil ?? 0], 6) &&
     (retry === null || isNumbers(retry, 2)) &&
     lists.every((list) => isNumbers(record[list], 3)) &&
     (record.pages ?? []).every((page) => isNumbers(page, 2)) &&
@@ -117,10 +119,18 @@ export function postponed(record: ObjectRecord, now: number): ObjectRecord {
 export const parked = (record: ObjectRecord): ObjectRecord => ({ ...record, retry: [0, parkedAt] });
 
 /** When the record of an object that is deleted now may be removed. */
-export function purgeTime({ sessions, r }: ObjectRecord, now: number, isRun: boolean): number {
+export function purgeTime(
+  { sessions, r, takenUntil = 0 }: ObjectRecord,
+  now: number,
+  isRun: boolean,
+): number {
   if (!isRun) return now + purgeMs;
   const keepMs = (hadRetry: boolean | undefined): number => (hadRetry || r[2] > 0 ? purgeMs : runPurgeMs);
-  return Math.max(now, ...sessions.open.map(({ at, hadRetry }) => Math.min(at, now) + keepMs(hadRetry)));
+  return Math.max(
+    now,
+    takenUntil,
+    ...sessions.open.map(({ at, hadRetry }) => Math.min(at, now) + keepMs(hadRetry)),
+  );
 }
 
 export const isPurgeable = ({ state, purgeAt }: ObjectRecord, now: number): boolean =>

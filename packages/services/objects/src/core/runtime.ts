@@ -31,6 +31,8 @@ export interface Runtime {
   readonly lostAttemptsMax: number;
   readonly methodTimeoutMs: number;
   readonly keys: OuterKeys;
+  /** See `ObjectRecord`. */
+  readonly takenUntil: number;
   /** The caller's span. */
   readonly trace: TraceContext | undefined;
   /** Calls `act` once the call is durable. */

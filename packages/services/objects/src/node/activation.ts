@@ -456,7 +456,7 @@ export class Activation {
     moving: (activation) => activation.#parts.handover.movingOf(activation),
   });
 
-  #runtime({ afterCommit, keys, trace }: Parameters<TurnParts["runtime"]>[0]): Runtime {
+  #runtime({ afterCommit, keys, trace, takenUntil }: Parameters<TurnParts["runtime"]>[0]): Runtime {
     const { quarantine, options, counters, warn } = this.#parts;
     const fields = { objectType: this.keys.type, id: this.keys.name };
     return Activation.#withMoving<Omit<Runtime, "moving">>(this, {
@@ -464,6 +464,7 @@ export class Activation {
       methodTimeoutMs: options.methodTimeoutMs,
       keys,
       trace,
+      takenUntil,
       afterCommit,
       report: (counter, warning) =>
         afterCommit(() => {

@@ -6,9 +6,8 @@ import { dueAt, encodeRecord, purged } from "../core/record.ts";
 import { shares } from "../core/shares.ts";
 import type { Committer } from "./committer.ts";
 import type { Parts } from "./parts.ts";
-import type { Removals } from "./removals.ts";
 
-export type DeletionParts = Parts & { readonly committer: Committer; readonly removals: Removals };
+export type DeletionParts = Parts & { readonly committer: Committer };
 
 /** So many entries of any size can migrate between shards for one transaction. */
 const fewSweeps = 8;
@@ -18,15 +17,17 @@ export async function deleteRun(
   parts: DeletionParts,
   draft: Draft,
   indexKeys: readonly string[],
+  takenUntil: number | null,
 ): Promise<boolean> {
   const { host, committer, isSharded } = parts;
   const { version, i, r, sessions } = draft.record;
   const outer = new Map(indexKeys.map((key) => [key, null]));
   const nothing = { state: null, alarm: null, isAlarmNew: true, items: [], broadcasts: [] };
   draft.apply({ ...nothing, version, firstItem: i[2] + 1, outer }, 0);
-  // The record stays only if it must recognize a repeated call.
+  // The sessions stay only if they must recognize a repeated call.
   const mayPurge = r[2] === 0 && !sessions.open.some(({ hadRetry }) => hadRetry);
   if (mayPurge) draft.record = purged(draft.record);
+  if (takenUntil !== null) draft.record = { ...draft.record, takenUntil };
   const commit = async (sweeps?: number): Promise<boolean> => {
     const { txn } = draft.commit(Math.floor(host.clock.wall()), true, sweeps);
     return (await committer.commit(txn, shares.whole)) !== undefined;
@@ -39,16 +40,12 @@ export async function deleteRun(
 
 /**
  * One transaction would first migrate the run to the shard of the indexes. So the run becomes an empty record that fits its entry in
- * the index of alarms, and the remaining keys go one by one.
+ * the index of alarms, and its other entries go one by one.
  */
-async function deleteInPlace(
-  { store, removals, stopped: signal }: DeletionParts,
-  draft: Draft,
-): Promise<boolean> {
+async function deleteInPlace({ store, stopped: signal }: DeletionParts, draft: Draft): Promise<boolean> {
   const { keys, stored, revision, outer } = draft;
   const empty = { ...draft.record, purgeAt: dueAt(stored) };
   for (const list of lists) empty[list] = [empty[list][1], empty[list][1], empty[list][2]];
-  const due = await store.get(keys.due(empty.purgeAt ?? 0), { signal });
   const emptied = await store.txn(
     {
       if: [[keys.record, "revision", "=", revision]],
@@ -60,13 +57,6 @@ async function deleteInPlace(
     { signal },
   );
   if (!emptied.succeeded) return false;
-  const deleteAt = (key: string, at: number): Promise<unknown> =>
-    store.txn({ if: [[key, "revision", "=", at]], do: [{ delete: key }] }, { signal });
-  await Promise.all([
-    removals.add(keys, empty),
-    ...Array.from(outer.keys(), (key) => store.delete(key, { signal })),
-  ]);
-  if (due) await deleteAt(due.key, due.revision);
-  await deleteAt(keys.record, emptied.revision);
+  await Promise.all(Array.from(outer.keys(), (key) => store.delete(key, { signal })));
   return true;
 }

@@ -16,7 +16,7 @@ type OwnParts = DeletionParts & { readonly registry: Registry };
 /** Whether runs were deleted, some may be deleted soon, or there are none to delete. */
 type Relief = "deleted" | "soon" | "none";
 
-/** Runs give way from the first share of the store's limit, until the store is below the second. */
+/** Runs are deleted from the first share of the store's steady quota, until the store is below the second. */
 const [highShare, lowShare] = [0.9, 0.85];
 /** A run stays at least this long after its end, for callers that its node does not know. */
 const graceMs = 2_000;
@@ -55,7 +55,7 @@ export class FinishedRuns {
     const { host, wiring, stopped } = this.#parts;
     while (this.#types.length > 0 && !stopped.aborted) {
       const fullness = (await this.#fullness()) ?? 0;
-      if (fullness >= highShare) await this.giveWay();
+      if (fullness >= highShare) await this.makeRoom();
       // A client has to ask its gateway.
       const pauseMs = isClient(wiring.address) && fullness < 0.5 ? 5_000 : 1_000;
       await new ChangeWaiter(host.clock).next([stopped], host.clock.now() + pauseMs);
@@ -66,8 +66,8 @@ export class FinishedRuns {
     return fullnessOf(this.#parts.store, { signal: this.#parts.stopped });
   }
 
-  /** Deletes at least one run if it can. Never rejects. */
-  giveWay(): Promise<Relief> {
+  /** Deletes runs if the quota is almost used up, whatever else has refused a write. Never rejects. */
+  makeRoom(): Promise<Relief> {
     const { stopped, warn } = this.#parts;
     this.#pass ??= this.#deleteOldest()
       .catch((error: unknown): Relief => {
@@ -84,7 +84,7 @@ export class FinishedRuns {
   async #deleteOldest(): Promise<Relief> {
     const { store, options, isSharded, stopped: signal } = this.#parts;
     // If only one shard is full, it soon gets a higher limit or hands over keys.
-    if (isSharded && ((await this.#fullness()) ?? 1) < lowShare) return "soon";
+    if (((await this.#fullness()) ?? 0) < highShare) return isSharded ? "soon" : "none";
     const runs = oldestFinishedRuns({ store, prefix: options.prefix }, this.#types, { signal });
     const seen = new Set<Relief>();
     // The batches grow, so that a small store loses few runs, and a large one makes room quickly.
@@ -114,7 +114,10 @@ export class FinishedRuns {
     // The outbox has the result until the parent has stored it.
     if (!run || !hasEnded(run) || run.outbox.length > 0 || run.hook) return "none";
     if (isRecent(run.endedAt!)) return "soon";
-    if (!(await deleteRun(this.#parts, draft, entriesOf(options.prefix, type, id, run)))) return "soon";
+    // The alarm is at the end of `keepMs`. Only its parent starts a child, and with the same idempotency keys each time.
+    const takenUntil = run.parent ? null : draft.record.alarm;
+    if (!(await deleteRun(this.#parts, draft, entriesOf(options.prefix, type, id, run), takenUntil)))
+      return "soon";
     this.#awaited.delete(keys.record);
     this.#warn(keys, now - run.endedAt!);
     return "deleted";
@@ -125,7 +128,7 @@ export class FinishedRuns {
     if (host.clock.now() < this.#warnAt) return;
     this.#warnAt = host.clock.now() + warnEveryMs;
     host.warn?.(
-      `The store is almost full, so the oldest finished runs are deleted before their keepMs ends, and their ids can start again. Run "${name}" of ${type} was kept for ${Math.round(ageMs / 1_000)} s. Lower keepMs of the workflows that need no history, or give the store more room.`,
+      `The store is almost full, so the oldest finished runs are deleted before their keepMs ends. Their ids stay taken until then. Run "${name}" of ${type} was kept for ${Math.round(ageMs / 1_000)} s. Lower keepMs of the workflows that need no history, or give the store more room.`,
     );
   }
 }

@@ -194,7 +194,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.#stranded = new StrandedAlarms(parts, registry);
     const quarantine = new Quarantine(parts, { hasDelays: !testObjects });
     const shared = { ...parts, registry, committer: new Committer(parts), quarantine };
-    this.#finishedRuns = new FinishedRuns({ ...shared, removals: this.#removals });
+    this.#finishedRuns = new FinishedRuns(shared);
     this.activations = new Activations({
       ...shared,
       ...(!options.runs && {

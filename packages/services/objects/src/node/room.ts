@@ -16,7 +16,7 @@ type Calls = readonly {
   readonly job: { readonly request: Request | undefined; readonly deadline: number };
 }[];
 
-/** How long a commit waits for finished runs to give way. */
+/** How long a commit waits for finished runs to be deleted. */
 const patienceMs = 5_000;
 const retryMs = 500;
 const favouredMax = 64;
@@ -70,7 +70,7 @@ export class Room {
         if (mayBeFavoured) share = Math.max(share, goesOn(commit) ? this.#favour(keys, commit) : shares.end);
         if (share > before) continue;
         if (clock.now() >= until) throw error;
-        const pass = this.#finishedRuns.giveWay();
+        const pass = this.#finishedRuns.makeRoom();
         // A long pass makes room before it ends.
         const relief = (await endsWithin(clock, pass, { timeoutMs: retryMs })) && (await pass);
         if (relief === "none") throw error;

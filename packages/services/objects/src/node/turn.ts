@@ -34,7 +34,7 @@ export interface TurnParts {
   /** Whether the object is a run, which keeps the version that has started it. */
   readonly isRun: () => boolean;
   readonly memory: () => Map<unknown, unknown>;
-  readonly runtime: (own: Pick<Runtime, "afterCommit" | "keys" | "trace">) => Runtime;
+  readonly runtime: (own: Pick<Runtime, "afterCommit" | "keys" | "trace" | "takenUntil">) => Runtime;
 }
 
 type LiveFields = Pick<MethodContext, "memory" | "state" | "now" | "signal" | "alarm" | "sequence" | "items">;
@@ -245,6 +245,7 @@ export class Turn {
       [runtimeKey]: this.#own.runtime({
         afterCommit: (act) => void this.afterCommit.push(act),
         keys: this.#outerKeys(),
+        takenUntil: this.#draft.record.takenUntil ?? 0,
         trace: validTraceContext(this.#request?.trace),
       }),
     });

@@ -220,7 +220,7 @@ export async function start(
   given: Start,
   parent?: Address,
 ): Promise<boolean> {
-  if (object.state.run !== null) return false;
+  if (object.state.run !== null || object.now < runtimeOf(object).takenUntil) return false;
   create(object, driver, given, parent);
   await driver.advance(object);
   return true;

@@ -70,7 +70,12 @@ export type Addition =
   /** Brings all delays in shifted time forward, by up to `lostMs`. */
   | { readonly type: "skip-downtime"; readonly version: 5; readonly lostMs: number; readonly at: number }
   /** Sets the group's limit for messages and remembered ids together. */
-  | { readonly type: "limit"; readonly version: 5; readonly bytesMax: number }
+  | {
+      readonly type: "limit";
+      readonly version: 5 | 11;
+      readonly bytesMax: number;
+      readonly steadyBytes?: number;
+    }
   /** Lets the limits of queues and of their ids follow the group's limit, and keeps room for replies. */
   | { readonly type: "upgrade"; readonly version: 6 }
   /** Only records that all members support this version. `put`, `publish`, `put-flows` and `open-queue` may also have it. */
@@ -128,6 +133,9 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       return { values: [] };
     case "limit":
       state.quota = command.bytesMax;
+      // The default limit only tells a cluster to manage the limit again.
+      if (command.version === 11) state.steadyBytes = command.steadyBytes;
+      else if (command.bytesMax !== limits.bytesMax) state.steadyBytes &&= command.bytesMax;
       if (state.reserveStart !== undefined) placeReserve(state);
       return { values: [] };
     case "put-batch":

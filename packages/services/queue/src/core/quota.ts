@@ -6,6 +6,7 @@ import type { QueueSettings } from "./settings.ts";
 export interface Quota {
   readonly followsQuota: boolean;
   readonly bytesMax: number;
+  readonly steadyBytes?: number | undefined;
 }
 
 interface Named {
@@ -38,7 +39,11 @@ export function shownSettings(quota: Quota, queue: Named): QueueSettings {
   return { ...queue.settings, bytesMax: bytesMaxOf(quota, queue) };
 }
 
-/** Whether a generation of remembered ids must end early. The two generations of a queue may take a quarter of a large group. */
-export function areTooManyIds({ followsQuota, bytesMax }: Quota, count: number, bytes: number): boolean {
-  return count >= limits.idsMax / 2 && (!followsQuota || bytes >= bytesMax / 8);
+/** Whether a generation of remembered ids must end early. With a steady quota, ids stay, and a full group refuses new ones. */
+export function areTooManyIds(
+  { followsQuota, bytesMax, steadyBytes }: Quota,
+  count: number,
+  bytes: number,
+): boolean {
+  return steadyBytes === undefined && count >= limits.idsMax / 2 && (!followsQuota || bytes >= bytesMax / 8);
 }

@@ -36,6 +36,7 @@ interface Head {
   readonly lost?: number;
   readonly shapesAfter?: number;
   readonly quota?: number;
+  readonly steadyBytes?: number;
   readonly reserveStart?: number;
   readonly shift?: Shift;
   readonly history?: ArchiveHead & { readonly clock: HistoryClock };
@@ -103,6 +104,7 @@ export function headsOf(state: State): StoredRecord[] {
     ...(isUpgraded && { isUpgraded }),
     ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
     ...(quota !== undefined && { quota }),
+    ...(state.steadyBytes !== undefined && { steadyBytes: state.steadyBytes }),
     ...(state.reserveStart !== undefined && { reserveStart: state.reserveStart }),
     ...(state.followsQuota && { followsQuota: state.followsQuota }),
     ...(state.isVersion8 && { isVersion8: state.isVersion8, solvedAt: state.solvedAt }),
@@ -282,6 +284,7 @@ function takeHead(state: State, head: Head): void {
   state.isVersion11 = head.isVersion11 ?? false;
   state.solvedAt = head.solvedAt ?? 0;
   state.quota = head.quota;
+  state.steadyBytes = head.steadyBytes;
   state.reserveStart = head.reserveStart;
   if (head.history) state.history.archive.head = head.history;
   Object.assign(state.history.clock, head.history?.clock);

@@ -66,6 +66,8 @@ export class State {
   idBytes = 0;
   /** The value of the latest `limit` command; undefined before the first. */
   quota: number | undefined;
+  /** Since version 11: the quota that bounds the history. Unlike the limit, it does not fall when space is short. */
+  steadyBytes: number | undefined;
   /** The size at which the reserve for running work begins; undefined before the `upgrade` to version 9. */
   reserveStart: number | undefined;
   /** The number of suspects in all queues. */

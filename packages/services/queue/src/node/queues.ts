@@ -206,15 +206,21 @@ export class QueuesNode extends BaseQueues {
     return this.#watchdog.events.on("unserved", listener);
   }
 
-  async setLimit(bytesMax: number, wait: Wait = {}): Promise<void> {
+  /** `steadyBytes` needs version 11. */
+  async setLimit(bytesMax: number, wait: Wait = {}, steadyBytes?: number): Promise<void> {
     if (!(Number.isSafeInteger(bytesMax) && bytesMax >= 1))
       throw new OptionError(`bytesMax must be a whole number of at least 1, not ${String(bytesMax)}.`);
-    const command: Addition = { type: "limit", version: 5, bytesMax };
+    const command: Addition = {
+      type: "limit",
+      version: 5,
+      bytesMax,
+      ...(steadyBytes && { version: 11, steadyBytes }),
+    };
     await this.log.barrier(wait);
     const { quota, sessions } = this.machine.state;
-    if (quota === bytesMax) return;
+    if (quota === bytesMax && !steadyBytes) return;
     // The log asks only members. Consumers without a vote apply the commands too.
-    const behind = [...sessions.values()].filter(({ supports = 0 }) => supports < command.version);
+    const behind = [...sessions.values()].filter(({ supports = 0 }) => supports < 5);
     if (behind.length > 0)
       throw new MembersBehindError(
         command.version,

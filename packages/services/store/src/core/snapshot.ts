@@ -1,5 +1,6 @@
 import { batches, snapshotRecords } from "@coterie/state-machine";
 import { compact } from "./codec.ts";
+import type { HistoryAges } from "./history-ages.ts";
 import { type LeaseId, leaseFields, leaseOf } from "./lease-id.ts";
 import type { Lease } from "./leases.ts";
 import { type OwnedRange, OwnedRanges } from "./owned-ranges.ts";
@@ -24,6 +25,8 @@ export interface Head {
   readonly kept?: Kept;
   readonly quota?: number;
   readonly reserveStart?: number;
+  /** Earlier releases ignore this field. */
+  readonly ages?: HistoryAges;
   /** The changes that revision `compacted` has made. Earlier releases ignore this field. */
   readonly atCompacted?: readonly StoredKey[];
 }
@@ -163,7 +166,16 @@ export function headOf(state: State): Head {
   const quota = state.quota === undefined ? {} : { quota: state.quota };
   const reserve = state.reserveStart === undefined ? {} : { reserveStart: state.reserveStart };
   const latest = state.needsVersion2 ? { format: 4 as const, ...quota, ...reserve } : reserve;
-  return { format: 1, time, compacted, digest, ...ofMany, ...kept, ...latest };
+  return {
+    format: 1,
+    time,
+    compacted,
+    digest,
+    ...ofMany,
+    ...kept,
+    ...latest,
+    ...(state.ages && { ages: state.ages }),
+  };
 }
 
 function shardHead({ keyspace, owned, migration, received, reach }: State): ShardHead {
@@ -258,6 +270,7 @@ export function begin(head: Head, state: State): void {
   if (atCompacted) state.keyspace.atCompacted = atCompacted.map(keyValue);
   if (kept) state.kept = kept;
   state.quota = quota;
+  state.ages = head.ages;
   state.reserveStart = head.reserveStart;
   state.needsVersion2 = format >= 4;
   if (!ofMany) return;

@@ -12,6 +12,7 @@ import {
   type ServerCommand,
   type Transaction,
 } from "./commands.ts";
+import type { HistoryAges } from "./history-ages.ts";
 import { allKeys, type Bytes, type KeyRange, oneKey, overlaps } from "./key-range.ts";
 import { Keyspace } from "./keyspace.ts";
 import { type LeaseId, leaseOf } from "./lease-id.ts";
@@ -73,6 +74,8 @@ export class State implements ShardSummary {
   kept: Kept = { changes: 0, text: "" };
   /** The maximum size that the command `limit` has set. It replaces `limits.bytesMax`. */
   quota: number | undefined;
+  /** Undefined if the history has no age bound. */
+  ages?: HistoryAges | undefined;
   /** The size at which the reserve for running work begins; undefined before the first command of version 4. */
   reserveStart: number | undefined;
   /** Whether a command of version 2 was applied. Earlier releases must then not open the state. */
@@ -201,6 +204,7 @@ export class State implements ShardSummary {
       case "load":
         return yield* this.#load(command);
       case "tick":
+        if ("ages" in command) this.ages = command.ages as HistoryAges;
         return this.#done();
       case "advance":
         this.#advance(command.revision);

@@ -1,6 +1,7 @@
 // For the code that keeps a store within its share of a disk or a heap.
 import type { Wait } from "@coterie/host";
-import type { Result } from "../core/commands.ts";
+import type { Command, Result } from "../core/commands.ts";
+import type { HistoryAges } from "../core/history-ages.ts";
 import type { Store } from "../store.ts";
 import { Group } from "./group.ts";
 import { Shards } from "./shards.ts";
@@ -12,6 +13,21 @@ export interface HeldGroup {
     readonly keyspace: Readonly<Record<"bytes" | "historyBytes" | "revision" | "compacted", number>>;
   };
   propose(command: { readonly type: "compact"; readonly revision: number }, wait?: Wait): Promise<Result>;
+}
+
+export interface AgedGroup {
+  readonly state: HeldGroup["state"] & { readonly ages?: HistoryAges | undefined };
+  propose(command: Command, wait?: Wait): Promise<Result>;
+}
+
+/** For earlier releases, this command is a plain tick. */
+export const storingAges = (ages: HistoryAges): Command => ({ type: "tick", ages }) as Command;
+
+/** Lets `fullnessOf` report the share of a quota. With undefined, it reports the share of the store's limit. */
+export function reportFullness(store: Store, share: () => number | undefined): void {
+  if (!(store instanceof StoreNode)) return;
+  const ofLimit = store.base.fullness!.bind(store.base);
+  store.base.fullness = async (wait) => share() ?? ofLimit(wait);
 }
 
 /** The copies by the number of their shard. Undefined for a shard that this node does not hold. */

@@ -144,7 +144,7 @@ export class SimulatedStateDisk implements StateDisk {
       }
     };
     search("");
-    return { files, freeBytes: this.#platter.freeBytes };
+    return { files, freeBytes: this.#platter.freeBytes, totalBytes: this.#platter.sizeBytes };
   };
 
   workTime(): number {

@@ -6,6 +6,7 @@ import { needsZone } from "../../core/zones.ts";
 import { releaseOf } from "../metadata.ts";
 import { problemsOf } from "../problems.ts";
 import { offerOf } from "../quota/capacity.ts";
+import { pressureText } from "../quota/quota-texts.ts";
 
 /** This node, the members of the record's group, and the other nodes that are up. */
 export function membersOf(
@@ -20,10 +21,8 @@ export function membersOf(
     const { address = "", state = "failed", metadata = {} } = member ?? {};
     const reported = id === host.id ? (host.health?.problems ?? []) : problemsOf(metadata);
     // If most disks are almost full, their nodes report no problem, because they must stay ready for reads and deletes.
-    const isFull = reported.length === 0 && state === "alive" && offerOf(member)?.pressure === "full";
-    const problems = isFull
-      ? [`The disk of node ${id} is almost full. Free some space on it, or enlarge it.`]
-      : reported;
+    const pressure = (state === "alive" && offerOf(member)?.pressure) || "none";
+    const problems = reported.length === 0 && pressure !== "none" ? [pressureText(id, pressure)] : reported;
     const release = releaseOf(member)?.name;
     return {
       id,

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { realStateDisk } from "@coterie/disk-state/internal";
 import type { Member } from "@coterie/gossip";
 import type { Host, StateDisk } from "@coterie/host";
-import { type DiskUse, type Pressure, roomOf } from "../../core/disk-budget.ts";
+import { type DiskUse, floorOf, type Pressure, roomOf, type Volume } from "../../core/disk-budget.ts";
 import type { Capacity, LimitedService, Offer, Space } from "../../core/quota.ts";
 import { heapSpace } from "../../heap.ts";
 
@@ -16,19 +16,29 @@ export async function measureMachine(
   { data, ...folders }: Folders,
   { stateDisk = realStateDisk }: Pick<Host, "stateDisk"> = {},
 ): Promise<Capacity> {
-  const use = data === undefined ? undefined : await measureFolder(data, stateDisk);
-  const isOther = (folder: string | undefined): boolean =>
-    folder !== undefined && (use === undefined || folder !== join(data!, "state"));
-  const spaceOf = async (folder: string | undefined): Promise<Space> =>
-    folder === undefined
-      ? heapSpace()
-      : { kind: "disk", bytes: isOther(folder) ? await stateDisk.availableBytes(folder) : roomOf(use!) };
+  const volumes: Volume[] = [];
+  const own = data === undefined ? undefined : await measureFolder(data, stateDisk);
+  if (own) volumes.push(own.volume);
+  const spaceOf = async (folder: string | undefined): Promise<Space> => {
+    if (folder === undefined) return heapSpace();
+    if (own && folder === join(data!, "state"))
+      return { kind: "disk", bytes: own.volume.totalBytes, availableBytes: roomOf(own.use) };
+    const availableBytes = await stateDisk.availableBytes(folder);
+    const { freeBytes = availableBytes, totalBytes = availableBytes } =
+      (await stateDisk.usage?.(folder)) ?? {};
+    volumes.push({ freeBytes, totalBytes });
+    return { kind: "disk", bytes: totalBytes, availableBytes };
+  };
   const store = await spaceOf(folders.store);
   const queues = folders.queues === folders.store ? store : await spaceOf(folders.queues);
-  return { store, queues, use, hasOtherFolders: Object.values(folders).some(isOther) };
+  const floors = ({ freeBytes, totalBytes }: Volume): number => freeBytes / floorOf(totalBytes);
+  return { store, queues, use: own?.use, volume: volumes.sort((a, b) => floors(a) - floors(b))[0] };
 }
 
-async function measureFolder(data: string, disk: StateDisk): Promise<DiskUse | undefined> {
+async function measureFolder(
+  data: string,
+  disk: StateDisk,
+): Promise<{ use: DiskUse; volume: Volume } | undefined> {
   if (disk.usage === undefined) return undefined;
   const [state, logs] = await Promise.all([
     disk.usage(join(data, "state")),
@@ -43,20 +53,13 @@ async function measureFolder(data: string, disk: StateDisk): Promise<DiskUse | u
     if (path.endsWith(".sqlite")) use.stateBytes += bytes;
     else if (path.endsWith(".sqlite-wal")) use.writeAheadBytes += bytes;
     else if (path.includes(".sqlite")) use.copyBytes += bytes;
-  return use;
+  return { use, volume: { freeBytes, totalBytes: Math.min(state.totalBytes || roomOf(use), 2 ** 50) } };
 }
 
-/** An offer as fields of a member's metadata, such as `disk 9000 heap 4000 500` and `short 300`. Earlier releases ignore `room`. */
-export function offerFields({
-  store,
-  queues,
-  quotaBytes,
-  pressure,
-  fittingBytes,
-}: Offer): Member["metadata"] {
+/** An offer as fields of a member's metadata. Earlier releases read the pressure from `room`, and would delete because of it. */
+export function offerFields({ store, queues, quotaBytes }: Capacity, pressure: Pressure): Member["metadata"] {
   const capacity = [store.kind, store.bytes, queues.kind, queues.bytes, quotaBytes ?? []].flat().join(" ");
-  const room = [pressure, fittingBytes ?? []].flat().join(" ");
-  return room === "none" ? { capacity } : { capacity, room };
+  return { capacity, pressure };
 }
 
 /** Undefined for a member of a release without quotas. */
@@ -64,12 +67,12 @@ export function offerOf(member: Member | undefined): Offer | undefined {
   const [storeKind, storeBytes, queuesKind, queuesBytes, quotaBytes] =
     member?.metadata.capacity?.split(" ") ?? [];
   if (queuesBytes === undefined) return undefined;
-  const [pressure = "none", fittingBytes] = member?.metadata.room?.split(" ") ?? [];
+  const { pressure, room } = member!.metadata;
   return {
     store: { kind: storeKind as Space["kind"], bytes: Number(storeBytes) },
     queues: { kind: queuesKind as Space["kind"], bytes: Number(queuesBytes) },
     quotaBytes: quotaBytes === undefined ? undefined : Number(quotaBytes),
-    pressure: pressure as Pressure,
-    fittingBytes: fittingBytes === undefined ? undefined : Number(fittingBytes),
+    pressure: (pressure as Pressure | undefined) ?? (room?.startsWith("full") ? "full" : "none"),
+    isSteady: pressure !== undefined,
   };
 }

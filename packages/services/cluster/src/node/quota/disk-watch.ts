@@ -1,22 +1,19 @@
 import type { Membership } from "@coterie/gossip";
 import { type Cancel, errorText, type Host } from "@coterie/host";
 import {
-  fittingBytesOf,
-  type Held,
-  heldAfter,
+  floorOf,
   type LogBounds,
   logBoundsOf,
   type Pressure,
   pressureOf,
   roomOf,
-  sharesOf,
 } from "../../core/disk-budget.ts";
 import { type Capacity, limitedServices, type Sizes, shortageOf } from "../../core/quota.ts";
 import { ClusterOptionError } from "../../errors.ts";
 import type { DecisionLog } from "../decision-log.ts";
 import { publish } from "../metadata.ts";
 import { offerFields, offerOf } from "./capacity.ts";
-import { sizeText } from "./quota-texts.ts";
+import { pressureText, sizeText } from "./quota-texts.ts";
 
 const measureEveryMs = 10_000;
 /** The node measures again before writes at this speed could have filled its disk. */
@@ -36,10 +33,9 @@ export class DiskWatch implements Disposable {
   readonly #parts: DiskWatchParts;
   #capacity: Capacity | undefined;
   #pressure: Pressure = "none";
-  #held: Held = { stateBytes: 0, dataBytes: 0 };
   #measureAt = 0;
   #hasFailed = false;
-  #reported: "nothing" | "line" | "problem" = "nothing";
+  #reported: Pressure | "problem" = "none";
   #endProblem: Cancel | undefined;
 
   constructor(parts: DiskWatchParts) {
@@ -60,9 +56,15 @@ export class DiskWatch implements Disposable {
     return use && logBoundsOf(roomOf(use), Math.max(1, shards));
   }
 
+  /** A dropped backlog costs restore points, so this bound ignores the free space. */
+  backlogBytesMax(shards: number): number | undefined {
+    const volume = this.#capacity?.volume;
+    return volume && logBoundsOf(volume.totalBytes, Math.max(1, shards)).backlogBytesMax;
+  }
+
   /** Reports the first failure, and keeps the last result. */
   async measure(): Promise<void> {
-    const { host, log, measure, quotaBytes } = this.#parts;
+    const { host, log, measure } = this.#parts;
     // A disk that hangs gets no further call.
     this.#measureAt = Number.POSITIVE_INFINITY;
     try {
@@ -75,46 +77,36 @@ export class DiskWatch implements Disposable {
         );
       this.#hasFailed = true;
     }
-    const use = this.#capacity?.use;
-    if (use) this.#pressure = pressureOf(use, this.#pressure, quotaBytes);
+    const volume = this.#capacity?.volume;
+    if (volume) this.#pressure = pressureOf(volume, this.#pressure);
     this.#measureAt =
-      host.clock.now() + Math.min(measureEveryMs, use ? use.freeBytes / bytesPerMs : measureEveryMs);
+      host.clock.now() + Math.min(measureEveryMs, volume ? volume.freeBytes / bytesPerMs : measureEveryMs);
   }
 
-  /** Publishes the last measurement, unless little has changed. `sizes` is undefined while the node does not know its data. */
-  publish(sizes: Sizes | undefined): void {
+  /** Publishes the last measurement. A size only rises, because a volume in a pool shrinks when its neighbors grow. */
+  publish(): void {
     const { membership, quotaBytes } = this.#parts;
-    const [capacity, pressure, published] = [this.#capacity, this.#pressure, offerOf(membership.self)];
-    if (capacity === undefined) return;
-    const onDisk = limitedServices.filter((name) => capacity[name].kind === "disk");
-    const dataBytes = onDisk.reduce((sum, name) => sum + (sizes?.[name] ?? 0), 0);
-    if (capacity.use) this.#held = heldAfter(this.#held, { stateBytes: capacity.use.stateBytes, dataBytes });
-    const fittingBytes =
-      sizes && capacity.use && !capacity.hasOtherFolders
-        ? fittingBytesOf(capacity.use, this.#held.dataBytes, quotaBytes)
-        : published?.fittingBytes;
-    const differs = (bytes = -1, before = -1): boolean => Math.abs(bytes - before) > Math.abs(before) / 50;
+    if (this.#capacity === undefined) return;
+    const [offer, published] = [{ ...this.#capacity, quotaBytes }, offerOf(membership.self)];
+    for (const name of limitedServices)
+      if (published && offer[name].bytes < 1.02 * published[name].bytes) offer[name] = published[name];
     if (
-      published?.pressure !== pressure ||
-      differs(fittingBytes, published.fittingBytes) ||
-      limitedServices.some((name) => differs(capacity[name].bytes, published[name].bytes))
-    ) {
-      const { room: _, ...others } = membership.self.metadata;
-      publish(membership, { ...others, ...offerFields({ ...capacity, quotaBytes, pressure, fittingBytes }) });
-    }
+      published?.pressure !== this.#pressure ||
+      limitedServices.some((name) => offer[name] !== published[name])
+    )
+      publish(membership, { ...membership.self.metadata, ...offerFields(offer, this.#pressure) });
   }
 
-  /** Reports a full disk. If the whole cluster has stopped growing, the node stays ready, because deletes must reach it. */
+  /** Reports a filling disk. If the whole cluster has stopped growing, the node stays ready, because deletes must reach it. */
   report(doOthersGoOn: boolean): void {
     const { host, log } = this.#parts;
-    const wanted = !this.isFull ? "nothing" : doOthersGoOn && host.health ? "problem" : "line";
+    const wanted = this.isFull && doOthersGoOn && host.health ? "problem" : this.#pressure;
     if (wanted === this.#reported) return;
     this.#reported = wanted;
     this.#endProblem?.();
-    const use = this.#capacity!.use!;
-    const text = `The disk of node ${host.id} is almost full: ${sizeText(use.freeBytes)} are free. Free some space on it, or enlarge it.`;
+    const text = pressureText(host.id, this.#pressure, this.#capacity!.volume);
     if (wanted === "problem") this.#endProblem = host.health!.impair(`${text} The other nodes go on.`);
-    else if (wanted === "line") log.write(text, true);
+    else if (wanted !== "none") log.write(text, true);
     else log.write(`The disk of node ${host.id} has room again.`);
   }
 
@@ -133,11 +125,11 @@ export class DiskWatch implements Disposable {
   }
 
   metrics(): Record<string, number> {
-    const use = this.#capacity?.use;
-    if (use === undefined) return {};
+    const { use, volume } = this.#capacity ?? {};
+    if (!use || !volume) return {};
     return {
-      disk_free_bytes: use.freeBytes,
-      disk_free_bytes_min: sharesOf(roomOf(use)).freeBytes,
+      disk_free_bytes: volume.freeBytes,
+      disk_free_bytes_min: floorOf(volume.totalBytes),
       disk_state_bytes: use.stateBytes,
       disk_write_ahead_bytes: use.writeAheadBytes,
       disk_journal_bytes: use.journalBytes,

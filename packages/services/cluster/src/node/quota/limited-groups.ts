@@ -1,5 +1,5 @@
 import type { NodeId, Wait } from "@coterie/host";
-import type { Queues } from "@coterie/queue";
+import type { QueuesNode } from "@coterie/queue/internal";
 import type { OpenGroups } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import { setLimit } from "@coterie/store/face";
@@ -10,18 +10,18 @@ import type { ShardKeeper } from "../members/shard-keeper.ts";
 export interface LimitedGroup {
   readonly name: string;
   use(): GroupUse;
-  setLimit(bytesMax: number, wait: Wait): Promise<unknown>;
+  setLimit(bytesMax: number, wait: Wait, steadyBytes?: number): Promise<unknown>;
 }
 
 const votersOf = (groups: OpenGroups, name: string): readonly NodeId[] =>
   groups.get(name)?.status().voters ?? [];
 
-export function groupsOfQueues(queues: Queues, groups: OpenGroups): LimitedGroup[] {
+export function groupsOfQueues(queues: QueuesNode, groups: OpenGroups): LimitedGroup[] {
   const use = (): GroupUse => {
     const { usedBytes = 0, bytesMax } = queues.metrics();
     return { usedBytes, bytesMax, voters: votersOf(groups, "queues") };
   };
-  return [{ name: "queues", use, setLimit: queues.setLimit!.bind(queues) }];
+  return [{ name: "queues", use, setLimit: queues.setLimit.bind(queues) }];
 }
 
 export function groupsOfStore(store: Store, groups: OpenGroups, keeper: ShardKeeper): LimitedGroup[] {
@@ -30,7 +30,7 @@ export function groupsOfStore(store: Store, groups: OpenGroups, keeper: ShardKee
       const { store_bytes: usedBytes = 0, store_bytes_max: bytesMax } = store.metrics();
       return { usedBytes, bytesMax, voters: votersOf(groups, "store") };
     };
-    return [{ name: "store", use, setLimit: (...args) => setLimit(store, ...args) }];
+    return [{ name: "store", use, setLimit: (bytesMax, wait) => setLimit(store, bytesMax, wait) }];
   }
   return keeper.shards.map((shard) => ({
     name: shard.name,

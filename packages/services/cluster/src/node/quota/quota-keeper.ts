@@ -1,14 +1,14 @@
 import { type Cancel, errorText, type NodeId, type Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
+import type { QueuesNode } from "@coterie/queue/internal";
 import type { OpenGroups } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import { heldGroupsOf, nextChangeOf } from "@coterie/store/face";
+import { type AgedGroup, reportFullness } from "@coterie/store/internal";
 import type { QuotaStatus } from "../../cluster.ts";
 import {
   bytesOf,
-  type HistoryLimit,
-  historyOf,
   historyOfNode,
   initialBytesMax,
   isOutdated,
@@ -17,17 +17,20 @@ import {
   type LimitedService,
   limitOfNode,
   limitsOf,
+  managedLimit,
   type Offer,
   type Sizes,
   type Survey,
   sizesOn,
+  steadyQuotaOf,
+  steadyShareOf,
   warningShare,
 } from "../../core/quota.ts";
 import type { ShardKeeper } from "../members/shard-keeper.ts";
 import { isUp } from "../metadata.ts";
 import { offerOf } from "./capacity.ts";
 import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
-import { HistoryBound } from "./history-bound.ts";
+import { boundNewStore, defaultHistoryMs, HistoryBound } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";
 import { adviceFor, excessText, fullShare, sizeText, warningOf } from "./quota-texts.ts";
 
@@ -38,13 +41,14 @@ const remindAfterMs = 86_400_000;
 
 export interface QuotaKeeperParts extends DiskWatchParts {
   readonly groups: OpenGroups;
+  readonly historyMs?: number | undefined;
 }
 
 type Limits = readonly (Limit | undefined)[];
 
 /**
- * Keeps the limits of the store and the queues, and the store's history, at what a majority of each group can take. The limits
- * are part of the replicated states, so all members refuse the same writes.
+ * Keeps the limits of the store and the queues at what a majority of each group can take. The limits
+ * are part of the replicated states, so all members refuse the same writes. Only the steady quota and the age shorten a history.
  */
 export class QuotaKeeper implements Disposable {
   readonly disk: DiskWatch;
@@ -61,6 +65,8 @@ export class QuotaKeeper implements Disposable {
   readonly #remindedAt: Map<string, number> = new Map();
   readonly #closed: AbortController = new AbortController();
   #store: Store | undefined;
+  #queues: QueuesNode | undefined;
+  #deletedJobs = 0;
   #histories: readonly HistoryBound[] = [];
   /** The size from which each shard needs a new limit before the next check. */
   #divideAt: readonly number[] = [];
@@ -81,21 +87,23 @@ export class QuotaKeeper implements Disposable {
   /** Begins to keep the limit of the queues. */
   addQueues(queues: Queues): void {
     this.#behind.set("queues", undefined);
-    this.#services.set("queues", groupsOfQueues(queues, this.#parts.groups));
+    this.#queues = queues as QueuesNode;
+    this.#services.set("queues", groupsOfQueues(this.#queues, this.#parts.groups));
   }
 
   /** Begins to keep the limits of the store and of its history. */
   addStore(store: Store, shards: ShardKeeper): void {
-    const { host, groups, measure } = this.#parts;
+    const { host, groups, measure, historyMs } = this.#parts;
     const all = groupsOfStore(store, groups, shards);
     this.#store = store;
     this.#behind.set("store", undefined);
     this.#services.set("store", all);
-    this.#histories = all.map(
-      () => new HistoryBound(host.clock, this.#closed.signal, (limit) => this.#warnOfHistory(limit)),
-    );
+    this.#histories = all.map(() => new HistoryBound(host.clock, this.#closed.signal, historyMs));
+    if (!measure) return;
+    const isFixed = ({ use }: LimitedGroup): boolean => isSetByProgram(use().bytesMax ?? initialBytesMax);
+    reportFullness(store, () => (all.some(isFixed) ? undefined : steadyShareOf(this.#survey())));
     // It throws only when the store stops.
-    if (measure) this.#follow(this.#store).catch(() => {});
+    this.#follow(store).catch(() => {});
   }
 
   /**
@@ -109,6 +117,10 @@ export class QuotaKeeper implements Disposable {
     const limits = this.#wanted(name, survey);
     if (name === "store") this.#planStore(survey, limits);
     await Promise.all(limits.map((limit, i) => limit && this.#set(name, i, limit, wait)));
+    const { host, measure, historyMs: keepMs = defaultHistoryMs } = this.#parts;
+    if (name !== "store" || !measure) return;
+    await boundNewStore(this.#store!, { keepMs, wall: host.clock.wall(), marks: [] }, wait);
+    this.#checkAges();
   }
 
   /** A new node gets all of a service without shards. Its share of the shards is not known yet. */
@@ -124,7 +136,7 @@ export class QuotaKeeper implements Disposable {
 
   /** The settings of a backup, with a backlog that follows its share of the disk. */
   withBacklogShare<Settings extends { readonly backlogBytesMax: number }>(settings: Settings): Settings {
-    const share = (): number | undefined => this.disk.logBounds(this.#histories.length)?.backlogBytesMax;
+    const share = (): number | undefined => this.disk.backlogBytesMax(this.#histories.length);
     return {
       ...settings,
       get backlogBytesMax() {
@@ -197,13 +209,20 @@ export class QuotaKeeper implements Disposable {
     });
     this.disk.report(limits.some(Boolean) && !limits.some((limit) => limit?.by === "full"));
     this.#checkStore();
+    this.#checkAges();
+    this.#warnOfJobs();
+  }
+
+  #checkAges(): void {
+    if (this.#store === undefined || this.#behind.has("store")) return;
+    for (const [i, group] of heldGroupsOf(this.#store).entries())
+      if (group)
+        this.#histories[i]!.checkAge(group as AgedGroup, this.#leads(this.#services.get("store")![i]!));
   }
 
   async #measure(): Promise<void> {
     await this.disk.measure();
-    if (this.#closed.signal.aborted) return;
-    const knowsData = this.#services.size > 0 && this.#behind.size === 0;
-    this.disk.publish(knowsData ? sizesOn(this.#parts.host.id, this.#survey()) : undefined);
+    if (!this.#closed.signal.aborted) this.disk.publish();
   }
 
   /** Sets the limits of the groups that this node leads. */
@@ -222,11 +241,12 @@ export class QuotaKeeper implements Disposable {
   #planStore(survey: Survey, limits: Limits): void {
     const { id } = this.#parts.host;
     const [all, uses] = [this.#services.get("store") ?? [], survey.groups.store ?? []];
-    // A full heap ends the process, so such a node does not leave its history to the majority.
-    const own = survey.offers.get(id)?.store.kind === "heap" ? historyOfNode(id, survey) : undefined;
+    // A full heap ends the process, so such a node does not leave its history to the largest voter.
+    const none = Number.POSITIVE_INFINITY;
+    const own = survey.offers.get(id)?.store.kind === "heap" ? historyOfNode(id, survey) : none;
     for (const [i, history] of this.#histories.entries()) {
-      const led = this.#leads(all[i]!) ? historyOf(uses[i]!, survey) : undefined;
-      history.limit = own && led ? { ...led, bytesMax: Math.min(own.bytesMax, led.bytesMax) } : (own ?? led);
+      const largest = Math.max(0, ...uses[i]!.voters.map((node) => historyOfNode(node, survey)));
+      history.bytesMax = Math.min(own, (this.#leads(all[i]!) && largest) || none);
     }
     this.#divideAt = uses.map(({ usedBytes }, i) => {
       const partBytes = (all.length > 1 ? limits[i]?.partBytes : undefined) ?? Number.POSITIVE_INFINITY;
@@ -245,7 +265,7 @@ export class QuotaKeeper implements Disposable {
     let hasGrown = false;
     for (const [i, group] of (this.#store ? heldGroupsOf(this.#store) : []).entries()) {
       if (group === undefined) continue;
-      this.#histories[i]?.check(group);
+      this.#histories[i]?.checkSize(group as AgedGroup, this.#warnOfHistory.bind(this));
       hasGrown ||= group.state.keyspace.bytes > (this.#divideAt[i] ?? Number.POSITIVE_INFINITY);
     }
     if (hasGrown) this.#keep("store", this.#survey());
@@ -254,12 +274,17 @@ export class QuotaKeeper implements Disposable {
   async #set(service: LimitedService, index: number, limit: Limit, wait: Wait): Promise<void> {
     const { host, log, groups } = this.#parts;
     const all = this.#services.get(service)!;
-    const [{ name, use, setLimit }, { bytesMax }] = [all[index]!, limit];
-    const isNeeded = (): boolean => isOutdated(use(), limit, all.length > 1);
+    const { name, use, setLimit } = all[index]!;
+    const plan = (): Limit & { steadyBytes?: number } =>
+      service === "queues" ? this.#forQueues(limit) : limit;
+    const isNeeded = ({ steadyBytes, ...wanted } = plan()): boolean =>
+      isOutdated(use(), wanted, all.length > 1) ||
+      (steadyBytes !== undefined && steadyBytes !== this.#queues!.machine.state.steadyBytes);
     const set = async (): Promise<void> => {
       // This node may not have applied a limit that a program has set.
       await groups.get(name)?.barrier(wait);
-      if (isNeeded()) await setLimit(bytesMax, wait);
+      const wanted = plan();
+      if (isNeeded(wanted)) await setLimit(wanted.bytesMax, wait, wanted.steadyBytes);
       this.#failsSince.delete(name);
     };
     const failed = (error: unknown): void => {
@@ -268,7 +293,7 @@ export class QuotaKeeper implements Disposable {
       this.#failsSince.set(name, isReported ? Number.POSITIVE_INFINITY : since);
       if (isReported)
         log.write(
-          `Group ${name}: the limit cannot be set to ${sizeText(bytesMax)}. ${errorText(error)}`,
+          `Group ${name}: the limit cannot be set to ${sizeText(limit.bytesMax)}. ${errorText(error)}`,
           true,
         );
     };
@@ -280,6 +305,22 @@ export class QuotaKeeper implements Disposable {
           .finally(() => this.#setting.delete(name)),
       );
     await this.#setting.get(name);
+  }
+
+  /** Keeps a low limit from deleting finished jobs and ids. */
+  #forQueues(limit: Limit): Limit & { steadyBytes?: number } {
+    const [survey, { state }] = [this.#survey(), this.#queues!.machine];
+    if (isSetByProgram(state.bytesMax)) return limit;
+    const quota = Math.max(
+      ...survey.groups.queues![0]!.voters.map((id) => steadyQuotaOf(id, "queues", survey)),
+    );
+    const steadyBytes = Number.isFinite(quota)
+      ? quota
+      : Math.max(state.steadyBytes ?? state.bytesMax, limit.bytesMax);
+    if (state.isVersion11) return { ...limit, steadyBytes };
+    // Earlier versions delete by the limit, so it leaves room for twice their size.
+    const needed = 8 * Math.max(state.history.archive.blobs.bytes + 2 ** 20, 2 * state.idBytes);
+    return { ...limit, bytesMax: Math.max(limit.bytesMax, managedLimit(Math.min(steadyBytes, needed))) };
   }
 
   /** Warns once when the service is almost full, and once when it is full. */
@@ -304,12 +345,21 @@ export class QuotaKeeper implements Disposable {
     );
   }
 
-  #warnOfHistory({ bytesMax, isShort }: HistoryLimit): void {
-    const amount = isShort ? "a few seconds" : sizeText(bytesMax * this.#histories.length);
+  #warnOfHistory(bytesMax: number, revision: number): void {
     this.#remind(
-      isShort ? "short" : "history",
-      `The store keeps only ${amount} of history, to leave room for its data. Watches and reads that are further behind get STORE_COMPACTED. For a longer history, give the nodes more space.`,
+      "history",
+      `The store keeps only ${sizeText(bytesMax * this.#histories.length)} of history, and has deleted the revisions before ${revision}. Watches and reads that are further behind get STORE_COMPACTED. For a longer history, give the nodes more space.`,
     );
+  }
+
+  #warnOfJobs(): void {
+    const { deletedEarly = 0, bytesMax = 0 } = this.#queues?.machine.state.history.archive ?? {};
+    if (deletedEarly > this.#deletedJobs && !this.#behind.has("queues"))
+      this.#remind(
+        "jobs",
+        `Finished jobs have filled their ${sizeText(bytesMax)}, so the oldest are deleted before their keepMs ends: ${deletedEarly} so far. Lower keepMs of the jobs that need no history, or raise the quota.`,
+      );
+    this.#deletedJobs = deletedEarly;
   }
 
   #remind(condition: string, text: string): void {

@@ -1,4 +1,5 @@
 import type { QuotaStatus } from "../../cluster.ts";
+import { floorOf, type Pressure, type Volume } from "../../core/disk-budget.ts";
 import { type Limit, warningShare } from "../../core/quota.ts";
 
 export const fullShare = 0.99;
@@ -9,6 +10,13 @@ export const sizeText = (bytes: number): string =>
     : bytes < 2 ** 30
       ? `${(bytes / 2 ** 20).toFixed(1)} MiB`
       : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+
+export function pressureText(node: string, pressure: Pressure, volume?: Volume): string {
+  const sizes =
+    volume &&
+    `: ${sizeText(volume.freeBytes)} are free, and new work needs ${sizeText(floorOf(volume.totalBytes))}`;
+  return `The disk of node ${node} is ${pressure === "full" ? "almost full" : "filling up"}${sizes ?? ""}. Free some space on it, or enlarge it.`;
+}
 
 /** Describes data that exceeds its room. The rounded sizes may be equal. */
 export function excessText(service: string, heldBytes: number, roomBytes: number): string {

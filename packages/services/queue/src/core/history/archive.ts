@@ -41,6 +41,7 @@ export interface ArchiveGroup {
   readonly collections: Collections;
   readonly time: number;
   readonly bytesMax: number;
+  readonly steadyBytes?: number | undefined;
   readonly queues: ReadonlyMap<string, { readonly settings: QueueSettings }>;
 }
 
@@ -61,6 +62,8 @@ const outcomesLane = "";
 export class Archive {
   readonly blobs: Blobs;
   readonly postings: Postings;
+  /** How many records the quota has deleted on this node. No command may depend on it. */
+  deletedEarly = 0;
   readonly #group: ArchiveGroup;
   readonly #lanes: Map<string, Lane> = new Map();
   /** No block is outdated before this log time. */
@@ -89,7 +92,7 @@ export class Archive {
   }
 
   get bytesMax(): number {
-    return Math.floor(this.#group.bytesMax * historyLimits.share);
+    return Math.floor((this.#group.steadyBytes ?? this.#group.bytesMax) * historyLimits.share);
   }
 
   /** The log time at which there is something to drop. */
@@ -238,6 +241,7 @@ export class Archive {
       const block = blob[0] === kinds.block ? new Block(blob) : undefined;
       if (block) yield* this.#drop(number, block);
       else this.blobs.delete(number);
+      this.deletedEarly += block?.ids.length ?? 0;
       work += block?.ids.length ?? 1;
       yield;
     }

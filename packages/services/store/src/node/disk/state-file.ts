@@ -144,6 +144,7 @@ export class StateFile implements OpenState {
       state.isSharded,
       state.reach,
       state.quota,
+      state.ages,
       state.reserveStart,
       state.needsVersion2,
     ];
