@@ -52,9 +52,9 @@ export class ByteWindow {
   }
 
   /** A receipt confirms all that was sent before its probe. Throws `RangeError` if no probe waits for one. */
-  confirmed(now: number): void {
+  confirmed(now: number, peerClock: number | undefined): void {
     if (this.#probes-- === 0) throw new RangeError("A receipt has no probe.");
-    this.#window.answered(now);
+    this.#window.answered(now, peerClock);
     this.#adjust();
   }
 

@@ -20,12 +20,13 @@ export const kinds = {
   piece: 7,
   /** Asks for a receipt. */
   probe: 8,
+  /** Its number is the sender's clock in milliseconds. Earlier releases send 0. */
   receipt: 9,
   /** With the number 1, the client sends only short urgent calls, until it gets the number 0. */
   hold: 10,
   /** Asks the client to look for a node that has fewer clients than the value says. From a client: it has found one. */
   move: 11,
-  /** Short forms of `BusyError`, so that refusals do not fill a slow link. They have the needed time in place of the limit. */
+  /** Short forms of `BusyError`, so that refusals do not fill a slow link. They have the time waited in place of the limit. */
   busyGateway: 12,
   busyConnection: 13,
 } as const;

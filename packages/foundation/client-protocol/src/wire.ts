@@ -1,7 +1,7 @@
 import type { Cancel, Clock } from "@coterie/host";
+import { FairQueue, type QueuedCall } from "@coterie/log-engine/internal";
 import { ByteWindow } from "./byte-window.ts";
 import type { Carrier } from "./carrier.ts";
-import { DeadlineQueue, type Place } from "./deadline-queue.ts";
 import { FrameWriter, headerBytes, type Kind, kinds, type Message } from "./frames.ts";
 
 /** A call or an answer. */
@@ -14,8 +14,22 @@ export interface Parcel {
    * side lane if it is large.
    */
   readonly lane: "urgent" | "side" | "main";
-  /** The parcel is refused if it would not arrive by this time. */
-  readonly refuseAt: number;
+  /** Set for the answer to a read, which a refusal may replace. */
+  readonly read?: QueuedCall | undefined;
+}
+
+interface Place<Sent> extends QueuedCall {
+  readonly parcel: Sent;
+  /** The bytes that have not left. */
+  left: number;
+}
+
+interface Lane<Sent> {
+  readonly queue: FairQueue<Place<Sent>>;
+  /** The parcel that has left in part, and when it began to. */
+  current: Place<Sent> | undefined;
+  startedAt: number;
+  bytes: number;
 }
 
 export interface WireOwner<Sent> {
@@ -24,7 +38,7 @@ export interface WireOwner<Sent> {
   /** Called for each piece that leaves. Returns the time limit for the message's header. */
   sending?(parcel: Sent, now: number): number;
   /** The other end will never see this parcel. */
-  refuse(parcel: Sent, neededMs: number): void;
+  refuse?(parcel: Sent, waitedMs: number): void;
 }
 
 /** A value of this size delays others only briefly, even on a slow link. */
@@ -32,6 +46,9 @@ export const shortBytes = 4_096;
 /** The result of a write fits into this size, and so does its refusal. */
 const briefBytes = 1_024;
 const laneCount = 2;
+
+/** A client also cancels a call that has timed out. That message may travel a little faster than the call did. */
+export const hasExpired = ({ deadline }: QueuedCall, now: number): boolean => deadline - now < 50;
 
 /**
  * One end of a connection. It keeps few bytes in flight, and sends large values in pieces, so that urgent messages overtake them.
@@ -44,8 +61,8 @@ export class Wire<Sent extends Parcel> {
   readonly #owner: WireOwner<Sent>;
   readonly #writer: FrameWriter;
   readonly #window: ByteWindow;
-  readonly #main: DeadlineQueue<Sent> = this.#newLane();
-  readonly #side: DeadlineQueue<Sent> = this.#newLane();
+  readonly #main: Lane<Sent> = this.#newLane();
+  readonly #side: Lane<Sent> = this.#newLane();
   readonly #places: Map<number, Place<Sent>> = new Map();
   readonly #arriving: Map<number, { readonly value: Uint8Array; length: number }> = new Map();
   /** How many more bytes the side lane has sent than the main lane, while both had parcels. */
@@ -63,23 +80,20 @@ export class Wire<Sent extends Parcel> {
     this.#writer = new FrameWriter((frame) => carrier.send(frame));
   }
 
-  #newLane(): DeadlineQueue<Sent> {
-    return new DeadlineQueue({
-      underWay: () => this.#window.inFlight,
-      roundMs: () => this.#roundMs,
-      refuse: (parcel, neededMs) => {
-        this.#forget(parcel.number);
-        this.#owner.refuse(parcel, neededMs);
-      },
+  #newLane(): Lane<Sent> {
+    const queue = new FairQueue<Place<Sent>>(({ parcel }, waitedMs) => {
+      this.withdraw(parcel.number);
+      this.#owner.refuse?.(parcel, waitedMs);
     });
+    return { queue, current: undefined, startedAt: 0, bytes: 0 };
   }
 
   get queuedBytes(): number {
-    return this.#main.cost + this.#side.cost;
+    return this.#main.bytes + this.#side.bytes;
   }
 
   get queuedSideBytes(): number {
-    return this.#side.cost;
+    return this.#side.bytes;
   }
 
   /** Whether a value has arrived only in part. */
@@ -124,27 +138,31 @@ export class Wire<Sent extends Parcel> {
       (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpenFor(parcel))
     )
       return this.#write(parcel, parcel.value, true, now);
-    const place = this.#laneOf(parcel).add(parcel, length, parcel.refuseAt, now);
-    if (place) this.#places.set(parcel.number, place);
+    const { deadline = Infinity, limitMs = Infinity } = parcel.read ?? {};
+    const place = { parcel, left: length, cost: length, since: now, deadline, limitMs };
+    const lane = this.#laneOf(parcel);
+    lane.queue.add(place, now);
+    lane.bytes += length;
+    this.#places.set(parcel.number, place);
     this.#pump(now);
   }
 
   /** Drops a parcel unless all of it has left. Returns true if so: the other end will then never see it. */
-  withdraw(number: number): boolean {
+  withdraw(number: number, isCancelled: boolean = false): boolean {
     const place = this.#places.get(number);
     if (place === undefined) return false;
-    this.#laneOf(place.item).remove(place);
-    this.#forget(number);
+    const lane = this.#laneOf(place.parcel);
+    if (isCancelled && hasExpired(place, this.#clock.now())) lane.queue.missed(place, this.#clock.now());
+    this.#places.delete(number);
+    lane.queue.delete(place);
+    lane.bytes -= place.left;
+    if (lane.current !== place) return true;
+    lane.current = undefined;
+    this.tell({ kind: kinds.cancel, number });
     return true;
   }
 
-  #forget(number: number): void {
-    const place = this.#places.get(number);
-    this.#places.delete(number);
-    if (place && place.cost < place.item.value.length) this.tell({ kind: kinds.cancel, number });
-  }
-
-  #laneOf({ lane }: Sent): DeadlineQueue<Sent> {
+  #laneOf({ lane }: Sent): Lane<Sent> {
     return lane === "main" ? this.#main : this.#side;
   }
 
@@ -156,23 +174,32 @@ export class Wire<Sent extends Parcel> {
   #pump(now: number): void {
     const [main, side] = [this.#main, this.#side];
     while (this.#places.size > 0) {
-      const lane = side.first && (!main.first || this.#sideLead <= 0) ? side : main;
-      const { item, cost: left } = lane.first!;
-      if (!this.#isOpenFor(item)) return;
+      const lane = side.bytes > 0 && (main.bytes === 0 || this.#sideLead <= 0) ? side : main;
+      const next = lane.current ?? lane.queue.next(now)!;
+      if (!this.#isOpenFor(next.parcel)) return;
+      if (lane.current === undefined) {
+        lane.current = next;
+        lane.queue.take(lane.current, now);
+        lane.startedAt = now;
+      }
+      const { parcel, left } = lane.current;
       const bytes = Math.min(left, this.#window.pieceBytes);
-      const from = item.value.length - left;
-      if (main.first && side.first) this.#sideLead += lane === side ? bytes : -bytes;
-      if (bytes === left) this.#places.delete(item.number);
-      this.#write(item, item.value.subarray(from, from + bytes), bytes === left, now, lane.underWayMs);
-      lane.drain(now, bytes);
+      const from = parcel.value.length - left;
+      if (main.bytes > 0 && side.bytes > 0) this.#sideLead += lane === side ? bytes : -bytes;
+      lane.current.left -= bytes;
+      lane.bytes -= bytes;
+      if (bytes === left) {
+        this.#places.delete(parcel.number);
+        lane.current = undefined;
+        lane.queue.completed(now - lane.startedAt + this.#roundMs, now);
+      }
+      this.#write(parcel, parcel.value.subarray(from, from + bytes), bytes === left, now);
     }
   }
 
-  /** `travelMs` comes off the time limit. Otherwise the other end would begin work whose answer comes too late. */
-  #write(parcel: Sent, value: Uint8Array, isLast: boolean, now: number, travelMs = 0): void {
+  #write(parcel: Sent, value: Uint8Array, isLast: boolean, now: number): void {
     const { kind, number } = parcel;
-    const leftMs = this.#owner.sending?.(parcel, now) ?? 0;
-    const timeoutMs = Number.isFinite(parcel.refuseAt) ? Math.max(0, leftMs - travelMs) : leftMs;
+    const timeoutMs = this.#owner.sending?.(parcel, now) ?? 0;
     if (isLast) this.#writer.add({ kind, number, timeoutMs, value });
     else this.#writer.add({ kind: kinds.piece, number, timeoutMs: parcel.value.length, value });
     if (kind === kinds.urgentCall) this.#hurry();
@@ -184,12 +211,12 @@ export class Wire<Sent extends Parcel> {
   receive(message: Required<Message>): Required<Message> | undefined {
     const { kind, number } = message;
     if (!this.isPaced) return message;
-    if (kind === kinds.probe) return void this.tell({ kind: kinds.receipt, number: 0 });
+    if (kind === kinds.probe) return void this.tell({ kind: kinds.receipt, number: this.#clock.now() >>> 0 });
     if (kind === kinds.receipt || kind === kinds.hold) {
       const now = this.#clock.now();
       if (kind === kinds.hold) this.#isHeld = number === 1;
       else {
-        this.#window.confirmed(now);
+        this.#window.confirmed(now, number || undefined);
         this.#roundMs = now - this.#probedAt.shift()!;
       }
       return void this.#pump(now);

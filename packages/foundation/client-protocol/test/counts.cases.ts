@@ -7,7 +7,7 @@ import { countsOf } from "../../../testing/simulation/test/counts.ts";
 import { echo, gatewaysOf, never } from "./gateways.ts";
 
 /** Totals, and estimates of speed. */
-const lasting = `ByteWindow.#unprobedBytes DrainRate Pace Window.#bytes Window.#bytesTaken Window.#frames
+const lasting = `ByteWindow.#unprobedBytes Pace Window.#bytes Window.#bytesTaken Window.#frames
   Window.#overdraft Wire.#sideLead`;
 
 test("the counts of a link and a gateway return to their start, however calls are broken off [slow]", async (t) => {

@@ -7,5 +7,6 @@ import "./memory.cases.ts";
 import "./polling.cases.ts";
 import "./remote-log.cases.ts";
 import "./slow-links.cases.ts";
+import "./busy-loop.cases.ts";
 import "./wire.cases.ts";
 import "./counts.cases.ts";

@@ -112,23 +112,24 @@ for (const [limit, options, perSecond, timeoutMs, call] of [
     (link, ...rest) => transfers.upload(link, 3_000, ...rest),
   ],
 ])
-  test(`five times the capacity of ${limit} is refused early, and the rest succeeds [slow]`, async (t) => {
+  test(`five times the capacity of ${limit} is shed after the first miss, and the rest succeeds [slow]`, async (t) => {
     const { connected, track, clock, written } = networkOf(options);
     const link = await connected();
     const [calls, renewals] = [[], []];
-    for (let tick = 0; tick < 200; tick++) {
+    // The first call misses its deadline after 1.25 times its limit.
+    for (let tick = 0; tick < 250; tick++) {
       for (let i = 0; i < perSecond / 2; i++) calls.push(track(call(link, { timeoutMs }, calls.length)));
       if (tick % 20 === 0) renewals.push(track(link.call("test.echo", 1, { isUrgent: true })));
       await clock.pass(100);
     }
     await clock.pass(timeoutMs);
-    const later = calls.slice(calls.length / 2);
+    const later = calls.slice(-50 * perSecond);
     const refused = named("BusyError", later);
     t.true(named("done", later).length > 0.9 * 10 * perSecond);
     t.is(named("TimeoutError", later).length, 0);
     if (limit === "the uplink")
       t.true(longest(later) < timeoutMs / 3, "a lasting overload has a short queue");
-    t.true(longest(refused) < 800 && longest(renewals) < 800);
+    t.true(longest(refused) < 800 && longest(renewals) < 800, `${[refused, renewals].map(longest)}`);
     t.true(refused.every(({ mayCommit }) => mayCommit === false));
     t.false(written.some((id) => calls[id].name === "BusyError"));
   });

@@ -81,9 +81,14 @@ export { inPieces, inTurns } from "./node/pauses.ts";
 export { Session } from "./node/session.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
-export { Backlog, type BacklogCall, type BacklogParts, costOfCall } from "./overload/backlog.ts";
+export { Backlog, type BacklogCall, type BacklogParts } from "./overload/backlog.ts";
 export { DrainRate } from "./overload/drain-rate.ts";
-export { type Flight, SendWindow } from "./overload/send-window.ts";
+export { costOfCall } from "./overload/fair-queue.ts";
+export {
+  type Flight,
+  /** @deprecated Only Coterie's own packages need it. */
+  SendWindow,
+} from "./overload/send-window.ts";
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";

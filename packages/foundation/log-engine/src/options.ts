@@ -1,6 +1,7 @@
 import { chooseOptions, type NodeId, type OptionTable, type Wait } from "@coterie/host";
 import type { AnyStateMachine, SessionOptions } from "@coterie/state-machine";
 import { isNodeId } from "@coterie/transport";
+import type { TimeLimit } from "./overload/time-limit.ts";
 import type { LogErrors } from "./protocol.ts";
 
 /** Options of every replicated log. Durations are in milliseconds, sizes in bytes. Use the same options on every member. */
@@ -68,6 +69,8 @@ export interface ProposeOptions extends Wait {
    * @internal
    */
   readonly raisesTo?: number | undefined;
+  /** @internal */
+  readonly timeLimit?: TimeLimit | undefined;
   /** For servers, where a signal for each command would cost too much. A command that has waited is dropped if `isAborted` is set. */
   readonly caller?:
     | {
@@ -77,6 +80,8 @@ export interface ProposeOptions extends Wait {
          * @internal
          */
         readonly caller?: object;
+        /** @internal */
+        readonly timeLimit?: TimeLimit | undefined;
       }
     | undefined;
 }

@@ -2,7 +2,7 @@
 import "./agreement.cases.ts";
 import "./applier.cases.ts";
 import "./apply-pause.cases.ts";
-import "./backlog.cases.ts";
+import "./fair-queue.cases.ts";
 import "./check-state-machine.cases.ts";
 import "./destroyed.cases.ts";
 import "./feed.cases.ts";

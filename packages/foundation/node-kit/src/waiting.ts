@@ -6,6 +6,8 @@ export interface WaitFailures {
   readonly timedOut: (id: number, timeoutMs: number) => Error;
   /** Called when the caller's signal was aborted, to cancel the operation. */
   readonly aborted?: (id: number) => void;
+  /** Called when the deadline has passed. If it returns a time in the future, that becomes the deadline. */
+  readonly renewedUntil?: ((id: number) => number) | undefined;
 }
 
 /** @deprecated Use `WaitFailures`. */
@@ -14,7 +16,7 @@ export type Without = WaitFailures;
 interface Waiter<Answer> {
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: Error) => void;
-  readonly deadline: number;
+  deadline: number;
   readonly timeoutMs: number;
   readonly bytes: number;
   readonly failures: WaitFailures;
@@ -99,6 +101,7 @@ export class Waiting<Answer> {
     this.#wakeAt = Number.POSITIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
     for (const [id, { waiter }] of this.#waiters) {
+      if (waiter!.deadline <= now) waiter!.deadline = waiter!.failures.renewedUntil?.(id) ?? now;
       const { deadline, timeoutMs, failures } = waiter!;
       if (deadline > now) next = Math.min(next, deadline);
       else this.refuse(id, failures.timedOut(id, timeoutMs));

@@ -1,5 +1,5 @@
-import { BusyError, type Cancel, type Clock, type Wait, Waiting } from "@coterie/host";
-import { Backlog, type BacklogCall, costOfCall } from "@coterie/log-engine";
+import { BusyError, type Clock, type Wait, Waiting } from "@coterie/host";
+import { FairQueue, type QueuedCall, shedReason } from "@coterie/log-engine/internal";
 
 export interface AdmissionOptions {
   /** How many calls may run at a time. */
@@ -12,13 +12,12 @@ export interface AdmissionOptions {
   readonly timeoutMs: number;
   /** The error for a call that was never started. */
   readonly timedOut: (timeoutMs: number) => Error;
-  /** Whether a call with a timeout of its own gets `BusyError` if it would start too late at the measured rate. Default: false. */
+  /** Whether calls with a timeout of their own get `BusyError` after a short wait, once such calls have timed out. Default: false. */
   readonly refusesEarly?: boolean;
 }
 
-interface Entry extends BacklogCall {
+interface Entry extends QueuedCall {
   readonly number: number;
-  readonly bytes: number;
   /** Undefined: the default timeout. */
   readonly givenMs: number | undefined;
   readonly work: (deadline: number) => Promise<unknown>;
@@ -29,56 +28,47 @@ export class Admission {
   readonly #clock: Clock;
   readonly #options: AdmissionOptions;
   readonly #callers: Waiting<{ readonly done: Promise<unknown> }>;
-  readonly #line: Backlog<Entry>;
+  readonly #line: FairQueue<Entry> = new FairQueue(({ number }, waitedMs) =>
+    this.#callers.refuse(number, new BusyError(shedReason(waitedMs))),
+  );
   #last = 0;
   #running = 0;
   #bytes = 0;
   #isPaused = false;
-  #succeededAt = Number.NEGATIVE_INFINITY;
-  #cancel: Cancel | undefined;
 
   constructor(clock: Clock, options: AdmissionOptions) {
     this.#clock = clock;
     this.#options = options;
     this.#callers = new Waiting(clock);
-    this.#line = new Backlog(clock, {
-      running: () => this.#bytes + this.#running * costOfCall(0),
-      fits: (entry) => this.#fits(entry),
-      start: (entry) => {
-        if (this.#deadlineOf(entry) <= clock.now()) this.#timeOut(entry);
-        else this.#callers.answer(entry.number, { done: this.#start(entry) });
-      },
-      refuse: ({ number }, reason) => this.#callers.refuse(number, new BusyError(reason)),
-    });
   }
 
   /** Calls `work` when it is the caller's turn, with the time by which the work should end. */
   async run<Result>(work: (deadline: number) => Promise<Result>, bytes: number, wait: Wait): Promise<Result> {
     const { timeoutMs } = wait;
     const { waitingMax, timedOut, refusesEarly } = this.#options;
+    const since = this.#clock.now();
+    const ms = timeoutMs ?? this.#options.timeoutMs;
     const entry: Entry = {
       number: ++this.#last,
       work,
-      bytes,
-      cost: costOfCall(bytes),
-      since: this.#clock.now(),
+      cost: bytes,
+      since,
+      deadline: since + ms,
       givenMs: timeoutMs,
-      timeoutMs: refusesEarly && timeoutMs !== undefined ? timeoutMs : Number.POSITIVE_INFINITY,
+      limitMs: refusesEarly && timeoutMs !== undefined ? timeoutMs : Number.POSITIVE_INFINITY,
     };
-    const refusal = this.#line.refusalOf(entry);
-    if (refusal) throw new BusyError(await refusal);
     if (this.#line.size === 0 && this.#fits(entry)) return this.#start(entry) as Promise<Result>;
     wait.signal?.throwIfAborted();
     if (this.#line.size >= waitingMax) throw new BusyError(`${waitingMax} calls wait for their turn.`);
-    this.#line.add(entry);
-    const started = this.#callers.wait(entry.number, wait, timeoutMs ?? Number.POSITIVE_INFINITY, {
-      timedOut: (_, ms) => {
-        this.#abandon(entry);
-        return timedOut(ms);
+    this.#line.add(entry, since);
+    const started = this.#callers.wait(entry.number, wait, ms, {
+      renewedUntil: () => this.#deadlineOf(entry),
+      timedOut: () => {
+        this.#line.delete(entry);
+        return this.#line.missed(entry, this.#clock.now()) ? new BusyError(shedReason(ms)) : timedOut(ms);
       },
-      aborted: () => this.#abandon(entry),
+      aborted: () => this.#line.delete(entry),
     });
-    if (timeoutMs === undefined) this.#watch(this.#deadlineOf(entry));
     try {
       return (await started).done as Promise<Result>;
     } catch (error) {
@@ -86,11 +76,6 @@ export class Admission {
       this.#next();
       throw error;
     }
-  }
-
-  #abandon(entry: Entry): void {
-    this.#line.delete(entry);
-    this.#line.abandoned(entry, this.#clock.now());
   }
 
   /** Starts no call until `resume` is called. */
@@ -103,64 +88,49 @@ export class Admission {
     this.#next();
   }
 
-  #fits({ bytes }: Entry): boolean {
+  #fits({ cost }: Entry): boolean {
     const { countMax, bytesMax } = this.#options;
     if (this.#isPaused) return false;
-    return this.#running === 0 || (this.#running < countMax && this.#bytes + bytes <= bytesMax);
+    return this.#running === 0 || (this.#running < countMax && this.#bytes + cost <= bytesMax);
   }
 
   #deadlineOf({ since, givenMs }: Entry): number {
     if (givenMs !== undefined) return since + givenMs;
-    return Math.max(since, this.#succeededAt) + this.#options.timeoutMs;
+    return Math.max(since, this.#line.completedAt) + this.#options.timeoutMs;
   }
 
   async #start(entry: Entry): Promise<unknown> {
     const startedAt = this.#clock.now();
-    let hasSucceeded = false;
     this.#running++;
-    this.#bytes += entry.bytes;
+    this.#bytes += entry.cost;
     try {
       const result = await entry.work(this.#deadlineOf(entry));
-      this.#succeededAt = this.#clock.now();
-      hasSucceeded = true;
+      const now = this.#clock.now();
+      this.#line.completed(now - startedAt, now);
       return result;
     } finally {
       this.#running--;
-      this.#bytes -= entry.bytes;
-      if (hasSucceeded && this.#options.refusesEarly)
-        this.#line.completed(entry.cost, startedAt, this.#succeededAt);
+      this.#bytes -= entry.cost;
       this.#next();
     }
   }
 
   #next(): void {
-    this.#line.advance();
-    if (this.#line.size > 0) return;
-    this.#cancel?.();
-    this.#cancel = undefined;
-  }
-
-  #timeOut(entry: Entry): void {
-    this.#line.delete(entry);
-    this.#callers.refuse(entry.number, this.#options.timedOut(entry.givenMs ?? this.#options.timeoutMs));
-  }
-
-  /** One timer serves all calls with the default timeout, because their deadlines are in the order of the line. */
-  #watch(deadline: number): void {
-    if (deadline === Number.POSITIVE_INFINITY) return;
-    this.#cancel ??= this.#clock.wake(deadline, () => {
-      this.#cancel = undefined;
-      for (const entry of this.#line.calls) {
-        if (entry.givenMs !== undefined) continue;
-        if (this.#deadlineOf(entry) > this.#clock.now()) return this.#watch(this.#deadlineOf(entry));
-        this.#timeOut(entry);
-      }
-    });
+    // With no caller left, this only stops the timer.
+    if (this.#callers.size === 0) return this.#callers.refuseAll(Error);
+    const { timedOut, timeoutMs } = this.#options;
+    const now = this.#clock.now();
+    for (let next = this.#line.next(now); next && this.#fits(next); next = this.#line.next(now)) {
+      this.#line.take(next, now);
+      if (this.#deadlineOf(next) <= now)
+        this.#callers.refuse(next.number, timedOut(next.givenMs ?? timeoutMs));
+      else this.#callers.answer(next.number, { done: this.#start(next) });
+    }
   }
 
   /** Rejects the calls that have not started. */
   close(error: () => Error): void {
-    for (const entry of this.#line.calls) this.#line.delete(entry);
+    for (const entry of this.#line.calls()) this.#line.delete(entry);
     this.#callers.refuseAll(error);
     this.resume();
   }

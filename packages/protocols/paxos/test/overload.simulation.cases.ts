@@ -36,7 +36,7 @@ test("refused and abandoned commands have no effect, and only a renewal overtake
     propose(work(1), wait),
   );
   const [release, renewal] = [kinds.release, kinds.renewal].map((kind) => propose(Uint8Array.of(kind)));
-  await world.runFor(20);
+  await world.runFor(1_010);
   t.like(failed[0].error, { code: "PAXOS_BUSY", mayCommit: false });
   world.on(leader, () => abort.abort());
   caller.isAborted = true;

@@ -27,21 +27,19 @@ const definitions = {
 let count = 0;
 const writes = {
   store: ({ store }) => store.put("key", value),
-  queue: ({ filled }) => filled.put(value),
+  queue: ({ filled }) => filled.put(value, { timeoutMs: 10_000 }),
   files: ({ coordination }) => coordination.files.write("/file", value),
   objects: ({ objects }) => objects.call("note", `${count++}`, "set", [value], { timeoutMs: 10_000 }),
 };
 
+let clientLink = null;
+
 async function open(host, current) {
-  if (host.id === "client")
-    return openClient(
-      linkTo(() => founders, clients.admin.token, {
-        host,
-        dialer: simulatedDialer(host),
-        random: host.random,
-      }),
-      {},
-    );
+  if (host.id === "client") {
+    const parts = { host, dialer: simulatedDialer(host), random: host.random };
+    clientLink = linkTo(() => founders, clients.admin.token, parts);
+    return openClient(clientLink, {});
+  }
   let node = null;
   serveClients(host, () => node?.gateway);
   const membership = createMembership(host, { seeds: together.seeds });
@@ -120,11 +118,11 @@ for (const [limit, service, id] of [
   });
 
 /** Opens a service on one node, and then limits the links between the voters. */
-async function narrowed(id, mbit, openService) {
+async function narrowed(id, mbit, openService, rttMs = 10) {
   const nodes = [...new Set([...founders, id])];
   const world = new World({ seed: 1, nodes, start: (host) => open(host, {}) });
   const service = await world.call(id, openService);
-  world.network.remodel(founders, { ...calmNetwork, ...linkOf({ mbit }) });
+  world.network.remodel(founders, { ...calmNetwork, ...linkOf({ mbit, rttMs }) });
   return { service, ...callersOf(world) };
 }
 
@@ -148,8 +146,53 @@ test.serial("puts of a queue wait beyond the default timeout, unless they have t
   await world.until(() => patient.ms, 60_000);
   t.is(patient.error, undefined);
   t.like(hurried.error, { name: "BusyError", mayCommit: false });
-  t.true(patient.ms > 10_000 && hurried.ms < 100);
+  t.true(patient.ms > 10_000 && hurried.ms < 2_010);
 });
+
+for (const id of ["a", "client", "d"])
+  test.serial(`puts without a timeout wait for as long as earlier ones succeed: ${id}`, async (t) => {
+    const { world, begin, service } = await narrowed(id, 2, async (cluster) =>
+      (await cluster.queues()).open("jobs"),
+    );
+    const calls = Array.from({ length: 1_000 }, () => begin(id, () => service.put(value)));
+    await world.runFor(30_000);
+    t.is(
+      calls.find(({ error }) => error),
+      undefined,
+    );
+    t.true(calls.filter(({ value }) => value).length > 600);
+    for (const other of ["b", "c"]) world.crash(other);
+    await world.runFor(11_000);
+    t.true(calls.every(({ value, error }) => value || error?.name === "TimeoutError"));
+  });
+
+for (const id of ["client", "d"])
+  test.serial(`a quiet caller takes turns with an import on every voter: ${id}`, async (t) => {
+    const { begin, steadily, world, service } = await narrowed(id, 8, (cluster) => cluster.store());
+    for (const voter of founders)
+      begin(voter, (node) => node.store().then((store) => all(300, () => store.put("key", value))));
+    const calls = await steadily([id], 5, 5_000, () => service.put("quiet", "1", { timeoutMs: 3_000 }));
+    await world.runFor(3_000);
+    t.true(calls.every(({ value }) => value));
+  });
+
+// The client's window holds 14 s of the larger values, and 4 s of the smaller ones.
+for (const bytes of [10_000, 3_000])
+  test.serial(`a follower's client fills the link with ${bytes} bytes a call, and recovers`, async (t) => {
+    const { service: store, ...group } = await narrowed("client", 3, (cluster) => cluster.store(), 40);
+    const to = founders.find((id) => id !== clientLink.node);
+    await group.world.call(to, (node) => node.transferLeadership({ to }));
+    const write = () => store.put("key", value.slice(0, bytes));
+    const seen = await burst(
+      { ...group, renew: async () => true },
+      ["client"],
+      375_000 / bytes,
+      write,
+      20_000,
+    );
+    t.log(JSON.stringify(seen));
+    t.true(seen.used >= 0.8 && seen.afterMs < 1.5 * seen.beforeMs);
+  });
 
 test.serial("a node without a vote gets refusals, which HTTP answers with 503, and recovers", async (t) => {
   const { service: store, ...group } = await narrowed("d", 2, (cluster) => cluster.store());
@@ -187,6 +230,7 @@ test.serial("the steps of a workflow run once while the store refuses writes", a
       throw error;
     });
   await group.steadily(["a"], 5 * capacity, 20_000, () => service.put("key", value));
+  await group.world.runFor(5_000);
   t.deepEqual(steps, [0, 1, 2, 3, 4, 5, 6, 7]);
   t.true(refusedCommits > 0);
 });

@@ -28,8 +28,8 @@ import { shortBytes } from "../wire.ts";
 import { Line, type LineOwner } from "./line.ts";
 import type { LinkOptions } from "./link-options.ts";
 import { Move } from "./move.ts";
-import { type CallOptions, kindOf, type OpenCall, OpenCalls } from "./open-calls.ts";
-import { demandSameCluster, errorIn, refusal, unsupported } from "./refusals.ts";
+import { type CallOptions, kindOf, type OpenCall, OpenCalls, refusal } from "./open-calls.ts";
+import { demandSameCluster, errorIn, unsupported } from "./refusals.ts";
 import { Search } from "./search.ts";
 
 export type { CallOptions, LinkOptions };
@@ -42,8 +42,6 @@ const megabyteMs = 4_000;
 const outageMs = { first: 5_000, again: 60_000 };
 /** One node may have other tokens, a wrong clock or another cluster. So only this many refusals stop a link. */
 const refusalsMax = 5;
-/** Ends the wait of a call whose deadline has moved. */
-const extended: Error = new Error("The call has more time.");
 
 /**
  * A client's one connection to a cluster. If the connection ends or falls silent, the link connects again, and sends all open
@@ -54,7 +52,7 @@ export class Link implements Disposable {
   readonly random: Random;
   readonly #options: LinkOptions;
   readonly #hello: Hello;
-  readonly #calls: OpenCalls = new OpenCalls((call, ms) => this.#refuse(call, refusal("window", ms)));
+  readonly #calls: OpenCalls = new OpenCalls((call, error) => this.#refuse(call, error));
   readonly #lineOwner: LineOwner;
   readonly #search: Search;
   readonly #move: Move;
@@ -97,10 +95,6 @@ export class Link implements Disposable {
       isWaiting: () => (isLocal ? this.#calls.awaitsAnswer : this.#waiting.size > 0),
       sentBytes: () => this.#calls.sentBytes,
       sending: (call, now) => this.#onSending(call, now),
-      refuse: (call, ms) => {
-        call.sendings--;
-        this.#refuse(call, refusal("upload", ms));
-      },
       onMessage: (message) => this.#onMessage(message),
       onChange,
       onEnded: (error) => (this.#isFinal(error) ? this.stop(error) : this.#drop(errorText(error))),
@@ -206,34 +200,34 @@ export class Link implements Disposable {
       throw new OptionError(`timeoutMs must be a number of milliseconds, not ${String(timeoutMs)}.`);
     options.signal?.throwIfAborted();
     if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, false);
-    const value = (options.isPoll ? encode : encodePooled)([method, argument]);
+    // Earlier gateways ignore the time limit.
+    const { ms = timeoutMs, isRenewed = false } = options.timeLimit ?? {};
+    const value = options.isPoll
+      ? encode([method, argument])
+      : encodePooled([method, argument, Math.ceil(ms), isRenewed]);
     if (value.length > remoteLimits.callBytesMax)
       throw new CommandTooLargeError(value.length, remoteLimits.callBytesMax);
     const now = this.clock.now();
     const call = this.#calls.add(method, value, now, timeoutMs, options);
     const release = options.isBackground ? undefined : this.hold();
-    let answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
+    const answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
     this.#counts.calls++;
     this.#calls.enqueue(call, now);
     this.#sendCalls(now);
     try {
-      for (;;)
-        try {
-          return (await answer) as Result;
-        } catch (error) {
-          if (error !== extended) throw error;
-          if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, mayCommit(call));
-          answer = this.#waiting.wait(call.number, options, call.deadline - this.clock.now(), this.#failures);
-        }
+      return (await answer) as Result;
     } finally {
       release?.();
     }
   }
 
   readonly #failures: WaitFailures = {
-    timedOut: (number) => {
-      const { deadline, timeoutMs } = this.#calls.get(number)!;
-      return deadline > this.clock.now() ? extended : this.timedOut(timeoutMs, this.#giveUp(number));
+    renewedUntil: (number) => this.#calls.deadlineOf(this.#calls.get(number)!),
+    timedOut: (number, timeoutMs) => {
+      const [call, now] = [this.#calls.get(number)!, this.clock.now()];
+      const isShed = this.#calls.missed(call, now) && call.sendings === 0 && this.#isConnected;
+      const mayCommit = this.#giveUp(number);
+      return isShed ? refusal(now - call.since) : this.timedOut(timeoutMs, mayCommit);
     },
     aborted: (number) => void this.#giveUp(number),
   };
@@ -287,11 +281,10 @@ export class Link implements Disposable {
       this.#move.stop();
     }
     const isMoving = this.#move.target !== undefined;
-    for (
-      let call = this.#calls.nextToSend(now, isMoving);
-      call;
-      call = this.#calls.nextToSend(now, isMoving)
-    ) {
+    for (;;) {
+      // Calls wait here and not in the wire, so that the client has one queue.
+      const call = this.#calls.nextToSend(now, isMoving || line.wire.queuedBytes > line.wire.queuedSideBytes);
+      if (call === undefined) break;
       const path = this.#missing!.usedBy(call.method, call.value);
       if (path !== undefined) {
         call.sendings--;
@@ -312,6 +305,7 @@ export class Link implements Disposable {
     if (isPatient && call.value.length > shortBytes && call.sendings === 1)
       call.deadline = now + call.timeoutMs;
     call.sentAt = now;
+    if (call.options.timeLimit?.isRenewed) return remoteLimits.callMsMax;
     return Math.min(Math.max(0, call.deadline - now), isPoll ? Infinity : remoteLimits.callMsMax);
   }
 
@@ -437,6 +431,8 @@ export class Link implements Disposable {
     const mayRepeat = !options.isOnce || (error as { readonly mayCommit?: boolean })?.mayCommit === false;
     if (error?.name === "TimeoutError" && wasCutShort && mayRepeat) return this.#calls.enqueue(call, now);
     this.#calls.delete(call);
+    if (error === undefined) this.#calls.succeeded(call, now);
+    else if (error.name === "TimeoutError" || error.name === "BusyError") this.#calls.missed(call, now);
     if (error === undefined) return this.#waiting.answer(number, value);
     // This attempt may have had no effect, but an earlier one may have had.
     this.#waiting.refuse(number, options.isChange && sendings > 1 ? withMayCommit(error, true) : error);

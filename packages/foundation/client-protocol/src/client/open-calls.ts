@@ -1,12 +1,13 @@
 import type { Wait } from "@coterie/host";
-import { BusyError } from "@coterie/log-engine";
-import { DeadlineQueue, type Place, type QueueOwner } from "../deadline-queue.ts";
+import { BusyError, costOfCall } from "@coterie/log-engine";
+import { FairQueue, type QueuedCall, shedReason, type TimeLimit } from "@coterie/log-engine/internal";
 import type { ErrorClasses } from "../errors.ts";
 import { type Kind, kinds, remoteLimits } from "../frames.ts";
 import { Queue } from "../queue.ts";
 import type { Parcel } from "../wire.ts";
 
 export interface CallOptions extends Wait {
+  readonly timeLimit?: TimeLimit | undefined;
   /** Whether the call changes something. Its errors then have `mayCommit` if a gateway may have run it. */
   readonly isChange?: boolean;
   /** Lets the call fail if its connection ends, because sending it again could apply it twice. */
@@ -30,15 +31,21 @@ export function kindOf({ isUrgent, isChange, isPoll }: CallOptions): Kind {
   return isChange || isPoll ? kinds.call : kinds.readingCall;
 }
 
-export interface OpenCall extends Parcel {
+/** The services of a client take turns. */
+interface Service {
+  /** The last change that has succeeded, and when. */
+  changed: number;
+  changedAt: number;
+}
+
+export interface OpenCall extends Parcel, QueuedCall {
+  readonly client: Service;
   readonly method: string;
   kind: Kind;
   readonly timeoutMs: number;
   deadline: number;
-  refuseAt: number;
+  limitMs: number;
   readonly options: CallOptions;
-  /** Set while the call waits for room in the window. */
-  place: Place<OpenCall> | undefined;
   /** Whether the current connection has the call. */
   isSent: boolean;
   /** How often the call was sent. */
@@ -50,15 +57,16 @@ export interface OpenCall extends Parcel {
 const countMax = 1_000_000;
 const bytesMax = 512 * 1024 * 1024;
 const numberMax = 0xffff_fffe;
-/** A call takes at least this share of the window. */
-const slotBytes: number = remoteLimits.windowBytes / remoteLimits.window;
+
+export const refusal = (waitedMs: number): Error => new BusyError(shedReason(waitedMs));
 
 /** The calls that wait for an answer, and the window of those that are sent. Polls and urgent calls are outside the window. */
 export class OpenCalls {
   /** In the order in which they were made. */
   readonly #all: Map<number, OpenCall> = new Map();
   #first: Queue<OpenCall> = new Queue();
-  readonly #others: DeadlineQueue<OpenCall>;
+  readonly #others: FairQueue<OpenCall>;
+  readonly #services: Map<string, Service> = new Map();
   #number = 0;
   #bytes = 0;
   /** The calls that are sent, without the polls. */
@@ -66,15 +74,9 @@ export class OpenCalls {
   sentBytes = 0;
   #onDeleted: ((call: OpenCall) => void) | undefined;
 
-  /** `refuse` gets the calls that would wait beyond their deadlines, and must delete them. */
-  constructor(refuse: QueueOwner<OpenCall>["refuse"]) {
-    this.#others = new DeadlineQueue({
-      underWay: () => Math.max(this.#sent * slotBytes, this.sentBytes),
-      refuse(call, neededMs) {
-        call.place = undefined;
-        refuse(call, neededMs);
-      },
-    });
+  /** `refuse` gets the calls that are shed, and must delete them. */
+  constructor(refuse: (call: OpenCall, error: Error) => void) {
+    this.#others = new FairQueue((call, waitedMs) => refuse(call, refusal(waitedMs)));
   }
 
   /** Whether the gateway should answer a call soon. */
@@ -109,7 +111,9 @@ export class OpenCalls {
     while (this.#all.has(this.#number));
     const lane = options.isUrgent ? "urgent" : options.isPoll ? "side" : "main";
     const deadline = now + timeoutMs;
-    const refuseAt = lane === "main" && !options.isPatient ? deadline : Number.POSITIVE_INFINITY;
+    const { ms = timeoutMs, isRenewed = false } = options.timeLimit ?? {};
+    const service = method.slice(0, method.indexOf("."));
+    if (!this.#services.has(service)) this.#services.set(service, { changed: 0, changedAt: -Infinity });
     const call: OpenCall = {
       method,
       kind: kinds.call,
@@ -118,13 +122,16 @@ export class OpenCalls {
       lane,
       timeoutMs,
       deadline,
-      refuseAt,
+      client: this.#services.get(service)!,
+      cost: costOfCall(value.length),
+      since: ms > timeoutMs ? deadline - ms : now,
+      limitMs: lane === "main" && !options.isPatient && !isRenewed ? ms : Number.POSITIVE_INFINITY,
       options,
-      place: undefined,
       isSent: false,
       sendings: 0,
       sentAt: 0,
     };
+    if (this.#others.sheds(call, now)) throw refusal(now - call.since);
     this.#all.set(call.number, call);
     this.#bytes += value.length;
     return call;
@@ -145,36 +152,47 @@ export class OpenCalls {
   }
 
   #takeOther(now: number): OpenCall | undefined {
-    const call = this.#others.first?.item;
-    if (call === undefined) return undefined;
-    call.place = undefined;
-    this.#others.drain(now);
+    const call = this.#others.next(now);
+    if (call) this.#others.take(call, now);
     return call;
+  }
+
+  succeeded({ lane, options, client, number, sentAt }: OpenCall, now: number): void {
+    if (lane !== "main") return;
+    this.#others.completed(now - sentAt, now);
+    if (!options.isChange) return;
+    client.changed = number;
+    client.changedAt = now;
+  }
+
+  missed(call: OpenCall, now: number): boolean {
+    return this.#others.missed(call, now);
+  }
+
+  /** The deadline, which moves when a piece of a patient call leaves, or when a change before a renewed call succeeds. */
+  deadlineOf({ deadline, number, client, options: { timeLimit } }: OpenCall): number {
+    const isRenewed = timeLimit?.isRenewed && client.changed < number;
+    return isRenewed ? Math.max(deadline, client.changedAt + timeLimit.ms) : deadline;
   }
 
   /** Lets a call wait to be sent, for the first time or again. */
   enqueue(call: OpenCall, now: number): void {
     this.#mark(call, false);
     // A refusal promises that the call had no effect.
-    if (call.sendings > 0 && call.options.isChange) call.refuseAt = Number.POSITIVE_INFINITY;
+    if (call.sendings > 0 && call.options.isChange) call.limitMs = Number.POSITIVE_INFINITY;
     if (call.lane !== "main") this.#first.add(call);
-    else call.place = this.#others.add(call, Math.max(slotBytes, call.value.length), call.refuseAt, now);
+    else this.#others.add(call, now);
   }
 
   enqueueAll(now: number): void {
     this.#first = new Queue();
-    for (const call of this.#all.values()) this.#dequeue(call);
+    for (const call of this.#all.values()) this.#others.delete(call);
     for (const call of this.#all.values()) this.enqueue(call, now);
-  }
-
-  #dequeue(call: OpenCall): void {
-    if (call.place) this.#others.remove(call.place);
-    call.place = undefined;
   }
 
   delete(call: OpenCall): void {
     this.#mark(call, false);
-    this.#dequeue(call);
+    this.#others.delete(call);
     this.#all.delete(call.number);
     this.#bytes -= call.value.length;
     this.#onDeleted?.(call);

@@ -8,20 +8,6 @@ import {
 } from "../errors.ts";
 import { decode, kinds, type Message, type Welcome } from "../frames.ts";
 
-const causes = {
-  window: "The client makes calls faster than the cluster answers them",
-  upload: "The client sends more than its connection can carry",
-  download: "The client reads more than its connection can carry",
-  gateway: "The client makes calls faster than its node runs them",
-} as const;
-
-/** The error for a call that cannot meet its deadline. */
-export function refusal(cause: keyof typeof causes, neededMs: number): Error {
-  return new BusyError(
-    `${causes[cause]}: this call would need about ${neededMs} ms, which is too long for its time limit.`,
-  );
-}
-
 /** The error for a call that uses this path of a feature. */
 export function unsupported(node: string, path: string): Error {
   const [method, ...steps] = path.split("/");
@@ -31,11 +17,15 @@ export function unsupported(node: string, path: string): Error {
 
 /** Returns undefined if the answer is a result. */
 export function errorIn(
-  { kind, timeoutMs, value }: Required<Message>,
+  { kind, value }: Required<Message>,
   classes: ErrorClasses | undefined,
 ): Error | undefined {
-  if (kind === kinds.busyGateway) return refusal("gateway", timeoutMs);
-  if (kind === kinds.busyConnection) return refusal("download", timeoutMs);
+  if (kind === kinds.busyGateway)
+    return new BusyError("The client makes calls faster than its node runs them. This one had no effect.");
+  if (kind === kinds.busyConnection)
+    return new BusyError(
+      "The client reads more than its connection can carry. The node has dropped this answer.",
+    );
   return kind === kinds.error ? receivedError(decode(value) as SentError, classes) : undefined;
 }
 

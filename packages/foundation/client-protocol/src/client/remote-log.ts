@@ -107,9 +107,9 @@ export class RemoteLog<Command, Result, Query, Answer> {
   /** `isBackground` applies only to a repeatable command. */
   async propose(
     command: Command,
-    options: Pick<CallOptions, keyof Wait | "isBackground"> = {},
+    options: Pick<CallOptions, keyof Wait | "isBackground" | "timeLimit"> = {},
   ): Promise<Result> {
-    const { signal, timeoutMs, isBackground = false } = options;
+    const { signal, timeoutMs, timeLimit, isBackground = false } = options;
     if (this.#options.isRepeatable?.(command)) {
       const proposal: Proposal = { command: encodePooled(command), seen: this.#seen };
       return this.call("propose", proposal, {
@@ -130,7 +130,11 @@ export class RemoteLog<Command, Result, Query, Answer> {
       try {
         // The commands that have waited for the session go first.
         if (session && (hasWaited || this.#waiting === 0))
-          return await session.propose(command, urgency ? { ...wait, ...callOptionsFor[urgency] } : wait);
+          return await session.propose(command, {
+            ...wait,
+            timeLimit,
+            ...(urgency && callOptionsFor[urgency]),
+          });
         hasWaited = true;
         this.#waiting++;
         try {
@@ -193,10 +197,17 @@ export class RemoteLog<Command, Result, Query, Answer> {
       encode: encodePooled,
       propose: (
         command,
-        { once, signal, timeoutMs = 0, isUrgent = false, isPatient = false }: ProposeOptions & CallOptions,
+        {
+          once,
+          signal,
+          timeoutMs = 0,
+          timeLimit,
+          isUrgent = false,
+          isPatient = false,
+        }: ProposeOptions & CallOptions,
       ) => {
         const proposal: Proposal = { command, seen: this.#seen, once, signatures };
-        const options = { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true, isUrgent, isPatient };
+        const options = { signal, timeoutMs, timeLimit, isChange: true, isUrgent, isPatient };
         return this.call<Result>("propose", proposal, options).catch(rethrowWithOutcome);
       },
       // The log ends idle sessions.
@@ -204,7 +215,6 @@ export class RemoteLog<Command, Result, Query, Answer> {
       clock: this.link.clock,
       limits: { ...pending, timeoutMs: this.#options.timeoutMs },
       answersMax,
-      urgencyOf: (command) => this.#options.urgencyOf?.(command),
       busy: (what) => new BusyError(what),
       timedOut: (timeoutMs) => this.link.timedOut(timeoutMs, false),
     });

@@ -1,5 +1,5 @@
-import type { Place } from "../deadline-queue.ts";
-import { type Kind, kinds, type Message } from "../frames.ts";
+import type { QueuedCall, TimeLimit } from "@coterie/log-engine/internal";
+import { type Kind, kinds, type Message, remoteLimits } from "../frames.ts";
 import type { Access } from "./access.ts";
 import type { MemoryShare } from "./request-memory.ts";
 
@@ -42,7 +42,7 @@ export type Methods = Readonly<Record<string, Method>>;
 /** Calls up to this total size, and smaller polls, run even if the node's budget is used up. So a worker keeps its leases. */
 export const smallBytes: number = 16 * 1024;
 
-export class RunningCall implements Call {
+export class RunningCall implements Call, QueuedCall {
   readonly caller: Caller;
   readonly number: number;
   readonly kind: Kind;
@@ -50,7 +50,12 @@ export class RunningCall implements Call {
   timeoutMs: number;
   /** The encoded call, until it begins. */
   value: Uint8Array | undefined;
-  place: Place<RunningCall> | undefined;
+  /** The memory that the call takes until it begins. */
+  readonly cost: number;
+  readonly since: number;
+  limitMs: number;
+  /** Known once the call has begun, unless the client is of an earlier release. */
+  timeLimit: TimeLimit | undefined;
   /** Whether the call is urgent and short, so that it never waits behind others. */
   readonly isExpress: boolean;
   /** The memory that the argument takes. */
@@ -65,9 +70,19 @@ export class RunningCall implements Call {
     this.number = number;
     this.kind = kind;
     this.deadline = now + timeoutMs;
-    this.timeoutMs = timeoutMs;
+    this.timeoutMs = this.limitMs = timeoutMs;
+    this.since = now;
+    this.cost = value.length + 512;
     this.value = value;
     this.isExpress = kind === kinds.urgentCall && value.length <= smallBytes;
+  }
+
+  /** Takes the time limit that the client has sent with the call. */
+  limitTo(ms: unknown, isRenewed: boolean): void {
+    if (typeof ms !== "number" || !(ms >= 0)) return;
+    this.limitMs = ms;
+    this.timeLimit = { ms: isRenewed ? Math.min(ms, remoteLimits.callMsMax) : ms, isRenewed };
+    if (isRenewed) this.timeoutMs = this.timeLimit.ms;
   }
 
   get signal(): AbortSignal {

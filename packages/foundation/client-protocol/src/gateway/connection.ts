@@ -1,4 +1,5 @@
 import { BusyError, type Cancel, OptionError, StoppedError, withoutContext } from "@coterie/host";
+import { FairQueue } from "@coterie/log-engine/internal";
 import { encodePooled } from "@coterie/state-machine";
 import { DiskError } from "@coterie/storage";
 import type { Carrier } from "../carrier.ts";
@@ -16,9 +17,8 @@ import {
   type Welcome,
 } from "../frames.ts";
 import { Queue } from "../queue.ts";
-import { type Parcel, shortBytes, Wire } from "../wire.ts";
+import { hasExpired, type Parcel, shortBytes, Wire } from "../wire.ts";
 import type { Access } from "./access.ts";
-import { Arrivals } from "./arrivals.ts";
 import { type Caller, type Method, RunningCall, smallBytes } from "./call.ts";
 import { decoded } from "./fields.ts";
 import { identify, type PassSigner } from "./pass.ts";
@@ -75,7 +75,11 @@ export class Connection implements Caller {
   readonly #pollMemory: MemoryShare;
   /** What has arrived while the connection was paused. */
   readonly #frames: Queue<Uint8Array> = new Queue();
-  readonly #arrivals: Arrivals = new Arrivals((call, ms) => {
+  /** The calls that have not begun, and their memory. */
+  readonly #express: FairQueue<RunningCall> = new FairQueue(() => {});
+  #waitingBytes = 0;
+  readonly #others: FairQueue<RunningCall> = new FairQueue((call, ms) => {
+    this.#waitingBytes -= call.cost;
     this.#forget(call);
     this.#refuse(call.number, kinds.busyGateway, ms);
   });
@@ -157,8 +161,16 @@ export class Connection implements Caller {
     this.#wire.tell({ kind: kinds.move, number: 0, value: encode(clients) });
   }
 
+  get #waiting(): number {
+    return this.#express.size + this.#others.size;
+  }
+
+  #queueOf({ isExpress }: RunningCall): FairQueue<RunningCall> {
+    return isExpress ? this.#express : this.#others;
+  }
+
   get #hasWork(): boolean {
-    return this.#frames.size + this.#arrivals.size + this.#ready.size + this.#readyExpress.size > 0;
+    return this.#frames.size + this.#waiting + this.#ready.size + this.#readyExpress.size > 0;
   }
 
   /** Serves urgent calls, reads frames, and serves the other calls, for as long as the client has room and is within its rates. */
@@ -178,9 +190,9 @@ export class Connection implements Caller {
         this.#pause(now, at > now ? at : Number.POSITIVE_INFINITY);
         break;
       }
-      if (expressAt <= now) this.#serve(this.#readyExpress, this.#arrivals.firstExpress, now);
+      if (expressAt <= now) this.#serve(this.#readyExpress, this.#express.next(now), now);
       else if (readAt <= now) this.#read(this.#frames.take()!, now);
-      else this.#serve(this.#ready, this.#arrivals.firstOther, now);
+      else this.#serve(this.#ready, this.#others.next(now), now);
       now = turns.worked(now);
     }
     this.#isWorking = false;
@@ -188,7 +200,7 @@ export class Connection implements Caller {
   }
 
   #expressAt(now: number): number {
-    const next = this.#arrivals.firstExpress;
+    const next = this.#express.next(now);
     if (this.#readyExpress.size === 0 && !next) return Number.POSITIVE_INFINITY;
     const hasRoom =
       this.#readyExpress.size > 0 || this.#expressBytes < expressBytesMax || this.#hasRoom(next!);
@@ -204,11 +216,11 @@ export class Connection implements Caller {
 
   /** A paced client stops by itself, and its receipts must still be read. */
   get #isFull(): boolean {
-    return this.#arrivals.bytes > (this.#wire.isPaced ? pauseBytes : holdBytes);
+    return this.#waitingBytes > (this.#wire.isPaced ? pauseBytes : holdBytes);
   }
 
   #othersAt(now: number): number {
-    const next = this.#arrivals.firstOther;
+    const next = this.#others.next(now);
     if (this.#ready.size === 0 && !next) return Number.POSITIVE_INFINITY;
     const hasRoom = this.#ready.size > 0 || this.#hasRoom(next!);
     return hasRoom && this.#wire.queuedBytes <= pauseBytes ? this.#throttle.resumeAt : now + recheckMs;
@@ -224,7 +236,7 @@ export class Connection implements Caller {
 
   /** Stops the client while too much waits here, and lets it continue afterward. */
   #pushBack(): void {
-    const isHolding = this.#wire.isPaced && this.#arrivals.bytes > holdBytes;
+    const isHolding = this.#wire.isPaced && this.#waitingBytes > holdBytes;
     if (isHolding !== this.#isHolding) this.#wire.tell({ kind: kinds.hold, number: Number(isHolding) });
     this.#isHolding = isHolding;
     if (this.#isPaused === (this.#frames.size > 0 || this.#isFull)) return;
@@ -259,7 +271,11 @@ export class Connection implements Caller {
     const step = ready.size > 0 ? ready.take() : undefined;
     if (step) return this.#continue(step[0], step[1], now);
     const call = next!;
-    const value = this.#arrivals.take(call, now);
+    const value = call.value!;
+    call.value = undefined;
+    this.#waitingBytes -= call.cost;
+    this.#queueOf(call).take(call, now);
+    this.#queueOf(call).completed(0, now);
     this.#count(call, 1, value.length);
     call.timeoutMs = Math.max(0, Math.round(call.deadline - now));
     this.#continue(call, () => this.#begin(call, value), now);
@@ -280,7 +296,7 @@ export class Connection implements Caller {
     try {
       const messages = messagesIn(frame);
       if (messages.length === 0) throw new RangeError();
-      const mustWait = this.#arrivals.size > 0;
+      const mustWait = this.#waiting > 0;
       for (const one of messages) {
         if (this.closed.aborted) return;
         const whole = this.#wire.receive(one);
@@ -301,7 +317,7 @@ export class Connection implements Caller {
   /** Throws if the client breaks the protocol. */
   #onMessage(message: Required<Message>, now: number): void {
     const { kind, number, value } = message;
-    if (kind === kinds.cancel) return this.#cancel(number);
+    if (kind === kinds.cancel) return this.#cancel(number, now);
     if (kind === kinds.move) {
       this.#spreader.noteMove(this);
       return this.close();
@@ -314,9 +330,10 @@ export class Connection implements Caller {
     }
     if (number === ownCall) return this.#pong();
     const call = new RunningCall(this, message, now);
-    const mayRefuse = this.#marksUrgency && kind !== kinds.urgentCall;
+    if (!this.#marksUrgency || kind === kinds.urgentCall) call.limitMs = Number.POSITIVE_INFINITY;
     this.#running.set(number, call);
-    this.#arrivals.add(call, mayRefuse ? call.deadline : Number.POSITIVE_INFINITY, now);
+    this.#waitingBytes += call.cost;
+    this.#queueOf(call).add(call, now);
   }
 
   #pong(): void {
@@ -324,16 +341,19 @@ export class Connection implements Caller {
     this.#wire.tell({ kind: kinds.result, number: ownCall, value: nothing });
   }
 
-  #cancel(number: number): void {
+  #cancel(number: number, now: number): void {
     const call = this.#running.get(number);
     call?.abort();
-    if (call && this.#arrivals.remove(call)) this.#forget(call);
-    this.#wire.withdraw(number);
+    this.#wire.withdraw(number, true);
+    if (!call || !this.#queueOf(call).delete(call)) return;
+    if (hasExpired(call, now)) this.#others.missed(call, now);
+    this.#waitingBytes -= call.cost;
+    this.#forget(call);
   }
 
-  #refuse(number: number, kind: Message["kind"], neededMs: number): void {
+  #refuse(number: number, kind: Message["kind"], waitedMs: number): void {
     this.#gateway.counts.errors++;
-    this.#wire.tell({ kind, number, timeoutMs: neededMs });
+    this.#wire.tell({ kind, number, timeoutMs: waitedMs });
   }
 
   #greet({ version, name, isPaced, isLocal, isVisit, lost, pass }: Hello): Welcome {
@@ -357,16 +377,16 @@ export class Connection implements Caller {
   #begin(call: RunningCall, bytes: Uint8Array): unknown {
     const { host, counts } = this.#gateway;
     const { value, cost } = decoded("The call", bytes);
-    const [name, argument] = Array.isArray(value) ? value : [];
+    const [name, argument, limitMs, isRenewed] = Array.isArray(value) ? value : [];
     if (typeof name !== "string") throw new OptionError("The call is malformed.");
     if (name === "ping") return null;
     counts.calls++;
+    call.limitTo(limitMs, isRenewed === true);
     call.bytes = cost;
     call.countIn(this.#callMemory);
     this.#runningBytes += cost;
     if (call.isExpress) this.#expressBytes += cost;
-    if (this.#running.size - this.#arrivals.size > remoteLimits.callsMax + remoteLimits.pollsMax)
-      throw tooMany();
+    if (this.#running.size - this.#waiting > remoteLimits.callsMax + remoteLimits.pollsMax) throw tooMany();
     const method = this.#gateway.method(name);
     if (!(method instanceof Promise)) return this.#run(call, name, method, argument);
     const since = host.clock.now();
@@ -394,7 +414,7 @@ export class Connection implements Caller {
       }
     } else {
       call.timeoutMs = Math.min(call.timeoutMs, remoteLimits.callMsMax);
-      if (this.#running.size - this.#arrivals.size - this.#polls > remoteLimits.callsMax) throw tooMany();
+      if (this.#running.size - this.#waiting - this.#polls > remoteLimits.callsMax) throw tooMany();
     }
     return method.run(argument, call);
   }
@@ -442,9 +462,9 @@ export class Connection implements Caller {
     const value = encodePooled(result);
     const isSide = value.length <= shortBytes;
     const lane = call.kind === kinds.urgentCall ? "urgent" : isSide ? "side" : "main";
-    const refuseAt = call.kind === kinds.readingCall ? call.deadline : Number.POSITIVE_INFINITY;
+    const read = call.kind === kinds.readingCall ? call : undefined;
     this.#count(call, 0, value.length);
-    this.#wire.send({ kind, number: call.number, value, lane, refuseAt }, now);
+    this.#wire.send({ kind, number: call.number, value, lane, read }, now);
   }
 
   /** Tells the client the reason, if there is one. */

@@ -28,6 +28,7 @@ import {
   silenceMs,
 } from "./channels.ts";
 import { LeaderFinder } from "./leader-finder.ts";
+import { RenewedCalls } from "./renewed-calls.ts";
 
 /** Options of `followLog`. */
 export interface FollowOptions<Command, Result, Query, Answer> {
@@ -98,6 +99,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   readonly #gate: StateGate;
   /** The asynchronous command that is running. */
   #applying: Promise<unknown> | undefined;
+  readonly #renewed: RenewedCalls<ForwardResponse>;
   readonly #leaderFinder: LeaderFinder = new LeaderFinder((leader) => this.#canFollow(leader));
 
   constructor(host: Host, options: FollowOptions<Command, Result, Query, Answer>, channels?: FollowChannels) {
@@ -108,6 +110,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#timeoutMs = timeoutMs;
     this.#ownsChannels = channels === undefined;
     this.#channels = channels ?? openFollowChannels(host, group);
+    this.#renewed = new RenewedCalls(
+      host.clock,
+      (ms) => new TimeoutError("A proposal", ms, this.#members.leader, true),
+    );
     this.#members = new AskedMembers(
       host,
       members,
@@ -271,10 +277,16 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     this.#counts.proposals++;
     const bytes = this.#machine.commands.encode(command);
-    const { result, index, leader } = await this.#forward("A proposal", bytes, { signal, timeoutMs });
+    const { isRenewed } = options.timeLimit ?? {};
+    const { result, index, leader } = await (isRenewed
+      ? this.#renewed.run((wait) => this.#forward("A proposal", bytes, wait), bytes.length, {
+          signal,
+          timeoutMs,
+        })
+      : this.#forward("A proposal", bytes, { signal, timeoutMs }));
     this.#leaderFinder.answered(this.#members.current, leader);
     // The next read here must see this command, so wait for it. The command has taken effect, even if the wait is interrupted.
-    const left = Math.max(0, deadline - this.#host.clock.now());
+    const left = isRenewed ? timeoutMs : Math.max(0, deadline - this.#host.clock.now());
     await this.#applies(index, { signal }, left).catch(() => {});
     return this.#machine.results.decode(result);
   }

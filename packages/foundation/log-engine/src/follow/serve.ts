@@ -27,6 +27,7 @@ import {
 } from "./channels.ts";
 import { type Copy, Feed, pageBytesMax } from "./feed.ts";
 import { FollowerVersions } from "./follower-versions.ts";
+import { renewedMsMax } from "./renewed-calls.ts";
 
 /** Handles requests from nodes without a copy of the service's state. `from` is the sender, as verified by the transport. */
 export interface ClientHandler {
@@ -184,16 +185,27 @@ function serveFollowers<Command, Result, Query, Answer>(
     }
   }
 
+  /** The nodes with open commands. They take turns in the log's queue. */
+  const senders = new Map<NodeId, { open: number }>();
+  const propose = async (command: Command, call: IncomingCall, timeoutMs: number): Promise<Result> => {
+    const sender = senders.get(call.from) ?? { open: 0 };
+    if (sender.open++ === 0) senders.set(call.from, sender);
+    // Listening to the signal costs more than most commands, so only a long wait does.
+    const signal = timeoutMs > renewedMsMax / 2 ? call.signal : undefined;
+    try {
+      return await log.propose(command, { timeoutMs, signal, caller: { caller: sender } });
+    } finally {
+      if (--sender.open === 0) senders.delete(call.from);
+    }
+  };
+
   const forward = ({ command }: ForwardRequest, call: IncomingCall): Promise<ForwardResponse> =>
     answer(call, async ({ timeoutMs }) => {
       demandMember(call.from);
-      // The signal is not passed on, because listening to it costs more than most commands, and a caller that has given up does
-      // not learn the outcome anyway.
-      const wait = { timeoutMs };
       const result =
         command === undefined
-          ? await barrier(wait)
-          : encoded(await log.propose(feed.machine.commands.decode(command), wait));
+          ? await barrier({ timeoutMs })
+          : encoded(await propose(feed.machine.commands.decode(command), call, timeoutMs));
       // The caller waits until its copy has reached this index. Wake the feed, in case no command follows.
       feed.wake();
       return result;

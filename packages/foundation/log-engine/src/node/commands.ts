@@ -84,7 +84,6 @@ export class Commands<Command, Result> {
       limits,
       answersMax: replica.answersMax,
       busy: (what) => proposer.busy(what),
-      urgencyOf: (command) => this.#opened.options.stateMachine.urgencyOf?.(command),
       timedOut: (timeoutMs) => proposer.timedOut(timeoutMs, false),
     });
   }

@@ -1,17 +1,18 @@
 import { type Cancel, type Clock, type WaitFailures, Waiting } from "@coterie/host";
 import { type LoggedCommand, type Outcome, ResultNotKeptError, type Urgency } from "@coterie/state-machine";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
-import { linksOf } from "../links.ts";
 import { Checks, type ProposeOptions } from "../options.ts";
-import { Backlog, type BacklogCall, costOfCall } from "../overload/backlog.ts";
+import { costOfCall, FairQueue, type QueuedCall, shedReason } from "../overload/fair-queue.ts";
 import { type Flight, SendWindow } from "../overload/send-window.ts";
 import type { OpenedLog } from "./open.ts";
 import { WriteTimer } from "./write-times.ts";
 
-/** How often a member looks for lost commands that block its window, and for commands that have become due. */
+/** How often a member looks for lost commands that block its window. */
 const sweepMs = 100;
+/** A remote caller must get its refusal before it times out, or it would not know the outcome. */
+const answerMsMax = 500;
 
-interface Proposal extends BacklogCall {
+interface Proposal extends QueuedCall {
   readonly number: number;
   readonly data: Uint8Array;
   readonly caller: ProposeOptions["caller"];
@@ -34,7 +35,7 @@ export interface ProposerParts {
 
 /**
  * Callers that are waiting until their command is applied on this member. The core gets only a window of commands. The others
- * wait in a backlog, where they can still be dropped, refused or overtaken.
+ * wait in a queue, where they can still be dropped, refused or overtaken.
  */
 export class Proposer<Result> {
   readonly timer: WriteTimer = new WriteTimer();
@@ -44,15 +45,15 @@ export class Proposer<Result> {
   readonly #parts: ProposerParts | undefined;
   readonly #checks: Checks;
   readonly #waiting: Waiting<Outcome<Result>>;
-  readonly #window: SendWindow = new SendWindow(() => this.#distanceMs());
-  readonly #backlog: Backlog<Proposal>;
+  readonly #window: SendWindow = new SendWindow();
+  readonly #queue: FairQueue<Proposal> = new FairQueue(({ number }, waitedMs) =>
+    this.#waiting.refuse(number, this.busy(shedReason(waitedMs))),
+  );
   /** By the core's id. */
   readonly #sent: Map<number, Proposal> = new Map();
   /** Sent commands whose callers have given up. They keep their room in the window until they are applied or seem lost. */
   readonly #abandoned: Map<Proposal, { readonly term: number; readonly at: number }> = new Map();
   #cancelSweep: Cancel | undefined;
-  /** Whether the next command was not due at the last check. Only a sweep is then sure to start it. */
-  #isEarly = false;
   #total = 0;
   #refused = 0;
 
@@ -63,17 +64,6 @@ export class Proposer<Result> {
     this.#clock = opened.host.clock;
     this.#checks = new Checks(opened.protocol.errors);
     this.#waiting = new Waiting(this.#clock);
-    this.#backlog = new Backlog(this.#clock, {
-      running: () => this.#window.cost,
-      baseMs: () => this.#window.baseMs,
-      fits: ({ cost }) => this.#fits(cost),
-      start: (proposal) => {
-        if (proposal.caller?.isAborted) return this.#skip(proposal);
-        this.#send(proposal, this.#clock.now());
-        parts?.touch();
-      },
-      refuse: ({ number }, reason) => this.#waiting.refuse(number, this.busy(reason)),
-    });
   }
 
   get metrics(): Readonly<Record<"waiting" | "bytes" | "total" | "refused", number>> {
@@ -89,9 +79,13 @@ export class Proposer<Result> {
     this.#checks.wait(options);
     const { timeoutMs = this.#opened.limits.timeoutMs } = options;
     const cost = costOfCall(data.length);
-    const mayGo = this.#backlog.size === 0 && this.#fits(cost);
+    const mayGo = this.#queue.size === 0 && this.#window.fits(cost);
     const lack = this.#lack(data.length, 1);
-    const urgency = mayGo && this.#backlog.isClear && !lack ? undefined : this.#urgencyOf(command);
+    const limit = options.timeLimit ?? options.caller?.timeLimit;
+    const waitedMs = options.timeLimit?.isRenewed ? 0 : (options.timeLimit?.ms ?? 0) - timeoutMs;
+    const hasWaited = waitedMs >= 1;
+    const now = this.#clock.now();
+    const urgency = mayGo && !hasWaited && !lack ? undefined : this.#urgencyOf(command);
     if (lack && (!urgency || this.#lack(data.length, 2))) throw this.busy(lack);
     options.signal?.throwIfAborted();
     const proposal: Proposal = {
@@ -103,25 +97,42 @@ export class Proposer<Result> {
       version: options.raisesTo,
       isRepeated: false,
       cost,
-      since: this.#clock.now(),
-      timeoutMs: urgency ? Number.POSITIVE_INFINITY : timeoutMs,
+      since: hasWaited ? now - waitedMs : now,
+      deadline: now + timeoutMs,
+      limitMs: urgency || limit?.isRenewed ? Number.POSITIVE_INFINITY : (limit?.ms ?? timeoutMs),
       id: undefined,
       flight: undefined,
     };
-    const refusal = this.#backlog.refusalOf(proposal);
-    if (refusal) return refusal.then((reason) => Promise.reject(this.busy(reason)));
+    if (this.#queue.sheds(proposal, now)) throw this.busy(shedReason(waitedMs));
     this.#total++;
-    if (mayGo) this.#send(proposal, proposal.since);
-    else if (urgency === "first") this.#propose(proposal, proposal.since);
+    if (mayGo) this.#send(proposal, now);
+    else if (urgency === "first") this.#propose(proposal, now);
     else {
-      this.#backlog.add(proposal);
+      this.#queue.add(proposal, now);
       this.#sweepLater();
     }
     const failures: WaitFailures = {
-      timedOut: () => this.timedOut(timeoutMs, this.#abandon(proposal)),
+      renewedUntil: () => {
+        if (limit?.isRenewed)
+          return Math.min(this.#queue.completedAt, proposal.flight?.sentAt ?? Infinity) + limit.ms;
+        return proposal.id === undefined && this.#missed(proposal) ? 0 : proposal.deadline;
+      },
+      timedOut: () => {
+        const isShed = this.#missed(proposal) && proposal.id === undefined;
+        const mayCommit = this.#abandon(proposal);
+        return isShed
+          ? this.busy(shedReason(this.#clock.now() - proposal.since))
+          : this.timedOut(timeoutMs, mayCommit);
+      },
       aborted: () => this.#abandon(proposal),
     };
-    return this.#waiting.wait(proposal.number, options, timeoutMs, failures, data.length);
+    const answerMs =
+      mayGo || !proposal.client || limit?.isRenewed ? 0 : Math.min(answerMsMax, timeoutMs / 10);
+    return this.#waiting.wait(proposal.number, options, timeoutMs - answerMs, failures, data.length);
+  }
+
+  #missed(proposal: Proposal): boolean {
+    return !proposal.caller?.isAborted && this.#queue.missed(proposal, this.#clock.now());
   }
 
   timedOut(timeoutMs: number, mayCommit: boolean): Error {
@@ -154,20 +165,6 @@ export class Proposer<Result> {
     return logged.kind === "close" ? "in-order" : this.#parts?.urgencyOf(logged.command);
   }
 
-  /** A forwarded command takes two round trips. This member knows only the first one. */
-  #distanceMs(): number {
-    const { leader } = this.#core.inspection;
-    const { id, transport } = this.#opened.host;
-    if (leader === null || leader === id) return 0;
-    return 2 * linksOf(transport).roundTripMs(leader, this.#clock.now());
-  }
-
-  #fits(cost: number): boolean {
-    const { dueAt } = this.#window;
-    this.#isEarly = dueAt > Number.NEGATIVE_INFINITY && dueAt > this.#clock.now();
-    return !this.#isEarly && this.#window.fits(cost);
-  }
-
   #send(proposal: Proposal, now: number): void {
     this.#propose(proposal, now);
     proposal.flight = this.#window.send(proposal.cost, now);
@@ -182,8 +179,7 @@ export class Proposer<Result> {
   #abandon(proposal: Proposal): boolean {
     const now = this.#clock.now();
     this.timer.add(now - proposal.since);
-    this.#backlog.abandoned(proposal, now);
-    const mayCommit = !this.#backlog.delete(proposal) && this.#core.forgetProposal(proposal.id!);
+    const mayCommit = !this.#queue.delete(proposal) && this.#core.forgetProposal(proposal.id!);
     if (mayCommit && proposal.flight)
       this.#abandoned.set(proposal, { term: this.#core.inspection.term, at: now });
     else this.#drop(proposal);
@@ -192,19 +188,13 @@ export class Proposer<Result> {
     return mayCommit || proposal.isRepeated;
   }
 
-  #skip(proposal: Proposal): void {
-    const now = this.#clock.now();
-    this.#backlog.abandoned(proposal, now);
-    this.#waiting.refuse(proposal.number, this.timedOut(now - proposal.since, false));
-  }
-
   #drop(proposal: Proposal): void {
     this.#abandoned.delete(proposal);
     if (this.#sent.delete(proposal.id!) && proposal.flight) this.#window.drop(proposal.flight);
   }
 
-  #sweepLater(isDue: boolean = this.#abandoned.size > 0 || this.#isEarly): void {
-    if (!isDue || this.#backlog.size === 0) return;
+  #sweepLater(isDue: boolean = this.#abandoned.size > 0): void {
+    if (!isDue || this.#queue.size === 0) return;
     this.#cancelSweep ??= this.#clock.wake(this.#clock.now() + sweepMs, () => {
       this.#cancelSweep = undefined;
       this.advance();
@@ -219,8 +209,18 @@ export class Proposer<Result> {
       if (isRecent && term === this.#core.inspection.term) break;
       this.#drop(proposal);
     }
-    this.#backlog.advance();
-    this.#sweepLater(this.#isEarly);
+    if (this.#queue.size === 0) return;
+    const now = this.#clock.now();
+    for (let next = this.#queue.next(now); next; next = this.#queue.next(now)) {
+      if (next.caller?.isAborted) {
+        this.#queue.delete(next);
+        this.#waiting.refuse(next.number, this.timedOut(now - next.since, false));
+      } else if (this.#window.fits(next.cost)) {
+        this.#queue.take(next, now);
+        this.#send(next, now);
+        this.#parts?.touch();
+      } else return;
+    }
   }
 
   /** Called when a command of another member is applied. */
@@ -238,7 +238,7 @@ export class Proposer<Result> {
     this.#sent.delete(id);
     if (proposal.flight) {
       this.#window.complete(proposal.flight, now);
-      this.#backlog.completed(proposal.cost, proposal.flight.sentAt, now);
+      this.#queue.completed(now - proposal.flight.sentAt, now);
     } else this.#window.passed(proposal.cost);
     if (this.#abandoned.size > 0 && this.#abandoned.delete(proposal)) return;
     this.timer.add(now - proposal.since);
@@ -253,9 +253,9 @@ export class Proposer<Result> {
   /** `endsLater`: the commands that wait behind these must not take effect either. */
   unknown(ids: readonly number[], endsLater = false): void {
     const sent = ids.flatMap((id) => this.#sent.get(id) ?? []);
-    for (const proposal of endsLater ? [...sent, ...this.#backlog.calls] : sent) {
+    for (const proposal of endsLater ? [...sent, ...this.#queue.calls()] : sent) {
       if (!this.#abandoned.has(proposal)) this.timer.add(this.#clock.now() - proposal.since);
-      this.#backlog.delete(proposal);
+      this.#queue.delete(proposal);
       this.#drop(proposal);
       this.#waiting.refuse(proposal.number, new this.#opened.protocol.errors.OutcomeUnknownError());
     }
@@ -269,8 +269,7 @@ export class Proposer<Result> {
 
   refuseAll(error: () => Error): void {
     this.#cancelSweep?.();
-    for (const proposal of this.#backlog.calls) this.#backlog.delete(proposal);
-    this.#backlog.endPause();
+    for (const proposal of this.#queue.calls()) this.#queue.delete(proposal);
     this.#waiting.refuseAll(error);
   }
 }

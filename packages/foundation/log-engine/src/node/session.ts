@@ -2,7 +2,7 @@ import { BusyError, type Clock, Waiting } from "@coterie/host";
 import { ResultNotKeptError, SessionExpiredError, type Urgency } from "@coterie/state-machine";
 import { OutcomeUnknownError } from "../errors.ts";
 import type { Limits, ProposeOptions } from "../options.ts";
-import { Backlog, type BacklogCall, costOfCall } from "../overload/backlog.ts";
+import { shedReason } from "../overload/fair-queue.ts";
 
 interface SessionParts<Command, Result> {
   /** Encodes a command. Throws what the state machine's codec throws. */
@@ -13,15 +13,11 @@ interface SessionParts<Command, Result> {
   readonly limits: Pick<Limits, "timeoutMs" | "pendingMax" | "pendingBytesMax">;
   /** How many results every member keeps for a session. */
   readonly answersMax: number;
-  /** An urgent command is not refused for lack of time. */
+  /** @deprecated Has no effect. */
   readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly busy: (what: string) => Error;
   /** The error for a command that was not proposed in time. */
   readonly timedOut: (timeoutMs: number) => Error;
-}
-
-interface Held extends BacklogCall {
-  readonly sequence: number;
 }
 
 /**
@@ -44,24 +40,15 @@ export class Session<Command, Result> {
   readonly #held: Set<number> = new Set();
   /** The commands after `#answered` that the log has refused. They have no result, so they take no room. */
   readonly #refused: Set<number> = new Set();
-  readonly #backlog: Backlog<Held>;
   readonly #waiting: Waiting<void>;
-  /** The cost of the commands that are proposed. */
-  #running = 0;
+  /** No held command has a lower number. */
+  #firstHeld = 0;
+  #succeededAt = Number.NEGATIVE_INFINITY;
 
   constructor(id: number, parts: SessionParts<Command, Result>) {
     this.id = id;
     this.#parts = parts;
     this.#waiting = new Waiting(parts.clock);
-    this.#backlog = new Backlog(parts.clock, {
-      running: () => this.#running,
-      fits: ({ sequence }) => this.#mayGo(sequence),
-      start: ({ sequence }) => {
-        this.#held.delete(sequence);
-        this.#waiting.answer(sequence, undefined);
-      },
-      refuse: ({ sequence }, reason) => this.#waiting.refuse(sequence, parts.busy(reason)),
-    });
   }
 
   /**
@@ -71,12 +58,7 @@ export class Session<Command, Result> {
   async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
     // A command that cannot be encoded gets no number, because the number would hold back later commands.
     const encoded = this.#parts.encode(command);
-    const mayGo = this.#backlog.size === 0 && this.#mayGo(this.#sequence + 1);
-    const call =
-      mayGo && this.#backlog.isClear ? undefined : this.#nextCall(command, encoded.length, options);
-    const refusal = call && this.#backlog.refusalOf(call);
-    if (refusal) throw this.#parts.busy(await refusal);
-    if (mayGo) {
+    if (this.#held.size === 0 && this.#mayGo(this.#sequence + 1)) {
       this.#unanswered.set(++this.#sequence, 0);
       return this.#propose(this.#sequence, encoded, options);
     }
@@ -84,17 +66,23 @@ export class Session<Command, Result> {
     this.#admit(encoded.length);
     const sequence = ++this.#sequence;
     this.#unanswered.set(sequence, 1);
-    const timeoutMs = await this.#hold(call!, encoded.length, options);
+    const timeoutMs = await this.#hold(sequence, encoded.length, options);
     this.#unanswered.set(sequence, 0);
-    return this.#propose(sequence, encoded, { ...options, timeoutMs });
+    const { timeLimit = { ms: options.timeoutMs ?? this.#parts.limits.timeoutMs } } = options;
+    return this.#propose(sequence, encoded, { ...options, timeoutMs, timeLimit });
   }
 
-  #nextCall(command: Command, bytes: number, options: ProposeOptions): Held {
-    const { clock, limits, urgencyOf } = this.#parts;
-    const timeoutMs = urgencyOf?.(command)
-      ? Number.POSITIVE_INFINITY
-      : (options.timeoutMs ?? limits.timeoutMs);
-    return { sequence: this.#sequence + 1, cost: costOfCall(bytes), since: clock.now(), timeoutMs };
+  #release(): void {
+    for (; this.#held.size > 0; this.#firstHeld++) {
+      if (!this.#held.has(this.#firstHeld)) continue;
+      if (!this.#mayGo(this.#firstHeld)) return;
+      this.#held.delete(this.#firstHeld);
+      this.#waiting.answer(this.#firstHeld, undefined);
+    }
+  }
+
+  #renewed(deadline: number, { timeLimit }: ProposeOptions): number {
+    return timeLimit?.isRenewed ? Math.max(deadline, this.#succeededAt + timeLimit.ms) : deadline;
   }
 
   /** Whether members have room for the command's result in addition to all results that may still be requested. */
@@ -114,29 +102,31 @@ export class Session<Command, Result> {
   }
 
   /** Resolves with the remaining time once the command may be proposed. */
-  async #hold(call: Held, bytes: number, options: ProposeOptions): Promise<number> {
-    const { clock, limits, timedOut } = this.#parts;
+  async #hold(sequence: number, bytes: number, options: ProposeOptions): Promise<number> {
+    const { clock, limits, timedOut, busy } = this.#parts;
     const { timeoutMs = limits.timeoutMs } = options;
     const deadline = clock.now() + timeoutMs;
-    const without = { timedOut: () => timedOut(timeoutMs) };
-    const { sequence } = call;
+    const without = {
+      timedOut: () =>
+        clock.now() - this.#succeededAt < timeoutMs / 2 ? busy(shedReason(timeoutMs)) : timedOut(timeoutMs),
+      renewedUntil: () => this.#renewed(deadline, options),
+    };
+    if (this.#held.size === 0) this.#firstHeld = sequence;
     this.#held.add(sequence);
-    this.#backlog.add(call);
     try {
       await this.#waiting.wait(sequence, options, timeoutMs, without, bytes);
     } catch (error) {
-      if (this.#backlog.delete(call)) this.#backlog.abandoned(call, clock.now());
       this.#held.delete(sequence);
       this.#settle(sequence);
-      this.#backlog.advance();
+      this.#release();
       throw error;
     }
-    return Math.max(0, deadline - clock.now());
+    return Math.max(0, this.#renewed(deadline, options) - clock.now());
   }
 
   /** Whether commands wait for earlier ones. No command of the session can overtake them. */
   static isHolding<Command, Result>(session: Session<Command, Result>): boolean {
-    return session.#backlog.size > 0;
+    return session.#held.size > 0;
   }
 
   /** The number of the latest command, for `retry`. */
@@ -152,24 +142,14 @@ export class Session<Command, Result> {
   }
 
   async #propose(sequence: number, command: Uint8Array, options: ProposeOptions): Promise<Result> {
-    const cost = costOfCall(command.length);
-    const startedAt = this.#parts.clock.now();
-    let hasSucceeded = false;
     this.#join(sequence, 1);
-    this.#running += cost;
     try {
       const result = await this.#answer(sequence, command, options);
-      hasSucceeded = true;
+      this.#succeededAt = this.#parts.clock.now();
       return result;
-    } catch (error) {
-      const { timeoutMs = this.#parts.limits.timeoutMs } = options;
-      if (error instanceof BusyError) this.#backlog.refusedLater(cost, timeoutMs);
-      throw error;
     } finally {
       this.#join(sequence, -1);
-      this.#running -= cost;
-      if (hasSucceeded) this.#backlog.completed(cost, startedAt, this.#parts.clock.now());
-      this.#backlog.advance();
+      this.#release();
     }
   }
 
@@ -187,13 +167,13 @@ export class Session<Command, Result> {
       try {
         const result = await this.#parts.propose(command, {
           ...options,
-          timeoutMs: deadline - clock.now(),
+          timeoutMs: Math.max(0, this.#renewed(deadline, options) - clock.now()),
           once,
         });
         this.#settle(sequence);
         return result;
       } catch (error) {
-        if (error instanceof OutcomeUnknownError && clock.now() < deadline) {
+        if (error instanceof OutcomeUnknownError && clock.now() < this.#renewed(deadline, options)) {
           unknown = error;
           continue;
         }

@@ -6,6 +6,7 @@ const risingFactor = 1.4;
 
 /**
  * Measures how fast a backlog drains. It takes the best of the last intervals, so an election or a pause does not count.
+ * @deprecated No queue uses it any longer.
  * @internal
  */
 export class DrainRate {

@@ -1,5 +1,5 @@
 import { type Clock, OptionError, reserveShare, TimeoutError, type Wait } from "@coterie/host";
-import type { ReplicatedLog, Session } from "@coterie/log-engine";
+import type { ProposeOptions, ReplicatedLog, Session } from "@coterie/log-engine";
 import { Admission, ChangeWaiter } from "@coterie/service-blocks/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Refusal, Result } from "../core/commands.ts";
@@ -32,7 +32,7 @@ const batchedMax = 50_000;
 const noneAdded: BatchResult = { values: [] };
 
 /** The remaining time of a put. */
-type LeftWait = Wait & { readonly timeoutMs: number };
+type LeftWait = Wait & Pick<ProposeOptions, "timeLimit"> & { readonly timeoutMs: number };
 
 type SessionsLog = ReplicatedLog<Command, Result, Query, Answer>;
 
@@ -178,8 +178,9 @@ export class Producer {
     this.#batched -= puts.length;
   }
 
-  #left({ signal }: Wait, deadline: number): LeftWait {
-    return { signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) };
+  #left({ signal, timeoutMs }: Wait, deadline: number): LeftWait {
+    const timeLimit = { ms: timeoutMs ?? this.#timeoutMs, isRenewed: timeoutMs === undefined };
+    return { signal, timeoutMs: Math.max(0, deadline - this.#clock.now()), timeLimit };
   }
 
   #after(since: number, options: PutOptions): PutOptions {
