@@ -80,6 +80,7 @@ const cases = {
   "all nodes down": ["NodeDown", { "up{}": "1x10 0x50", [group("term")]: "3x10" }],
   "no leader": ["NoLeader", { [group("has_leader")]: 0, [group("is_leader")]: 0 }],
   "a node without contact": ["NodeCutOff", { [group("has_leader")]: [1, 1, 0] }],
+  "a listed problem": ["Problem", { 'coterie_problem{kind="failed-jobs",name="mails",level="major"}': 1 }],
   "two voters": ["TooFewVoters", { [group("voters")]: 2 }],
   "an election each minute": ["FrequentElections", { [group("term")]: "3+1x60" }],
   "many pending writes": ["WritesPilingUp", { [group("pending_writes")]: [2_000, 0, 0] }],

@@ -1,4 +1,4 @@
-import { divertWarnings, OptionError } from "@coterie/options";
+import { divertWarnings, OptionError, printable } from "@coterie/options";
 import { withoutContext } from "#context";
 import { errorText } from "./errors.ts";
 
@@ -28,7 +28,7 @@ export function openLog(logger: Logger | undefined, common: LogFields = {}): Log
   const warn = (text: string): void =>
     withoutContext(() =>
       globalThis.process?.emitWarning
-        ? globalThis.process.emitWarning(text, "CoterieWarning")
+        ? globalThis.process.emitWarning(printable(text, "message"), "CoterieWarning")
         : console.warn(text),
     );
   if (logger === undefined)

@@ -1,4 +1,4 @@
-// Reads durations, times and switches as people type them. Each function returns undefined instead of guessing.
+// Reads durations, sizes, times and switches as people type them. Each function returns undefined instead of guessing.
 
 const units: readonly (readonly [names: RegExp, ms: number])[] = [
   [/^(?:ms|msecs?|milliseconds?)$/i, 1],
@@ -23,6 +23,17 @@ export function parseDuration(text: string): number | undefined {
     return "";
   });
   return text.trim() !== "" && rest === "" && Number.isFinite(ms) ? Math.round(ms) : undefined;
+}
+
+/**
+ * The bytes of a size such as `500000`, `500m`, `20GB` or `1.5 GiB`.
+ * @internal
+ */
+export function parseSize(text: string): number | undefined {
+  const [, digits, unit = "", binary] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i)?)?b?$/i.exec(text.trim()) ?? [];
+  const power = ["", "k", "m", "g", "t"].indexOf(unit.toLowerCase());
+  const bytes = Math.floor(Number(digits) * (binary ? 1_024 : 1_000) ** power);
+  return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
 const localTime = /^(\d{4}-\d\d-\d\d)(?:T| +)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? *([AP]M)? *(.*)$/;

@@ -1,4 +1,5 @@
 // Warnings that concern the process, and no single node.
+import { printable } from "./printable.ts";
 
 /** Receives a warning's text, and its name, such as `CoterieSlowDiskWarning`. */
 export type WarningListener = (text: string, name: string) => void;
@@ -14,7 +15,7 @@ export function emitWarning(warning: string | Error, name = "CoterieWarning"): v
   const { process, console } = globalThis;
   if (latest) latest.listener(isText ? warning : warning.message, isText ? name : warning.name);
   else if (typeof process?.emitWarning !== "function") console.warn(warning);
-  else if (isText) process.emitWarning(warning, name);
+  else if (isText) process.emitWarning(printable(warning, "message"), name);
   else process.emitWarning(warning);
 }
 

@@ -38,3 +38,7 @@ export { whyNotReady } from "./node/readiness.ts";
 export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";
 export { surviveReloadSignal } from "./node/reload-signal.ts";
 export { addRoundTrips, measureRoundTrips } from "./node/round-trips.ts";
+export { isOwnViewRoute, type OwnView, onOwnView } from "./problems/own-view.ts";
+export type { ListedProblem } from "./problems/problem.ts";
+export { listedWork, missingMajority, statusProblems, workSubjects } from "./problems/status-problems.ts";
+export { counted, distanceText, durationText, numberText, shortened } from "./problems/wording.ts";

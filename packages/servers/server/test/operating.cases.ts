@@ -177,3 +177,57 @@ test.serial("recover and adopt take only the folder of a stopped node [slow]", a
   t.regex(await ask("recover"), /cluster .* needs no recovery/);
   t.regex(await ask("adopt"), /is adopted/);
 });
+
+test.serial(
+  "the command, the console and the metrics list the same problems, and the node stays ready [slow]",
+  async (t) => {
+    const { cluster, ask } = await start(t);
+    const queue = await (await cluster.queues()).open("mail", { attemptsMax: 1 });
+    await queue.put(1);
+    await (await queue.get()).reject();
+    await queue.pause();
+    const order = defineWorkflow({ run: () => Promise.reject(new Error("No\x1b[2J")) });
+    const first = (await cluster.objects({ order })).get("order", "1");
+    await first.start();
+    await t.throwsAsync(first.result());
+    const { attention } = JSON.parse((await ask("problems --json")).split("\n")[0].replace("failed: ", ""));
+    t.deepEqual(
+      attention.map(({ kind }) => kind),
+      ["failed-jobs", "failed-runs", "paused"],
+    );
+    const page = await (await fetch(await listen(t, createConsole(cluster)))).text();
+    for (const { kind, name, text } of attention) {
+      t.true(page.includes(text), text);
+      t.true(cluster.prometheus().includes(`coterie_problem{kind="${kind}",name="${name}"`));
+    }
+    t.is(await ask("ready"), "a is ready");
+    for (const line of ["problems", "runs list order"]) t.regex(await ask(line), /No\\u001b/);
+    const { token } = await cluster.tokens.create({ scopes: ["cluster:read"] });
+    const limited = await ask("problems", { COTERIE_TOKEN: token });
+    t.regex(limited, /^failed.*may not read/);
+    t.notRegex(limited, /mail|order/);
+
+    const old = await listen(t, (request, response) => {
+      request.url = request.url.replace("problems", "missing");
+      cluster.handle(request, response);
+    });
+    cluster.host.health.impair("A sync hangs.");
+    t.regex(await ask(`problems --url ${old}`), /^failed.*earlier release.*A sync hangs/s);
+  },
+);
+
+test.serial("commands escape control characters, read sizes, and name a missing file", async (t) => {
+  const { cluster, ask, file } = await start(t);
+  const key = "a\n\r\x9b\u202e";
+  await ask(["put", key, "1"]);
+  t.is(await ask("list"), "a\\n\\u000d\\u009b\\u202e");
+  t.is(JSON.parse(await ask("list --json")).key, key);
+  await (await cluster.queues()).open("mail");
+  t.like(JSON.parse(await ask("jobs configure mail bytesMax=500m ttlMs=5m --json")), {
+    bytesMax: 5e8,
+    ttlMs: 3e5,
+  });
+  t.like(JSON.parse(await ask("quota set store 20GB --json")), { bytes: 2e10 });
+  for (const name of ["verify-backup", "list-backup"])
+    t.regex(await ask([name, file]), /^failed.*does not exist/);
+});

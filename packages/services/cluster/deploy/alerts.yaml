@@ -89,6 +89,13 @@ groups:
   # The nodes of `openCluster` and `coterie serve`.
   - name: coterie-cluster
     rules:
+      - alert: CoterieProblem
+        expr: max by (job, kind, name, level) (coterie_problem)
+        for: 10m
+        labels: { severity: '{{ if eq $labels.level "minor" }}info{{ else }}warning{{ end }}' }
+        annotations:
+          summary: "The cluster needs attention: {{ $labels.kind }} {{ $labels.name }}"
+          description: "The command problems and the console's overview say what to do."
       - alert: CoterieNodeNotReady
         expr: coterie_cluster_ready == 0
         for: 5m

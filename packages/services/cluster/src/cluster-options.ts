@@ -1,4 +1,5 @@
 import { type Log, withoutContext } from "@coterie/host";
+import { printable } from "@coterie/node-kit";
 import type { ClientOptions } from "./client/connect.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
 import type { ServicesOptions } from "./services/options.ts";
@@ -64,7 +65,7 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
 
 /** The option `log`, or its default. */
 export function logOf({ log, logger }: ClusterOptions): (line: string) => void {
-  return log ?? (logger ? () => {} : (line) => console.error(`coterie: ${line}`));
+  return log ?? (logger ? () => {} : (line) => console.error(`coterie: ${printable(line, "message")}`));
 }
 
 /** Returns a function that writes a line to the options `logger` and `log`. */

@@ -1,6 +1,7 @@
 import type { Link } from "@coterie/client-protocol/internal";
 import type { NodeId, Wait } from "@coterie/host";
 import type { Views } from "@coterie/objects/remote";
+import type { ListedProblem } from "@coterie/server-shell/internal";
 
 /** One connection of a client. */
 export interface ClientView {
@@ -48,6 +49,8 @@ export interface Inspector {
   objects(query: Views.ObjectsQuery, wait?: Wait): Promise<Views.ObjectsView>;
   object(query: Views.DetailQuery, wait?: Wait): Promise<Views.ObjectView | undefined>;
   act(order: Views.RunOrder, wait?: Wait): Promise<Views.RunOutcome>;
+  /** Everything that needs attention, as the node sees it. */
+  problems?(wait?: Wait): Promise<readonly ListedProblem[]>;
   /** Asks all nodes for their clients. */
   clients(query: ClientsQuery, wait?: Wait): Promise<ClientsView>;
 }
@@ -61,6 +64,7 @@ export function remoteInspector(link: Link): Inspector {
     internalKeys: (wait) => ask("internalKeys")(null, wait),
     types: (wait) => ask("types")(null, wait),
     health: (wait) => ask("health")(null, wait),
+    problems: (wait) => ask("problems")(null, wait),
     runs: ask("runs"),
     errors: ask("errors"),
     run: ask("run"),

@@ -1,5 +1,6 @@
 // These tests watch the process's warnings, so they run one after another.
 import { setTimeout as sleep } from "node:timers/promises";
+import { emitWarning, openLog } from "@coterie/node-kit";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { temporaryFolder } from "@coterie/test-support";
 import { jsonCodec } from "@coterie/transport";
@@ -93,4 +94,13 @@ test.serial("a function is refused as a logger", async (t) => {
     name: "OptionError",
     message: /info, warn and error/,
   });
+});
+
+test.serial("without a logger, a message can neither control the terminal nor forge a line", (t) => {
+  const [original, texts] = [process.emitWarning, []];
+  t.teardown(() => Object.assign(process, { emitWarning: original }));
+  process.emitWarning = (text) => texts.push(text);
+  openLog(undefined).write("warn", "a\x1b[2J\nb");
+  emitWarning("a\x1b[2J\nb");
+  t.deepEqual(texts, Array(2).fill("a\\u001b[2J\n  b"));
 });

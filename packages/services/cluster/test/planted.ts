@@ -19,8 +19,8 @@ export const planted = [
   {
     name: "unsynced-backup",
     what: "does not sync a backup file",
-    file: "../../servers/server/src/commands/backup.ts",
-    find: "promisify(fsync)(file.fd)",
+    file: "../../servers/server/src/commands/output-file.ts",
+    find: "sync(file.fd)",
     replace: "Promise.resolve()",
     test: "../../../apps/cluster/test/backup.cases.ts",
   },

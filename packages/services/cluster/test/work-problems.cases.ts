@@ -3,6 +3,7 @@ import test from "ava";
 import { listedQueues } from "../src/gateway/listed-queues.ts";
 import { defineTask, defineWorkflow } from "../src/index.ts";
 import { namesPerKindMax } from "../src/metrics/work-problems.ts";
+import { VoterLog } from "../src/problems/voter-log.ts";
 import { testCluster } from "../src/testing/index.ts";
 
 const minute = 60_000;
@@ -161,4 +162,21 @@ test("work problems: a run and a schedule that no process runs [slow]", async (t
   await cluster.objects({ flow });
   await tasks.work("report", () => {});
   await expectAfter(1);
+});
+
+test("the log names a voter that fails or stays away, once, but not one that restarts", (t) => {
+  const lines = [];
+  let states = { a: "failed", b: "left", c: "left" };
+  const log = new VoterLog(
+    { member: (id) => ({ state: states[id] }) },
+    { writeHere: (text) => lines.push(text.split(".")[0]) },
+  );
+  for (const now of [0, 19_999]) log.check(["a", "b", "c"], now);
+  states = { a: "alive", b: "alive", c: "left" };
+  for (const now of [20_000, 60_000]) log.check(["a", "b", "c"], now);
+  t.deepEqual(lines, [
+    "The voter a does not answer",
+    "The voter a answers again",
+    "The voter c does not answer",
+  ]);
 });

@@ -27,7 +27,7 @@ import { renderDetail } from "./views/detail.ts";
 import type { ShownFilter } from "./views/filters.ts";
 import { type Notice, renderFrame, renderMessage, renderNotice, sectionOf } from "./views/frame.ts";
 import { renderList, type Tab } from "./views/list.ts";
-import { type Reported, renderOverview } from "./views/overview.ts";
+import { type PlacedProblem, type Reported, renderOverview } from "./views/overview.ts";
 import { renderQuestion } from "./views/question.ts";
 import type { Visit } from "./views/visit.ts";
 
@@ -37,6 +37,7 @@ export interface Subject {
   readonly panels: readonly Panel[];
   /** Returns the sentence under the heading of the first page. */
   readonly summary: () => string;
+  readonly problems?: (signal: AbortSignal) => Promise<readonly PlacedProblem[]>;
   readonly decisions: () => readonly Decision[];
 }
 
@@ -190,10 +191,17 @@ export class Pages {
       const all = (problems ?? []).map((one) => (typeof one === "string" ? { text: one } : one));
       return { panel, problems: all, figures: figures ?? [] };
     });
+    const listed = await this.#glance(async (signal) => (await this.#subject.problems?.(signal)) ?? []).catch(
+      (error: unknown) => [{ panel: "Members", text: `Members: no answer. ${errorText(error)}` }],
+    );
+    const ofCluster = listed.map((problem): Reported => {
+      const panel = this.#panels.find(({ title }) => title === problem.panel)!;
+      return { panel, problems: [problem], figures: [] };
+    });
     return renderOverview(
       visit,
       this.#subject.summary(),
-      await Promise.all(reports),
+      [...ofCluster, ...(await Promise.all(reports))],
       this.#subject.decisions(),
     );
   }

@@ -1,11 +1,6 @@
-const grouped = new Intl.NumberFormat("en-US");
+import { durationText } from "@coterie/server-shell/internal";
 
-export const numberText = (value: number): string => grouped.format(value);
-
-/** `1 key`, `2,000 keys`. */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${numberText(count)} ${count === 1 ? one : many}`;
-}
+export { counted, distanceText, durationText, numberText, shortened } from "@coterie/server-shell/internal";
 
 /** The number in a text like `12` or `#12`. */
 export function numberIn(text: string): number | undefined {
@@ -20,14 +15,6 @@ export function bytesText(bytes: number): string {
   return `${value.toFixed(power > 0 && value < 10 ? 1 : 0)} ${units[power]}`;
 }
 
-export function durationText(ms: number): string {
-  const seconds = Math.round(ms / 1_000);
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 48 * 3_600) return `${Math.floor(seconds / 3_600)} h`;
-  return `${numberText(Math.floor(seconds / 86_400))} days`;
-}
-
 /** A duration that may be short: `12 ms`, `1.5 s`, `3 min 20 s`. */
 export function spanText(ms: number): string {
   if (ms < 999.5) return `${Math.round(ms)} ms`;
@@ -40,13 +27,3 @@ export function spanText(ms: number): string {
 
 /** `2026-03-01 14:05:09 UTC`; empty for an invalid time. */
 export const clockText = (at: number): string => new Date(at).toJSON()?.replace(/T(.{8}).*/, " $1 UTC") ?? "";
-
-/** `3 min ago`, `in 2 h`. */
-export function distanceText(at: number, now: number): string {
-  if (Math.abs(now - at) < 1_000) return "now";
-  return at < now ? `${durationText(now - at)} ago` : `in ${durationText(at - now)}`;
-}
-
-export function shortened(text: string, lengthMax: number): string {
-  return text.length > lengthMax ? `${text.slice(0, lengthMax).toWellFormed()}…` : text;
-}

@@ -90,7 +90,10 @@ test("all is well only if the runs could be checked", async (t) => {
   await shows(user, /All is well/);
   await objects[Symbol.asyncDispose]();
   const withoutInspector = { host: node.host, status: () => node.status(), store: () => node.store() };
-  t.regex((await userOf(withoutInspector as never).open()).text, /needs attention.*Runs: no answer/);
+  t.regex(
+    (await userOf(withoutInspector as never).open()).text,
+    /needs attention.*runs could not be checked/,
+  );
   // A worker of an earlier release does this when it starts.
   await objects.store.put("$objects/reserve", " ");
   t.regex((await user.open()).text, /needs? attention.*The runs of order are not indexed yet/);
@@ -193,7 +196,12 @@ test("the overview reports a voter and a spare that do not answer, and a backup 
   const status = node.status();
   const away = (id: string, votes: boolean) => ({ ...status.members[0]!, id, votes, state: "failed" });
   const backup = { url: "s3://b", ageMs: 7_200_000, problem: "The backup lacks the latest writes." };
-  const reported = { ...status, backup, members: [...status.members, away("b", true), away("c", false)] };
+  const third = { ...away("d", true), state: "alive" };
+  const reported = {
+    ...status,
+    backup,
+    members: [...status.members, third, away("b", true), away("c", false)],
+  };
   const { text } = await userOf({ host: node.host, status: () => reported } as never).open();
   t.regex(text, /A restore would lose the last 2 h\. Check that the nodes can reach and write s3:/);
   t.regex(

@@ -98,6 +98,20 @@ export class CommittedLog {
     return end < 0 ? entries : entries.slice(0, end);
   }
 
+  /**
+   * The commands on this member's disk after `index`, even if it does not know them to be committed. Throws the journal's errors.
+   * @internal
+   */
+  async *storedAfter(index: number): AsyncGenerator<unknown> {
+    const { lastIndex } = this.#progress().log as Log;
+    for (let next = index + 1; next <= lastIndex; ) {
+      const entries = await this.#opened.durable.journal.read(next, lastIndex, 2 ** 20);
+      if (entries.length === 0) return;
+      yield* entries.map((entry) => this.commandOf(entry)).filter((command) => command !== undefined);
+      next += entries.length;
+    }
+  }
+
   /** The command for the state machine in an entry. Undefined if the entry has none. */
   commandOf({ kind, data }: Entry): unknown {
     const logged = kind === EntryKind.COMMAND ? decodeCommand(data) : undefined;

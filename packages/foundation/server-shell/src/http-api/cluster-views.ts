@@ -1,4 +1,5 @@
 import type { Wait } from "@coterie/host";
+import { outageOf } from "../problems/status-problems.ts";
 import { type ApiAnswer, type ApiRequest, json } from "./request.ts";
 
 interface Member {
@@ -41,7 +42,8 @@ export async function clusterStatus(cluster: Cluster, { wait }: ApiRequest): Pro
   const store = await opening?.catch(() => undefined);
   const { store_keys, store_keys_total: keys = store_keys } = store?.metrics() ?? {};
   const releases = Object.fromEntries(members.map((member) => [member.id, member.release]));
-  return json({ id, ...groups[mainGroup], keys, groups, releases, clusterVersion });
+  const outage = outageOf({ id, members, groups: { [mainGroup]: groups[mainGroup] ?? { leader: null } } });
+  return json({ id, ...groups[mainGroup], keys, groups, releases, clusterVersion, outage });
 }
 
 /** `removed`: a node whose removal is committed, although this node may not have applied it yet. */

@@ -1,6 +1,7 @@
 // What the commands of all servers have in common: signals, exit codes, and `recover`.
 import { parseArgs } from "node:util";
 import { errorText, type NodeId, plainValue } from "@coterie/host";
+import { printable } from "@coterie/node-kit";
 import type { Disk } from "@coterie/storage";
 import { InsecureAddressError } from "@coterie/transport";
 import { type NodeOptions, RunningNode } from "./node.ts";
@@ -39,7 +40,7 @@ export interface ServerProcess {
 /** Runs a server's command line. The exit code is 0 after a signal, 1 if the node fails, and 2 if it does not start. */
 export async function runServer(command: ServerCommand, args: readonly string[]): Promise<void> {
   const { name, group, replicated, ports } = command;
-  const warn = (text: string): void => console.error(`${name}: ${text}`);
+  const warn = (text: string): void => console.error(`${name}: ${printable(text, "message")}`);
   let stopping = false;
   const start: ServerProcess["start"] = (host, openParts) => {
     let current: RunningNode | undefined;

@@ -1,4 +1,4 @@
-import { parseDuration } from "@coterie/options";
+import { parseDuration, parseSize } from "@coterie/options";
 import { InvalidArgumentError } from "commander";
 import type { IfMatch } from "../client/client.ts";
 import { SettingsError } from "../errors.ts";
@@ -39,13 +39,13 @@ export function token(text: string): string {
 }
 
 /** Collects a repeatable option `KEY=VALUE` by key. */
-export function pairs<Value>(read: (text: string) => Value) {
+export function pairs<Value>(read: (text: string, key: string) => Value) {
   return (text: string, earlier: Readonly<Record<string, Value>> = {}): Readonly<Record<string, Value>> => {
     const [, key, value] = /^(.+?)=(.*)$/s.exec(text) ?? [];
     if (key === undefined) throw new InvalidArgumentError("Give KEY=VALUE.");
-    if (Object.hasOwn(earlier, key) && earlier[key] !== read(value!))
+    if (Object.hasOwn(earlier, key) && earlier[key] !== read(value!, key))
       throw new InvalidArgumentError(`Give the key ${key} only once.`);
-    return { ...earlier, [key]: read(value!) };
+    return { ...earlier, [key]: read(value!, key) };
   };
 }
 
@@ -55,4 +55,13 @@ export function duration(text: string): number {
   if (ms === undefined)
     throw new InvalidArgumentError("Give a number with a unit: 500ms, 30s, 5m, 2h or 90d.");
   return ms;
+}
+
+/** Parses a size, and returns bytes. */
+export function size(text: string): number {
+  const bytes = parseSize(text);
+  // Without a unit, 1.500 is more likely a grouped number than one byte.
+  if (bytes === undefined || /\.\d+\s*b?$/i.test(text))
+    throw new InvalidArgumentError("Give a size: 500000, 500MB, 20GB or 1.5GiB.");
+  return bytes;
 }

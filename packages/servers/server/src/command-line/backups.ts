@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { type Command, Option } from "commander";
 import type { OtherNodes } from "../commands/other-nodes.ts";
 import { SettingsError } from "../errors.ts";
@@ -20,13 +20,23 @@ Steps 2 and 3:
   ${name} recover data/a
   ${name} recover data/a --accept-loss`;
 
+/** Tells a file or a pipe from a continuous backup. Throws the system's error for a path that does not exist. */
+function isFile(url: string | undefined): boolean {
+  if (!url || (/^["'\s~]|^\w{2,}:\//.test(url) && !existsSync(url))) return false;
+  return url === "-" || !statSync(url).isDirectory();
+}
+
 /** Adds the commands that take and check backups, and that change the folder of a stopped node. */
 export function backupCommands(program: Command, others?: OtherNodes): void {
   const name = program.name();
   const files = (): Promise<typeof import("../commands/backup.ts")> => import("../commands/backup.ts");
   const folders = (): Promise<typeof import("../commands/folders.ts")> => import("../commands/folders.ts");
 
-  clusterCommand(program, "backup <file>", "write all data of a running cluster into one file")
+  clusterCommand(
+    program,
+    "backup <file>",
+    "write all data of a running cluster into one file; - is standard output",
+  )
     .addHelpText(
       "after",
       `\nThe file is not encrypted. "serve --restore FILE" restores it. Example:\n\n  ${name} backup shop.backup\n  ${name} verify-backup shop.backup`,
@@ -44,20 +54,20 @@ export function backupCommands(program: Command, others?: OtherNodes): void {
     .description("list the times and branches of a continuous backup; needs COTERIE_BACKUP_KEY")
     .argument(...urlArgument)
     .option(...jsonOption)
-    .action(async (url, options) =>
-      (await continuous()).showRanges({ ...options, url, signal: interrupted() }),
-    );
+    .action(async (url, options) => {
+      if (isFile(url)) throw new SettingsError("A backup file has only one point: use verify-backup.");
+      await (await continuous()).showRanges({ ...options, url, signal: interrupted() });
+    });
 
   program
     .command("verify-backup")
     .description("check a backup file, or check a continuous backup with a trial restore")
-    .argument("[url]", `a file, ${urlArgument[1]}`)
+    .argument("[url]", `a file, - for standard input, ${urlArgument[1]}`)
     .option("--at <time>", "the time to restore, such as 2026-01-31T14:05:00Z; default: the latest")
     .option("--branch <number>", "the branch to check; default: the one that a restore takes", Number)
     .option(...jsonOption)
     .action(async (url, options) => {
-      if (url === undefined || !statSync(url, { throwIfNoEntry: false })?.isFile())
-        return (await continuous()).verify({ ...options, url, signal: interrupted() });
+      if (!isFile(url)) return (await continuous()).verify({ ...options, url, signal: interrupted() });
       if (options.at !== undefined || options.branch !== undefined)
         throw new SettingsError("A backup file has only one point: leave out --at and --branch.");
       const contents = await (await files()).checkFile(url, others);

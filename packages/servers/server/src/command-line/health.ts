@@ -8,7 +8,7 @@ import {
   transfer,
   verifyData,
 } from "../commands/health.ts";
-import { duration, whole } from "./arguments.ts";
+import { duration, size } from "./arguments.ts";
 import { gatewayCommand } from "./options.ts";
 
 /** Adds the commands for readiness, problems, leaders, upgrades and space. */
@@ -45,8 +45,8 @@ For more space, enlarge the disks, or restart the nodes with a larger COTERIE_QU
   gatewayCommand(quota, "show", "show the use and the limit of each service").action(showQuota);
   gatewayCommand(quota, "set", "fix a limit, whatever space the disks have; not for a store with shards")
     .addArgument(new Argument("<service>").choices(["store", "queues"]))
-    .argument("<bytes>", "a number, or auto to let the cluster manage the limit again", (text) =>
-      text === "auto" ? text : whole(1, Number.MAX_SAFE_INTEGER)(text),
+    .argument("<bytes>", "a size such as 20GB, or auto to let the cluster manage the limit again", (text) =>
+      text === "auto" ? text : size(text),
     )
     .action(setQuota);
 }

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { printable } from "@coterie/options";
 import { type Command, Option } from "commander";
 import { pairs, revision, revisionOrNone } from "./arguments.ts";
 import { clientOf, clusterCommand, jsonOption } from "./options.ts";
@@ -26,8 +27,11 @@ export function keyCommands(program: Command): void {
     .action(async (key, { nodes, token, stale, json }) => {
       const found = await clientOf(nodes, { token }).get(key, stale ? "stale" : "linearizable");
       if (found && json) say(JSON.stringify({ key, revision: found.revision, ...jsonValue(found.value) }));
-      else if (found) process.stdout.write(found.value);
-      else program.error(`${program.name()}: there is no key ${key}`, { exitCode: 1 });
+      else if (found)
+        process.stdout.write(
+          process.stdout.isTTY ? printable(Buffer.from(found.value).toString(), "lines") : found.value,
+        );
+      else program.error(`${program.name()}: there is no key ${printable(key)}`, { exitCode: 1 });
     });
 
   clusterCommand(program, "delete <key>", "remove a key, or all keys with a prefix")
@@ -45,7 +49,7 @@ export function keyCommands(program: Command): void {
         );
       if (await clientOf(nodes, { token }).remove(key, ifMatch))
         sayResult(json, { key, removed: true }, "removed");
-      else program.error(`${program.name()}: there is no key ${key}`, { exitCode: 1 });
+      else program.error(`${program.name()}: there is no key ${printable(key)}`, { exitCode: 1 });
     });
 
   clusterCommand(program, "list", "print the keys, or those with a prefix, one per line")

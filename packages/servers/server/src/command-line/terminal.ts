@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { printable } from "@coterie/options";
 
 let name = "coterie-server";
 
@@ -9,7 +10,8 @@ export function setCommandName(called: string): void {
   name = called;
 }
 
-export const say = (text: string): void => console.log(text);
+/** Escapes control characters, except line feeds and tabs. JSON keeps its meaning. */
+export const say = (text: string): void => console.log(printable(text, "lines"));
 
 /** Prints a result as text or as JSON. */
 export function sayResult(json: boolean | undefined, result: unknown, text: string): void {
@@ -17,7 +19,7 @@ export function sayResult(json: boolean | undefined, result: unknown, text: stri
 }
 
 /** Prints a remark to standard error, so that it does not mix with the result. */
-export const note = (text: string): void => console.error(`${name}: ${text}`);
+export const note = (text: string): void => console.error(`${name}: ${printable(text, "message")}`);
 
 /** Exits when the output's reader, such as `head`, has closed the pipe. That is not an error. */
 function endWithReader(error: NodeJS.ErrnoException): void {

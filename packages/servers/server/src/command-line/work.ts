@@ -2,15 +2,19 @@ import { type Command, Option } from "commander";
 import { changeQueue, configureQueue, countJobs, listSchedules, removeSchedule } from "../commands/queues.ts";
 import { changeRuns, getRun, listRuns } from "../commands/runs.ts";
 import { SettingsError } from "../errors.ts";
-import { duration, pairs, whole } from "./arguments.ts";
+import { duration, pairs, size, whole } from "./arguments.ts";
 import { stateOption, wantedState } from "./job-status.ts";
 import { gatewayCommand } from "./options.ts";
 
 const positive = whole(1, Number.MAX_SAFE_INTEGER);
 
-function optionValue(text: string): number | null {
+/** An option's name says its unit. */
+function optionValue(text: string, name: string): number | null {
   if (text === "none") return null;
-  return /^\d+$/.test(text) ? Number(text) : duration(text);
+  if (/bytes/i.test(name)) return size(text);
+  return /Ms(?![a-z])/.test(name) && !/^\d+$/.test(text)
+    ? duration(text)
+    : whole(0, Number.MAX_SAFE_INTEGER)(text);
 }
 
 /** Adds the subcommands of `jobs` that repair a queue. */
@@ -51,7 +55,7 @@ export function queueCommands(jobs: Command): void {
   gatewayCommand(jobs, "configure <name>", "change the limits of a queue")
     .argument(
       "<option=value...>",
-      "such as ttlMs=1d, holdMsMax=5m, bytesMax=500000000 or rateMax=none",
+      "such as ttlMs=1d, holdMsMax=5m, bytesMax=500MB or rateMax=none",
       pairs(optionValue),
     )
     .action(configureQueue);

@@ -1,15 +1,14 @@
-import { createReadStream, fsync } from "node:fs";
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
-import { promisify } from "node:util";
+import { createReadStream } from "node:fs";
 import type { StoreClient } from "../client/client.ts";
+import { note } from "../command-line/terminal.ts";
 import { ClusterUnreachableError } from "../errors.ts";
 import { openBackup } from "./backup-kind.ts";
 import type { OtherNodes } from "./other-nodes.ts";
+import { isStandardOutput, type Write, writeOutput } from "./output-file.ts";
 
-async function* writtenTo(file: FileHandle, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* writtenTo(write: Write, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
-    await file.writeFile(chunk);
+    await write(chunk);
     yield chunk;
   }
 }
@@ -23,12 +22,12 @@ async function check(source: AsyncIterable<Uint8Array>, others?: OtherNodes): Pr
 }
 
 export const checkFile = (path: string, others?: OtherNodes): Promise<string> =>
-  check(createReadStream(path), others);
+  check(path === "-" ? process.stdin : createReadStream(path), others);
 
-/** Writes the backup to the file, and checks it. */
-async function receive(client: StoreClient, file: FileHandle, others?: OtherNodes): Promise<string> {
+/** Writes the backup, and checks it. */
+async function receive(client: StoreClient, write: Write, others?: OtherNodes): Promise<string> {
   try {
-    return await check(writtenTo(file, await client.backup()), others);
+    return await check(writtenTo(write, await client.backup()), others);
   } catch (error) {
     const { code } = error as { readonly code?: string };
     if (code === "CLUSTER_BACKUP")
@@ -43,35 +42,15 @@ async function receive(client: StoreClient, file: FileHandle, others?: OtherNode
   }
 }
 
-async function syncFolder(path: string): Promise<void> {
-  if (process.platform === "win32") return;
-  const folder = await open(path);
-  await promisify(fsync)(folder.fd).finally(() => folder.close());
-}
-
-/**
- * Takes a backup of a running cluster. The file gets its name only when it is complete and on disk, so that an earlier backup
- * with the same name is kept until then.
- */
+/** Takes a backup of a running cluster. */
 export async function backup(
   client: StoreClient,
   path: string,
   say: (text: string) => void,
   others?: OtherNodes,
 ): Promise<void> {
-  const temporary = `${path}.${process.pid}.part`;
-  const file = await open(temporary, "wx", 0o600);
-  try {
-    const contents = await receive(client, file, others);
-    // Under Yarn's Plug'n'Play, file handles have no working `sync`.
-    await promisify(fsync)(file.fd);
-    await file.close();
-    await rename(temporary, path);
-    await syncFolder(dirname(path));
-    say(`${path} has ${contents}`);
-  } catch (error) {
-    await file.close();
-    await rm(temporary, { force: true });
-    throw error;
-  }
+  const isPiped = isStandardOutput(path);
+  const contents = await writeOutput(path, (write) => receive(client, write, others));
+  if (isPiped) note(`the output has ${contents}`);
+  else say(`${path} has ${contents}`);
 }

@@ -1,7 +1,9 @@
 import type { ClusterStatus, ClusterVersionStatus } from "@coterie/cluster";
-import { splitList } from "@coterie/options";
+import { printable, splitList } from "@coterie/options";
+import type { ListedProblem } from "@coterie/server-shell/internal";
 import { askGateway, type GatewayOptions, gatewaysOf } from "../client/gateway.ts";
 import { note, sayResult } from "../command-line/terminal.ts";
+import { RequestRefusedError } from "../errors.ts";
 import { table } from "./table.ts";
 
 const healthOf = (options: GatewayOptions): Promise<ClusterStatus> =>
@@ -28,24 +30,27 @@ export async function ready(
   }
 }
 
+/** A node's status, with its list of problems. */
+async function attentionOf(
+  options: GatewayOptions,
+): Promise<ClusterStatus & { readonly attention: readonly ListedProblem[] }> {
+  try {
+    return await askGateway(options, { method: "GET", path: ["problems"] });
+  } catch (error) {
+    if (!(error instanceof RequestRefusedError) || error.status !== 404) throw error;
+    const [status, { statusProblems }] = await Promise.all([
+      healthOf(options),
+      import("@coterie/server-shell/internal"),
+    ]);
+    note(`${status.id} runs an earlier release, so only its console shows failed jobs and runs`);
+    return { ...status, attention: statusProblems(status, Date.now()) };
+  }
+}
+
 export async function problems(options: GatewayOptions): Promise<void> {
-  const status = await healthOf(options);
-  const { members, groups, zones = [], quotas = [], backup, problems = [] } = status;
-  const lines = [
-    ...members.flatMap(({ id, state, isLeaving }) =>
-      state === "alive" || isLeaving ? [] : `${id} has the state ${state}.`,
-    ),
-    ...members.flatMap(({ id, problems = [] }) => problems.map((text) => `${id}: ${text}`)),
-    ...Object.entries(groups).flatMap(([name, { leader }]) =>
-      leader ? [] : `The group ${name} has no leader.`,
-    ),
-    ...zones.flatMap(({ name, isCritical }) =>
-      isCritical ? `The loss of the zone ${name} would stop the cluster.` : [],
-    ),
-    ...quotas.flatMap(({ warning }) => warning ?? []),
-    ...(backup?.problem ? [backup.problem] : []),
-    ...problems.map(({ text }) => text),
-  ];
+  const status = await attentionOf(options);
+  const { members, attention } = status;
+  const lines = attention.map(({ text }) => printable(text));
   sayResult(options.json, status, lines.join("\n") || `${status.id} knows of no problem`);
   // This is only a remark, because a cluster may be meant to have one node.
   const voters = members.filter(({ votes }) => votes);

@@ -1,4 +1,5 @@
 import type { Changes } from "@coterie/console/api";
+import { printable } from "@coterie/options";
 import type { StoreClient } from "../client/client.ts";
 import { say } from "../command-line/terminal.ts";
 
@@ -16,7 +17,7 @@ export async function list(client: StoreClient, prefix: string, json = false): P
     true,
     "keys",
   );
-  for (const line of keys) say(json ? JSON.stringify(line) : line.key);
+  for (const line of keys) say(json ? JSON.stringify(line) : printable(line.key));
 }
 
 /** Changes several keys atomically. Throws `RequestRefusedError` when a key does not have the required revision. */
@@ -30,7 +31,7 @@ export async function txn(client: StoreClient, changes: Changes, json = false): 
   );
   if (json) return say(JSON.stringify({ revisions }));
   for (const [key, revision] of Object.entries(revisions))
-    say(`${key}: ${revision === 0 ? "removed" : `revision ${revision}`}`);
+    say(`${printable(key)}: ${revision === 0 ? "removed" : `revision ${revision}`}`);
 }
 
 export async function removeAll(client: StoreClient, prefix: string, json = false): Promise<void> {

@@ -1,5 +1,8 @@
+import { missingMajority } from "@coterie/server-shell/internal";
 import type { MemberView } from "../client/client.ts";
+import { isGateway } from "../client/http.ts";
 import { clientOf } from "../command-line/options.ts";
+import { note } from "../command-line/terminal.ts";
 import { RequestRefusedError } from "../errors.ts";
 import { table } from "./table.ts";
 
@@ -44,8 +47,16 @@ async function printed(members: Promise<readonly MemberView[]>, json?: boolean):
   }
 }
 
-export function members(nodes: readonly string[], json?: boolean, token?: string): Promise<string> {
-  return printed(clientOf(nodes, { token }).members(), json);
+export async function members(nodes: readonly string[], json?: boolean, token?: string): Promise<string> {
+  const all = await clientOf(nodes, { token }).members();
+  const away = missingMajority(
+    all.map(({ id, role, state = "" }) => ({ id, state, votes: role !== "learner" })),
+  );
+  if (nodes.every(isGateway) && (away.length > 0 || all.every(({ role }) => role !== "leader"))) {
+    note("the node reaches no majority with a leader, so this is only its own view, which may be old");
+    process.exitCode = 1;
+  }
+  return describe(all, json);
 }
 
 export function add(

@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { printable } from "@coterie/options";
 import { askGateway, type GatewayOptions } from "../client/gateway.ts";
 import { note, say, sayResult } from "../command-line/terminal.ts";
 import { RequestRefusedError, SettingsError } from "../errors.ts";
@@ -41,7 +42,7 @@ export async function listRuns(type: string, options: RunOptions): Promise<void>
   for await (const run of runsOf(type, options)) {
     if (++count > (options.limit ?? 100))
       return note("there are older runs: raise --limit, or pass --status");
-    sayResult(options.json, run, `${run.id} ${run.status}${run.error ? `: ${run.error}` : ""}`);
+    sayResult(options.json, run, printable(`${run.id} ${run.status}${run.error ? `: ${run.error}` : ""}`));
   }
   if (count === 0) note(`no run of ${type} matches`);
 }
@@ -80,7 +81,8 @@ export async function changeRuns(
         throw error;
       },
     );
-    if (problem === undefined) sayResult(options.json, { id: run.id, [result]: true }, `${run.id} ${result}`);
+    if (problem === undefined)
+      sayResult(options.json, { id: run.id, [result]: true }, `${printable(run.id)} ${result}`);
     else {
       note(`${run.id}: ${problem}`);
       process.exitCode = 1;

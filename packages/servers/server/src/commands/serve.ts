@@ -8,9 +8,12 @@ import { allowingForLinks, errorText, plainValue } from "@coterie/host";
 import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/node-kit/web-server";
 import {
   addProcessMetrics,
+  isOwnViewRoute,
   ListenerCertificates,
   listenOn,
   MetricsText,
+  type OwnView,
+  onOwnView,
   processMetrics,
   readTlsFiles,
   surviveReloadSignal,
@@ -82,9 +85,15 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   const url = `${flags.tlsCert ? "https" : "http"}://${address}`;
   try {
     const voters = flags.voters === undefined ? {} : { voters: flags.voters };
+    const early = {
+      [onOwnView](view: OwnView<ClusterHandle>): void {
+        const all = routesOf(view);
+        route = (request, response) =>
+          (cluster || showsOwnView(request) ? all : whileStarting)(request, response);
+      },
+    };
     // Nodes and clients often share one file of variables, so COTERIE_URL may be set.
-    cluster = await openCluster({ ...voters, url: [], exclusive: true, version, signal, logger });
-    route = routesOf(cluster);
+    cluster = await openCluster({ ...voters, ...early, url: [], exclusive: true, version, signal, logger });
     cluster.host.measure?.("listener", () => certificates.metrics());
     tell("info", `${cluster.host.id} serves clients at ${url}, and the console at ${url}/console`);
     if (!isLoopback(host) && !flags.tlsCert)
@@ -99,8 +108,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   } finally {
     certificates[Symbol.dispose]();
     server.close();
-    await cluster?.close();
-    server.closeAllConnections();
+    await Promise.resolve(cluster?.close()).finally(() => server.closeAllConnections());
   }
 }
 
@@ -160,6 +168,23 @@ function mayReadMetrics(request: IncomingMessage): boolean {
 
 const pathOf = ({ url = "" }: IncomingMessage): string => url.split("?", 1)[0]!;
 
+/** Whether a request reads only the node's own state, for which it needs no majority. */
+function showsOwnView(request: IncomingMessage): boolean {
+  const { method, url = "" } = request;
+  const path = pathOf(request);
+  if (path.startsWith(gatewayPath)) return isOwnViewRoute(method, path.slice(gatewayPath.length));
+  if (path === "/" || path === "/metrics") return true;
+  const isHarmless = ([name, value]: [string, string]): boolean =>
+    name === "panel"
+      ? ["", "Members", "Groups"].includes(value)
+      : ["asset", "v", "help", "after"].includes(name);
+  return (
+    method === "GET" &&
+    /^\/console\/?$/.test(path) &&
+    [...new URLSearchParams(url.slice(path.length))].every(isHarmless)
+  );
+}
+
 async function serverOf(
   { tlsCert, tlsKey }: ServeFlags,
   certificates: ListenerCertificates,
@@ -185,12 +210,14 @@ function tokenOf({ headers }: IncomingMessage): string | undefined {
   return login.slice(login.indexOf(":") + 1);
 }
 
-function routesOf(cluster: ClusterHandle): Route {
+function routesOf({ cluster, checkReader }: OwnView<ClusterHandle>): Route {
   const authorize = async (request: IncomingMessage): Promise<Access> => {
     const token = tokenOf(request);
     if (token === undefined && !isLocalRequest(request)) return undefined;
-    const { name, scopes } = await cluster.tokens.check(token);
-    return scopes.includes("all") ? { user: name, may: "write" } : undefined;
+    const { name, scopes, isConfirmed } = showsOwnView(request)
+      ? await checkReader(token)
+      : { ...(await cluster.tokens.check(token)), isConfirmed: true };
+    return scopes.includes("all") ? { user: name, may: isConfirmed ? "write" : "read" } : undefined;
   };
   const rights = new WeakMap<object, Access>();
   const pages = createConsole(cluster, { authorize: (request) => rights.get(request) });
@@ -198,7 +225,12 @@ function routesOf(cluster: ClusterHandle): Route {
     try {
       rights.set(request, await authorize(request));
     } catch (error) {
-      if (!(error instanceof AccessDeniedError)) return answer(response, 503, `${errorText(error)}\n`);
+      if (!(error instanceof AccessDeniedError))
+        return answer(
+          response,
+          503,
+          `The node cannot check tokens, so only the pages Overview, Members and Groups work, with a token that it knows. ${errorText(error)}\n`,
+        );
     }
     if (rights.get(request)) return pages(request, response);
     response.setHeader("www-authenticate", 'Basic realm="Coterie"');

@@ -25,6 +25,8 @@ interface GroupStatus {
 
 interface Answer extends GroupStatus {
   readonly id: string;
+  /** Says why the node cannot confirm its view. */
+  readonly outage?: string;
   readonly keys?: number;
   /** A node of `openCluster` reports each of its replicated groups. */
   readonly groups?: Readonly<Record<string, GroupStatus>>;
@@ -48,7 +50,7 @@ async function ask(
     const body = await bodyOf<ErrorBody>(response);
     if (response.status < 500) return refusalOf(response, body);
     if (!isGateway(node) || body?.error?.message === undefined) return undefined;
-    const advice = `Most voters must be up. If they are lost for good, see ${commandName()} recover --help.`;
+    const advice = "Read the logs of the nodes, which say what they wait for.";
     return new RequestRefusedError(response.status, "STORE_UNAVAILABLE", `${body.error.message} ${advice}`);
   } catch (error) {
     return error instanceof RequestRefusedError ? error : undefined;
@@ -105,6 +107,10 @@ export async function status(addresses: readonly string[], json = false, token?:
       )
     );
   for (const { message } of refusals) note(message);
+  for (const answer of answers) if (answer?.outage) note(answer.outage);
+  // Scripts take success to mean that a gateway serves.
+  if (addresses.every(isGateway) && answers.every((answer) => answer === undefined || answer.outage))
+    process.exitCode = 1;
   return json
     ? JSON.stringify(answers.map((answer, i) => ({ http: nodes[i], ...answer })))
     : describe(nodes, answers) + describeVersions(answers);

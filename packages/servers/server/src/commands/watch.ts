@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { printable } from "@coterie/options";
 import type { StoreClient } from "../client/client.ts";
 import { say } from "../command-line/terminal.ts";
 import { ClusterUnreachableError } from "../errors.ts";
@@ -11,7 +12,9 @@ export async function watch(client: StoreClient, key: string, signal: AbortSigna
     try {
       const found = await client.get(key);
       // After a restore, the same revision can have another value.
-      const line = found ? `${found.revision}\t${Buffer.from(found.value).toString()}` : "does not exist";
+      const line = found
+        ? `${found.revision}\t${printable(Buffer.from(found.value).toString())}`
+        : "does not exist";
       if (line !== shown) say(line);
       shown = line;
     } catch (error) {

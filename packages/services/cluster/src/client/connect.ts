@@ -66,7 +66,7 @@ export async function connectTo(
 ): Promise<ClusterClient> {
   const { link } = new ClientToken(tokenSourceOf(options.token), webSocketDialer(urls), createLink);
   const advice = (): string =>
-    `No node answers at url (COTERIE_URL): ${link.problem || "the connection is still pending"}. Is the address right, and does coterie serve run there?`;
+    `No node answers at url (COTERIE_URL): ${link.problem || "the connection is still pending"}. Is the address right, and does coterie-server serve run there?`;
   const cancel = link.clock.wake(
     link.clock.now() + quietMs,
     () => link.node ?? warn(`${advice()} The client keeps trying.`),

@@ -104,7 +104,7 @@ function connectWith(options: ConnectOptions): Promise<Client> {
   const urls = urlsOf(options);
   if (urls.length === 0)
     throw new ClusterOptionError(
-      "A client needs the address of a cluster. Set COTERIE_URL or the option url, such as http://127.0.0.1:7200 for `coterie serve`. To run a node in this process, use openCluster of @coterie/cluster.",
+      "A client needs the address of a cluster. Set COTERIE_URL or the option url, such as http://127.0.0.1:7200 for `coterie-server serve`. To run a node in this process, use openCluster of @coterie/cluster.",
     );
   return connectTo(urls, options);
 }

@@ -68,7 +68,7 @@ type Writable = {
 
 const writersMax = 32;
 
-const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
+export const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
   ["addToken", "revokeToken", "restoreTokens"].includes(command.type);
 
 /** The command that opens a service. `counts` divides the store. */

@@ -11,6 +11,7 @@ import {
   text,
 } from "@coterie/client-protocol/internal/gateway";
 import { errorText, isBytes, StoppedError, withoutContext } from "@coterie/host";
+import { isOwnViewRoute } from "@coterie/server-shell/internal";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -45,6 +46,7 @@ import { queueRoutes } from "./http-queues.ts";
 import { runRoutes } from "./http-runs.ts";
 import { jsonBody, malformed } from "./http-values.ts";
 import { HttpWorkflows } from "./http-workflows.ts";
+import type { ReaderTokens } from "./reader-tokens.ts";
 import type { TokenKeeper } from "./token-keeper.ts";
 import { hashField, tokenCall } from "./token-methods.ts";
 
@@ -67,6 +69,7 @@ export class HttpApi {
   readonly #cluster: ClusterHandle;
   readonly #gateway: Gateway;
   readonly #tokens: TokenKeeper;
+  readonly #readers: ReaderTokens;
   readonly #inspector: () => Inspector;
   readonly #diskTrouble: () => string | undefined;
   readonly #downloads: Downloads;
@@ -81,7 +84,9 @@ export class HttpApi {
     tokens: TokenKeeper,
     inspector: () => Inspector,
     diskTrouble: () => string | undefined,
+    readers: ReaderTokens,
   ) {
+    this.#readers = readers;
     this.#diskTrouble = diskTrouble;
     this.#inspector = inspector;
     this.#cluster = cluster;
@@ -142,7 +147,10 @@ export class HttpApi {
     // The check of the token may wait for the disk too.
     const trouble = call.method === "GET" || despiteDisk.test(path) ? undefined : this.#diskTrouble();
     if (trouble) throw new Problem(503, "STORE_UNAVAILABLE", trouble, { mayHaveHappened: false });
-    const access = await this.#tokens.accessOf(call.hash).catch((error: unknown) => {
+    const checking = isOwnViewRoute(call.method, path)
+      ? this.#readers.check(call.hash).then(({ access }) => access)
+      : this.#tokens.accessOf(call.hash);
+    const access = await checking.catch((error: unknown) => {
       if (error instanceof AccessDeniedError) throw error;
       throw new Problem(
         503,
@@ -166,9 +174,11 @@ export class HttpApi {
     // An aborted call throws the signal's reason, even if its command is in the log already.
     const stopped = (): Error =>
       new StoppedError(errorText(closed.reason), { mayCommit: call.method !== "GET" });
-    const listeners = [call.signal, closed, access.ended!].map((signal) =>
-      addAbortListener(signal, () => ending.abort(signal === closed ? stopped() : signal.reason)),
-    );
+    const listeners = [call.signal, closed, access.ended]
+      .filter((signal) => signal !== undefined)
+      .map((signal) =>
+        addAbortListener(signal, () => ending.abort(signal === closed ? stopped() : signal.reason)),
+      );
     const header = (name: string): string | undefined => call.headers[name as keyof HttpHead["headers"]];
     const request = {
       method: call.method,

@@ -13,6 +13,7 @@ import {
 } from "@coterie/server-shell/internal/http";
 import { setLimit } from "@coterie/store/face";
 import type { Cluster, ClusterHandle } from "../cluster.ts";
+import { readableProblems } from "../problems/readable.ts";
 import { afterChange, malformed } from "./http-values.ts";
 import { demandBackup, readableBy } from "./operator-methods.ts";
 
@@ -37,6 +38,12 @@ export function clusterRoutes(cluster: ClusterHandle, access: Access): Routes {
   return {
     "/status": { GET: needing("read", (request) => clusterStatus(cluster, request)) },
     "/health": { GET: needing("read", async () => json(readableBy({ access }, cluster.status()))) },
+    "/problems": {
+      GET: needing("read", async ({ wait }) => {
+        const attention = readableProblems(access, await cluster.inspector.problems!(wait));
+        return json({ ...readableBy({ access }, cluster.status()), attention });
+      }),
+    },
     "/ready": {
       GET: needing("read", async ({ query: { allVoters = "false" }, wait }) => {
         if (allVoters !== "true" && allVoters !== "false")

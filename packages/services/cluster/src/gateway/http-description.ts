@@ -384,6 +384,9 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
       answer({ members: list, quotas: list, problems: list }),
     ),
   },
+  "/problems": {
+    get: operation("getProblems", "Like /health, with all problems.", [], answer({ attention: list })),
+  },
   "/ready": {
     get: operation("awaitReady", "Waits until the node is ready.", ["allVoters"], answer({ id: text })),
   },

@@ -13,6 +13,7 @@ import {
 import { OptionError, type Wait } from "@coterie/host";
 import { defaultPrefix, type Views } from "@coterie/objects/remote";
 import type { ClientsQuery, Inspector } from "../inspector.ts";
+import { readableProblems } from "../problems/readable.ts";
 
 /** Counts against a client's rate. A scan reads thousands of keys. */
 const callCost = 200;
@@ -73,6 +74,12 @@ export function inspectorMethods(inspector: Inspector, usesStore: () => boolean)
         access.demand("objects", "write", order.type);
         if (order.prefix !== defaultPrefix) access.demand("store", "write", order.prefix);
         return inspector.act(order, begin(call));
+      },
+    },
+    problems: {
+      async run(_, call) {
+        call.caller.access.demand("cluster", "read", "");
+        return readableProblems(call.caller.access, await inspector.problems!(begin(call)));
       },
     },
     clients: {

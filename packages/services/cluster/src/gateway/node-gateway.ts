@@ -32,6 +32,7 @@ import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { HttpApi } from "./http-api.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
 import { operatorMethods } from "./operator-methods.ts";
+import type { ReaderTokens } from "./reader-tokens.ts";
 import { localAccess, type TokenKeeper } from "./token-keeper.ts";
 import { tokenCall, tokenMethods } from "./token-methods.ts";
 
@@ -44,6 +45,7 @@ export interface GatewayParts {
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
   readonly ready: ClusterHandle["ready"];
   readonly tokens: TokenKeeper;
+  readonly readers: ReaderTokens;
   readonly inspector: () => Inspector;
   readonly usesStore: () => boolean;
   readonly serviceList: ServiceList;
@@ -148,10 +150,10 @@ export class NodeGateway implements Disposable {
 
   /** The routes for plain HTTP, which are loaded for the first request. */
   http(): Promise<HttpApi> {
-    const { cluster, tokens } = this.#parts;
+    const { cluster, tokens, readers } = this.#parts;
     this.#http ??= import("./http-api.ts").then(
       ({ HttpApi }) =>
-        new HttpApi(cluster, this.gateway, tokens, this.#parts.inspector, () => this.#diskTrouble),
+        new HttpApi(cluster, this.gateway, tokens, this.#parts.inspector, () => this.#diskTrouble, readers),
     );
     return this.#http;
   }

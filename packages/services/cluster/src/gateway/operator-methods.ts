@@ -13,6 +13,7 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import { BusyError, sleepUntil, withoutContext } from "@coterie/host";
+import { workSubjects } from "@coterie/server-shell/internal";
 import type {
   Cluster,
   ClusterHandle,
@@ -24,7 +25,6 @@ import type {
 import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
 import { otherName } from "../metrics/samples.ts";
-import { subjects } from "../metrics/work-problems.ts";
 import type { MetricsHistoryOptions } from "../metrics-history.ts";
 import { localAccess } from "./token-keeper.ts";
 
@@ -49,8 +49,8 @@ export function readableBy(
   { problems: all = [], ...status }: ClusterStatus,
 ): ClusterStatus {
   const problems = all.filter(({ kind, name }) => {
-    const service = subjects[kind] === "queue" ? "queues" : "objects";
-    return subjects[kind] === "worker" || access.allows(service, "read", name === otherName ? "" : name);
+    const service = workSubjects[kind] === "queue" ? "queues" : "objects";
+    return workSubjects[kind] === "worker" || access.allows(service, "read", name === otherName ? "" : name);
   });
   return problems.length > 0 ? { ...status, problems } : status;
 }

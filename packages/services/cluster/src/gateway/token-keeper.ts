@@ -12,7 +12,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
-import { hasExpired } from "../core/token-table.ts";
+import { hasExpired, type TokenTable } from "../core/token-table.ts";
 import type { KnownToken } from "./token-options.ts";
 import { allScope, grantsOf, storedScope } from "./token-scopes.ts";
 import { TokenUse } from "./token-use.ts";
@@ -161,12 +161,17 @@ export class TokenKeeper implements Disposable {
     this.#index = appliedIndex;
   }
 
+  /** The declared and the created tokens. Undefined if the cluster has never had any. */
+  tokensWith(table: TokenTable | undefined): readonly KnownToken[] | undefined {
+    const declared = this.#declared.filter(({ name }) => !table?.revoked.includes(name));
+    return table || declared.length > 0 ? [...declared, ...(table?.created ?? [])] : undefined;
+  }
+
   /** Call this when the record has changed. */
   update({ tokens }: ClusterRecord): void {
-    const declared = this.#declared.filter(({ name }) => !tokens?.revoked.includes(name));
-    const all = [...declared, ...(tokens?.created ?? [])];
-    this.#known = all.map((token) => ({ token, hash: Buffer.from(token.hash, "hex") }));
-    this.#hasHadTokens = tokens !== undefined || declared.length > 0;
+    const all = this.tokensWith(tokens);
+    this.#known = (all ?? []).map((token) => ({ token, hash: Buffer.from(token.hash, "hex") }));
+    this.#hasHadTokens = all !== undefined;
     this.#endInvalid();
   }
 

@@ -13,6 +13,8 @@ import { ClusterOptionError } from "../errors.ts";
 import type { Inspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions, MetricsPeriod } from "../metrics-history.ts";
 import { recordGroup } from "../node/groups.ts";
+import { labelsOfProblems, type ProblemLabels } from "../problems/labels.ts";
+import type { ProblemList } from "../problems/problem-list.ts";
 import { type JobMeasurement, JobTotals } from "./job-totals.ts";
 import { type RunCount, RunCounts } from "./run-counts.ts";
 import type { NodeSample } from "./samples.ts";
@@ -35,6 +37,8 @@ export interface Measurements {
   readonly runs: readonly RunCount[];
   /** Nodes of earlier releases do not send them. */
   readonly problems?: readonly WorkProblem[];
+  /** The list of all problems. Nodes of earlier releases do not send it. */
+  readonly attention?: readonly ProblemLabels[];
   /** In seconds, by peer. */
   readonly roundTrips?: Readonly<Record<string, number>>;
 }
@@ -50,6 +54,7 @@ export class NodeMeter {
   #timing: JobWatch | undefined;
   /** The write times of each group at the last sample. */
   readonly #writes: WeakMap<object, NonNullable<GroupMeasurement["writes"]>> = new WeakMap();
+  #list: ProblemList | undefined;
   #runs: RunCounts | undefined;
   #sampledAt: number;
   #wasInContact = false;
@@ -74,8 +79,14 @@ export class NodeMeter {
     this.#runs = new RunCounts(this.#host.clock, inspector);
     this.#sampledAt = this.#host.clock.now();
     this.#wasInContact = true;
+    this.#list?.start();
     if (hasTimer) this.#sampleLater();
     this.#lookLater();
+  }
+
+  /** Keeps the list up to date, and adds it to the measurements. */
+  show(list: ProblemList): void {
+    this.#list = list;
   }
 
   watch(queues: Queues): void {
@@ -96,6 +107,11 @@ export class NodeMeter {
     return this.#problems.list;
   }
 
+  /** The internal queue that a problem is about, if any. */
+  placeOf(kind: string, name: string): string | undefined {
+    return this.#problems.places.get(`${kind} ${name}`);
+  }
+
   #lookLater(): void {
     const { clock, failed } = this.#host;
     this.#cancelLook = clock.wake(nextInstant(clock.now(), lookMs), async () => {
@@ -105,6 +121,7 @@ export class NodeMeter {
       if (this.#isClosed || failed.aborted) return;
       if (this.#isInContact) this.#problems.update(this.#timing, this.#runs?.latest ?? []);
       else this.#problems.update(undefined, []);
+      await this.#list?.refresh();
     });
   }
 
@@ -174,6 +191,7 @@ export class NodeMeter {
       knowsLoads: loads !== undefined,
       runs: (this.#isInContact && !this.#isClosed && this.#runs?.read()) || [],
       problems: this.problems,
+      attention: labelsOfProblems(this.#list?.latest() ?? []),
       roundTrips: measureRoundTrips(this.#host, this.#groups.values()),
     };
   }

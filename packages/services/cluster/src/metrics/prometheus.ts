@@ -1,10 +1,15 @@
-import { addGroupMetrics, addRoundTrips, labelsOf, MetricsText } from "@coterie/server-shell/internal";
+import {
+  addGroupMetrics,
+  addRoundTrips,
+  labelsOf,
+  MetricsText,
+  workSubjects,
+} from "@coterie/server-shell/internal";
 import type { WorkProblem } from "../cluster.ts";
 import type { JobMeasurement } from "./job-totals.ts";
 import { counters, gauges } from "./metric-descriptions.ts";
 import type { Measurements } from "./node-meter.ts";
 import { type RunCount, runStatuses } from "./run-counts.ts";
-import { subjects } from "./work-problems.ts";
 
 type JobMetric = readonly [name: string, valueOf: (jobs: JobMeasurement) => number, help: string];
 
@@ -57,7 +62,7 @@ function addRunMetrics(text: MetricsText, runs: readonly RunCount[]): void {
 
 function addProblemMetrics(text: MetricsText, problems: readonly WorkProblem[]): void {
   const series = problems.map(
-    ({ kind, name }) => [labelsOf({ kind, [subjects[kind] ?? "name"]: name }), 1] as const,
+    ({ kind, name }) => [labelsOf({ kind, [workSubjects[kind] ?? "name"]: name }), 1] as const,
   );
   text.gauge("coterie_work_problem", series, "1 for each problem with work, while it lasts.");
 }
@@ -85,5 +90,7 @@ export function prometheusText(
   if (measurements?.jobs.length) addJobMetrics(text, measurements);
   if (measurements?.runs.length) addRunMetrics(text, measurements.runs);
   if (measurements?.problems) addProblemMetrics(text, measurements.problems);
+  const attention = measurements?.attention?.map((labels) => [labelsOf(labels), 1] as const);
+  if (attention) text.gauge("coterie_problem", attention, "1 for each entry in the list of problems.");
   return text.toString();
 }

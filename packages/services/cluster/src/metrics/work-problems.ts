@@ -1,22 +1,12 @@
 import type { Host } from "@coterie/host";
 import type { JobWatch } from "@coterie/queue/remote";
+import { workSubjects } from "@coterie/server-shell/internal";
 import { type InternalQueue, internalQueueOf } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
 import { isReserved } from "../gateway/reserved-queues.ts";
 import { expiryProblem, ownerProblem, runProblems, waitProblem, workerProblem } from "./problem-texts.ts";
 import type { RunCount } from "./run-counts.ts";
 import { otherName } from "./samples.ts";
-
-/** What the `name` of each kind of problem stands for. This is also its label in the metrics. */
-export const subjects: Readonly<Record<WorkProblem["kind"], "queue" | "worker" | "workflow">> = {
-  "no-worker": "queue",
-  stuck: "queue",
-  backlog: "queue",
-  expired: "queue",
-  "worker-lost": "worker",
-  stranded: "workflow",
-  blocked: "workflow",
-};
 
 export const namesPerKindMax = 50;
 const lossesMax = 10_000;
@@ -62,10 +52,11 @@ export const internalIn = (timing: JobWatch | undefined, queue: string): Interna
   internalQueueOf(queue, (name) => timing?.failureQueueOf?.(name));
 
 /** A wait in an internal queue counts for its job or workflow. The metrics allow one entry for each kind and name. */
-function waitProblems(timing: JobWatch | undefined): WorkProblem[] {
+function waitProblems(timing: JobWatch | undefined, places: Map<string, string>): WorkProblem[] {
   const problems = (timing?.longWaits() ?? []).flatMap((wait) => {
     const internal = internalIn(timing, wait.queue);
     if (internal === undefined) return waitProblem(wait);
+    if (internal.owner) places.set(`${wait.kind} ${internal.owner.name}`, wait.queue);
     return internal.owner ? ownerProblem(wait, internal.owner) : [];
   });
   return Array.from(Map.groupBy(problems, ({ kind, name }) => `${kind} ${name}`).values(), (same) =>
@@ -81,6 +72,8 @@ function waitProblems(timing: JobWatch | undefined): WorkProblem[] {
 /** The list of work that is stuck or lost. The log, the metrics and the console all show this list. */
 export class WorkProblems {
   list: readonly WorkProblem[] = [];
+  /** The internal queue in which the work waits, by the kind and the name of its problem. */
+  readonly places: Map<string, string> = new Map();
   readonly #host: Host;
   readonly #expired: Losses = new Losses();
   readonly #workers: Losses = new Losses();
@@ -105,8 +98,9 @@ export class WorkProblems {
     const now = this.#host.clock.now();
     const isWorkerOver = (name: string, ms: number): boolean =>
       ms >= workerLostMs || !!timing?.hasSession(name);
+    this.places.clear();
     const all = [
-      ...waitProblems(timing),
+      ...waitProblems(timing, this.places),
       ...runs.flatMap(runProblems),
       ...this.#expired.list(now, (_, ms) => ms >= expiredMs).map((loss) => expiryProblem(...loss)),
       ...this.#workers.list(now, isWorkerOver).map((loss) => workerProblem(...loss)),
@@ -117,7 +111,7 @@ export class WorkProblems {
   }
 
   #warn({ kind, name, text }: WorkProblem, now: number): void {
-    const subject = subjects[kind];
+    const subject = workSubjects[kind]!;
     const id = `${subject} ${name}`;
     const times = this.#warned.get(id)?.times ?? new Map<string, number>();
     this.#warned.set(id, { seenAt: now, times });

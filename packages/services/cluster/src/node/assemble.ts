@@ -5,7 +5,7 @@ import type { PartStack } from "@coterie/host/internal";
 import { createObjects } from "@coterie/objects";
 import { reachClients } from "@coterie/objects/remote";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { type Group, serveGroups } from "@coterie/server-shell/internal";
+import { type Group, missingMajority, serveGroups } from "@coterie/server-shell/internal";
 import type { TasksHandle } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
 import { NodeBackups } from "../backup/node-backups.ts";
@@ -16,11 +16,15 @@ import type { RecordLog } from "../core/record.ts";
 import type { Release } from "../core/release.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { NodeGateway } from "../gateway/node-gateway.ts";
+import { ReaderTokens } from "../gateway/reader-tokens.ts";
 import { TokenKeeper } from "../gateway/token-keeper.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
 import { closeServices, timeToClose } from "../handle.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { VotingOptions } from "../options.ts";
+import { ProblemList } from "../problems/problem-list.ts";
+import { problemSources } from "../problems/sources.ts";
+import { VoterLog } from "../problems/voter-log.ts";
 import type { ServiceList } from "../services/list.ts";
 import type { NodeServicesOptions } from "../services/options.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
@@ -58,7 +62,8 @@ export interface BaseParts {
   /** The shards that this node's options ask for. */
   readonly counts?: ShardCounts | undefined;
   readonly gatewaySettings: GatewaySettings;
-  readonly options: NodeServicesOptions & Partial<Record<"cluster" | "preferredZone", string | undefined>>;
+  readonly options: NodeServicesOptions &
+    Partial<Record<"cluster" | "preferredZone", string | undefined>> & { readonly autoRestore?: unknown };
   readonly voting: Chosen<VotingOptions>;
   readonly version: string;
   readonly release: Release;
@@ -87,6 +92,7 @@ interface WithServices extends BaseParts {
 interface Front {
   readonly gateway: NodeGateway;
   readonly inspector: NodeInspector;
+  readonly readers: ReaderTokens;
 }
 
 interface Keepers {
@@ -108,12 +114,9 @@ export function assemble(base: BaseParts, owner: Owner): NodeParts {
   const closing = (): Closing => life.closing ?? { deadline: timeToClose(host.clock, {}, objects) };
 
   const backups = stack.use(startBackups(parts));
-  const flushBackup = (): Promise<void> | undefined => {
-    const { deadline, signal } = closing();
-    return backups.continuous?.flush({ ...deadline.rest(deadline.timeoutMs / 3), signal });
-  };
+  stack.defer(() => backups.continuous?.demandUploaded());
 
-  const { gateway, inspector } = startGateway(parts, owner);
+  const { gateway, ...front } = startGateway(parts, owner);
   const stopServing = (): void => {
     life.isStopping = true;
     gateway[Symbol.dispose]();
@@ -128,7 +131,7 @@ export function assemble(base: BaseParts, owner: Owner): NodeParts {
       async drain(wait) {
         const rest = new Deadline(host.clock, wait);
         // Draining closes the log of the queues, which the backup reads.
-        await flushBackup();
+        await backups.continuous?.flush(closing().deadline, true);
         await services.drain(rest.left);
         backups[Symbol.dispose]();
       },
@@ -144,9 +147,9 @@ export function assemble(base: BaseParts, owner: Owner): NodeParts {
 
   stack.defer(() => (gateway.isShared ? undefined : stopServing()));
   // The backup's first full copy needs a node that still serves.
-  stack.defer(() => (backups.continuous?.lacksBase ? flushBackup() : undefined));
+  stack.defer(() => backups.continuous?.flush(closing().deadline, false));
   stack.defer(() => gateway.refuseRemote());
-  return { ...parts, ...keepers, backups, gateway, inspector };
+  return { ...parts, ...keepers, ...front, backups, gateway };
 }
 
 /** Opens no service yet. The record says which ones the cluster uses. */
@@ -187,6 +190,7 @@ function startBackups(parts: WithServices): NodeBackups {
   return new NodeBackups({
     ...{ host, membership, rpc, raft, groups, record, versions: parts.versions, settings: parts.backup },
     cluster: parts.options.cluster ?? "coterie",
+    isAuto: parts.options.autoRestore !== undefined,
     knownRecord: () => used.record,
     documents: () => services.get<DocumentServer>("documents"),
     begin: (wait) => life.begin(wait),
@@ -198,8 +202,17 @@ function startBackups(parts: WithServices): NodeBackups {
 
 function startGateway(parts: WithServices, { cluster, ready }: Owner): Front {
   const { host, rpc, peers, life, used, meter, serviceList, tokenKeeper: tokens } = parts;
+  const { record, origin, services } = parts;
+  const readers = new ReaderTokens({
+    keeper: tokens,
+    isCutOff: () => record.status().leader === null && missingMajority(cluster.status().members).length > 0,
+    hasRecord: () =>
+      origin.earlierServices !== undefined &&
+      record.inspect().log.lastIndex > 0 &&
+      !record.inspect().isUnconfirmed,
+  });
   const gateway: NodeGateway = new NodeGateway({
-    ...{ cluster, ready, tokens, meter, serviceList, limits: parts.gatewaySettings.limits },
+    ...{ cluster, ready, tokens, readers, meter, serviceList, limits: parts.gatewaySettings.limits },
     service: (name, wait) => used.use(name, wait),
     barrier: async (wait) => {
       life.demandMember();
@@ -209,11 +222,15 @@ function startGateway(parts: WithServices, { cluster, ready }: Owner): Front {
     inspector: () => inspector,
     usesStore: () => used.has("store"),
   });
-  const inspector = new NodeInspector({
+  const inspector: NodeInspector = new NodeInspector({
     ...{ host, rpc, peers, clients: () => gateway.clients() },
     store: (wait) => (used.has("store") ? cluster.store(wait) : undefined),
+    problems: (wait) => problemList.read(wait),
   });
-  return { gateway, inspector };
+  const sources = problemSources({ clock: host.clock, services, meter, inspector });
+  const problemList = new ProblemList(host.clock, () => cluster.status(), sources);
+  meter.show(problemList);
+  return { gateway, inspector, readers };
 }
 
 /** The parts that change the cluster in the background. They stop before running work ends, so a closing node decides nothing. */
@@ -259,8 +276,10 @@ function startKeepers(parts: WithServices, { cluster }: Owner, backups: NodeBack
   stack.use(keeper);
   const isLeaving = (id: NodeId): boolean => keeper.isLeaving(id);
   const readiness = new Readiness({ host, membership, rpc, groups, shards, voting, isLeaving, demandOpen });
+  const voterLog = new VoterLog(membership, log);
   const problems = new ProblemWatch({
     ...{ host, membership, groups, damagedLogs },
+    checkVoters: () => voterLog.check(life.isRemoved ? [] : record.status().voters, host.clock.now()),
     isLeaving: () => life.isRemoved || isLeaving(host.id),
     // Until the node has joined, it does not know which groups it may begin.
     catchUp: async () => origin.earlierServices && used.catchUpWithAll(life.begin({})),

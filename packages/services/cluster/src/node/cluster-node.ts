@@ -5,7 +5,7 @@ import { allowingForLinks, type Host, type NodeId, type Wait } from "@coterie/ho
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import type { Queues } from "@coterie/queue";
-import { collectReports, statusOfAll } from "@coterie/server-shell/internal";
+import { collectReports, type OwnView, statusOfAll } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";
@@ -31,7 +31,7 @@ import type { Inspector } from "../inspector.ts";
 import { prometheusText } from "../metrics/prometheus.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import { schedulerOf } from "../services/queues.ts";
-import type { Tokens } from "../tokens.ts";
+import { hashOf, type Tokens } from "../tokens.ts";
 import { assemble, type BaseParts, type NodeParts } from "./assemble.ts";
 import { awaitsVote } from "./groups.ts";
 import { moveLeader } from "./members/leaders.ts";
@@ -50,6 +50,7 @@ export class ClusterNode implements ClusterHandle {
   readonly tokenKeeper: TokenKeeper;
   readonly #parts: NodeParts;
   #tasks: TasksHandle | undefined;
+  #hasJoined = false;
   #closed: Promise<void> | undefined;
 
   constructor(base: BaseParts) {
@@ -68,6 +69,18 @@ export class ClusterNode implements ClusterHandle {
     this.handle = this.gateway.handle;
   }
 
+  get ownView(): OwnView<ClusterHandle> {
+    return {
+      cluster: this,
+      checkReader: async (token) => {
+        const { access, isConfirmed } = await this.#parts.readers.check(
+          token === undefined ? token : hashOf(token),
+        );
+        return { name: access.name, scopes: access.token.scopes, isConfirmed };
+      },
+    };
+  }
+
   get isLeaving(): boolean {
     return this.#parts.life.isRemoved || this.#parts.keeper.isLeaving(this.host.id);
   }
@@ -76,7 +89,8 @@ export class ClusterNode implements ClusterHandle {
   async join(signal: AbortSignal): Promise<void> {
     await this.#parts.used.join(signal);
     await this.#parts.versions.start();
-    this.#parts.backups.continuous?.start();
+    this.#hasJoined = true;
+    await this.#parts.backups.continuous?.start(signal);
   }
 
   /** Called when the cluster's record has changed. */
@@ -226,7 +240,7 @@ export class ClusterNode implements ClusterHandle {
       ...services.metrics(),
       ...quotas.disk.metrics(),
       ...backups.continuous?.metrics(),
-      cluster_ready: Number(!this.#closed && !life.isRemoved && readiness.isWorking()),
+      cluster_ready: Number(this.#hasJoined && !this.#closed && !life.isRemoved && readiness.isWorking()),
       cluster_work_problems: meter.problems.length,
       ...memberMetrics(this.status()),
     };

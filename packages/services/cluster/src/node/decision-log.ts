@@ -59,7 +59,12 @@ export class DecisionLog implements Disposable {
     const line = { at: clock.wall(), leader, text, isProblem, ...(kind && { kind }) };
     this.#keep(line);
     for (const { id } of this.#membership.alive()) if (id !== leader) this.#channel.send(id, line);
-    this.#structured?.write(isProblem ? "warn" : "info", text, { kind, ...fields });
+    this.writeHere(text, isProblem, { kind, ...fields });
+  }
+
+  /** Writes only to the program's log, because each node sees the event for itself. */
+  writeHere(text: string, isProblem: boolean, fields?: LogFields): void {
+    this.#structured?.write(isProblem ? "warn" : "info", text, fields);
     try {
       withoutContext(() => this.#log?.(text));
     } catch (error) {

@@ -1,6 +1,6 @@
 import { type Deadline, type Host, type NodeId, OptionError, type Wait, withoutContext } from "@coterie/host";
 import { defaultPrefix, ObjectsInspector, ownKeysOf, prefixesOn, type Views } from "@coterie/objects/remote";
-import { nodeCall } from "@coterie/server-shell/internal";
+import { type ListedProblem, nodeCall } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import type { Method, Rpc } from "@coterie/transport";
 import { deadlineOf } from "../handle.ts";
@@ -14,6 +14,7 @@ export interface InspectorParts {
   /** Undefined if no node has used the store. */
   readonly store: (wait: Wait) => Promise<Store> | undefined;
   readonly clients: () => readonly ClientView[];
+  readonly problems: (wait: Wait) => Promise<readonly ListedProblem[]>;
 }
 
 type ClientsPart = Pick<ClientsView, "clients" | "byToken">;
@@ -34,6 +35,8 @@ const byPlace = (a: ClientView, b: ClientView): number => (placeOf(a) < placeOf(
 const noScan = { next: undefined, scanned: 0, reachedAt: undefined, unreadable: 0, unindexed: [] };
 
 export class NodeInspector implements Inspector {
+  /** The last result of `health`. */
+  lastHealth: readonly Views.TypeHealth[] = [];
   readonly #parts: InspectorParts;
   /** The store does not list the prefixes of objects. These are the ones that any process has used while this node ran. */
   readonly #prefixes: Set<string> = new Set([defaultPrefix]);
@@ -102,7 +105,12 @@ export class NodeInspector implements Inspector {
   }
 
   async health(wait?: Wait): Promise<readonly Views.TypeHealth[]> {
-    return (await this.#open(wait))?.health() ?? [];
+    this.lastHealth = (await (await this.#open(wait))?.health()) ?? [];
+    return this.lastHealth;
+  }
+
+  async problems(wait: Wait = {}): Promise<readonly ListedProblem[]> {
+    return this.#parts.problems(this.#begin(wait).rest());
   }
 
   async runs(query: Views.RunsQuery, wait?: Wait): Promise<Views.RunsView> {

@@ -18,6 +18,7 @@ export interface ProblemWatchParts {
   readonly membership: Membership;
   readonly groups: OpenGroups;
   readonly damagedLogs: DamagedLogs;
+  readonly checkVoters: () => void;
   readonly isLeaving: () => boolean;
   /** Resolves once the node has caught up with all groups, or with undefined if it has not joined yet. */
   readonly catchUp: () => Promise<object | undefined>;
@@ -59,6 +60,7 @@ export class ProblemWatch implements Disposable {
     const { clock } = this.#parts.host;
     this.#cancel = clock.wake(nextInstant(clock.now(), checkEveryMs), () => this.#check());
     this.#checkLeaders();
+    this.#parts.checkVoters();
     void this.#checkRepair();
     this.#publish();
   }

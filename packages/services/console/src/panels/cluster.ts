@@ -1,6 +1,5 @@
 import type { Subject } from "../console.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
-import { withBacklog } from "./backlog.ts";
 import { chartsPanels } from "./charts.ts";
 import { clientsPanel, tokensPanel } from "./clients.ts";
 import { documentsPanel } from "./documents.ts";
@@ -11,6 +10,7 @@ import { internalKeysPanel, keysPanel } from "./keys.ts";
 import { locksPanel, sessionsPanel } from "./locks.ts";
 import { groupsPanel, healthOf, membersPanel } from "./members.ts";
 import { objectsPanels } from "./objects.ts";
+import { clusterProblems } from "./problems.ts";
 import { QueueReader } from "./queue-reader.ts";
 import { messagesPanel, queuesPanel } from "./queues.ts";
 import { runsPanels } from "./runs.ts";
@@ -28,7 +28,7 @@ export function clusterSubject(cluster: ConsoleCluster): Subject {
       schedulesPanel(cluster),
       ...runsPanels(cluster),
       ...objectsPanels(cluster),
-      withBacklog(queuesPanel(reader), reader),
+      queuesPanel(reader),
       messagesPanel(reader),
       ...chartsPanels(cluster),
       ...[
@@ -43,6 +43,7 @@ export function clusterSubject(cluster: ConsoleCluster): Subject {
         tokensPanel,
       ].map((create) => create(cluster)),
     ],
+    problems: (signal) => clusterProblems(cluster, signal),
     summary: () => healthOf(cluster),
     decisions: () => cluster.status().decisions,
   };

@@ -1,17 +1,15 @@
 import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
 import { counted, distanceText } from "../format.ts";
-import type { Action, Panel, Problem, Row } from "../panel.ts";
+import type { Action, Panel, Row } from "../panel.ts";
 import { errorCell, jobRow } from "./job-cells.ts";
-import { ownerOf } from "./job-run.ts";
 import { type Job, jobFilters, jobSearch, jobsPage } from "./job-search.ts";
 import { refusalOf } from "./job-text.ts";
 import { moveAction, moveAll, nameFor, outcome, removeAction, stillThere, timeOf } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
-import { here, isOpen, pageFrom } from "./services.ts";
+import { isOpen, pageFrom } from "./services.ts";
 
 export const failedTitle = "Failed jobs";
-const sampleMax = 100;
-const retryQueue = "Retry all of this queue";
+export const retryQueue = "Retry all of this queue";
 
 const originOf = ({ death, queue }: MessageInfo): string => death?.queue ?? queue.replace(/\.dead$/, "");
 
@@ -64,37 +62,6 @@ async function retryEach(queues: Queues, dead: KnownQueue, signal: AbortSignal):
     after = page.next;
   }
   return moved;
-}
-
-/** Whether runs own the failed jobs of a queue, judging by the first ones. */
-async function belongsToRuns(reader: QueueReader, name: string, signal: AbortSignal): Promise<boolean> {
-  const queue = (await reader.queues(signal)).existing(name);
-  for (const limit of [1, sampleMax]) {
-    const { messages } = await queue.list({ limit, ...here(signal) });
-    if (messages.length === 0 || !messages.every(ownerOf)) return false;
-  }
-  return true;
-}
-
-async function problemOf(reader: QueueReader, queue: KnownQueue, signal: AbortSignal): Promise<Problem> {
-  const name = queue.sources.length === 1 ? queue.sources[0]! : queue.name;
-  const [size, link] = [sizeOf(queue), { panel: failedTitle, within: name }];
-  const owner = (await reader.all(signal)).find((one) => one.name === name)?.owner;
-  const failed = owner
-    ? `Of the ${owner.label}, ${counted(size, "has", "have")} failed for good.`
-    : `${counted(size, "job has", "jobs have")} failed for good in ${name}.`;
-  // A failed run has an entry of its own, with the button.
-  if (!owner && (await belongsToRuns(reader, queue.name, signal)))
-    return {
-      text: `${failed} A job that belongs to a run is retried with that run.`,
-      link,
-      isMinor: size <= sampleMax,
-    };
-  return {
-    text: `${failed} Remove the cause, then retry.`,
-    link,
-    action: { label: retryQueue, ids: [queue.name] },
-  };
 }
 
 /** Jobs and messages that have failed for good, and are in a dead-letter queue. */
@@ -169,11 +136,6 @@ export function failedPanel(reader: QueueReader): Panel {
           ),
       },
     ],
-    async problems(signal) {
-      // A dead-letter queue with a consumer is handled by the program.
-      const dead = (await deadQueues(reader, signal)).filter(({ counts }) => counts.consumers === 0);
-      return Promise.all(dead.map((queue) => problemOf(reader, queue, signal)));
-    },
     async figures(signal) {
       if (!isOpen(cluster, "queues")) return [];
       const value = sumOf(await deadQueues(reader, signal), sizeOf);

@@ -4,7 +4,9 @@ import type { ConsoleCluster } from "../console-cluster.ts";
 import { shortened } from "../format.ts";
 import type { Link, TextCell } from "../panel.ts";
 
-export type Answer<Method extends keyof Inspector> = NonNullable<Awaited<ReturnType<Inspector[Method]>>>;
+export type Answer<Method extends keyof Inspector> = NonNullable<
+  Awaited<ReturnType<Required<Inspector>[Method]>>
+>;
 export type RunRow = Answer<"runs">["runs"][number];
 export type RunView = Answer<"run">;
 export type TypeAddress = Pick<RunRow, "prefix" | "type">;

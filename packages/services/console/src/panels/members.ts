@@ -1,11 +1,7 @@
 import type { ClusterMember, ClusterStatus } from "@coterie/cluster";
-import { errorText } from "@coterie/host";
 import type { ConsoleCluster } from "../console-cluster.ts";
-import { counted, durationText, shortened } from "../format.ts";
-import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
-import { historyTitle } from "./history.ts";
-import { incidentProblems } from "./incidents.ts";
-import { zoneProblems } from "./zones.ts";
+import { counted } from "../format.ts";
+import type { Cell, Panel, PictureNode, Row } from "../panel.ts";
 
 /** The group that holds the cluster's own record. Its leader is shown as the leader of the cluster. */
 const mainGroup = "cluster";
@@ -56,66 +52,6 @@ function stateCell(member: ClusterMember, isImpaired: boolean): Cell {
     text: `${member.state === "alive" ? "●" : "○"}\u00a0${member.state === "left" ? "stopped" : member.state}`,
     tone,
   };
-}
-
-function memberProblems(status: ClusterStatus): Problem[] {
-  const members = present(status);
-  const hasSpare = members.some(({ votes, state, isLeaving }) => !votes && state === "alive" && !isLeaving);
-  const advice = hasSpare
-    ? "A spare node will get its vote."
-    : "There is no spare node: start it again, or add another one.";
-  const away = members
-    .filter(({ state }) => state !== "alive")
-    .map(({ id, votes }): Problem => {
-      if (votes) return { text: `The voter ${id} does not answer. ${advice}` };
-      return {
-        text: `The spare node ${id} does not answer. Start it again, or take it out.`,
-        isMinor: true,
-        action: { label: "Take out", ids: [id] },
-      };
-    });
-  const versions = [
-    ...new Set(members.flatMap(({ state, version }) => (state === "alive" && version) || [])),
-  ];
-  const mixed = {
-    text: `The nodes run different versions: ${versions.join(", ")}. Update the outdated nodes, one at a time.`,
-    isMinor: true,
-  };
-  return versions.length > 1 ? [...away, mixed] : away;
-}
-
-function quotaProblems({ quotas = [] }: ClusterStatus): Problem[] {
-  return quotas.flatMap(({ service, warning, usedBytes, bytesMax }) => {
-    const link = { panel: service === "store" ? "Keys" : "Queues" };
-    return warning === undefined ? [] : { text: warning, link, isMinor: usedBytes < 0.95 * bytesMax };
-  });
-}
-
-/** The cluster calls a backup that is too old a problem, too. */
-function backupProblems({ backup }: ClusterStatus): Problem[] {
-  if (backup?.problem === undefined) return [];
-  const advice = `A restore would lose the last ${durationText(backup.ageMs)}. Check that the nodes can reach and write ${backup.url}.`;
-  return [{ text: `${shortened(backup.problem, 500)} ${advice}`, link: { panel: historyTitle } }];
-}
-
-/** The program may still serve the console after its node or client has stopped. */
-function stopProblems({ host }: ConsoleCluster): Problem[] {
-  if (!host.failed.aborted) return [];
-  const reason = shortened(errorText(host.failed.reason), 500);
-  return [{ text: `${host.id} has stopped. ${reason} Remove the cause, then start this process again.` }];
-}
-
-function healthProblems(cluster: ConsoleCluster, status: ClusterStatus): Problem[] {
-  const members = present(status);
-  const advice =
-    members.length > 1
-      ? "If this lasts, check the node's log and disk, and keep the other nodes running."
-      : "If this lasts, check the node's log and disk.";
-  return members.flatMap((member) =>
-    problemsOf(cluster, member).map((text) => ({
-      text: `The node ${member.id} is not ready. ${shortened(text, 600)} ${advice}`,
-    })),
-  );
 }
 
 export function membersPanel(cluster: ConsoleCluster): Panel {
@@ -184,21 +120,6 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
         },
       },
     ],
-    async problems() {
-      const status = cluster.status();
-      const ofHealth = [
-        ...stopProblems(cluster),
-        ...healthProblems(cluster, status),
-        ...backupProblems(status),
-      ];
-      return [
-        ...ofHealth,
-        ...memberProblems(status),
-        ...zoneProblems(status),
-        ...quotaProblems(status),
-        ...incidentProblems(status, ofHealth, cluster.host.clock.wall()),
-      ];
-    },
     picture() {
       const status = cluster.status();
       return present(status).map((member) => {
@@ -251,13 +172,5 @@ export function groupsPanel(cluster: ConsoleCluster): Panel {
         },
       },
     ],
-    async problems() {
-      const names = groups().flatMap(([name, { leader }]) => (leader === null ? [name] : []));
-      if (names.length === 0) return [];
-      const which = names.length === 1 ? `The group ${names[0]} has` : `The groups ${names.join(", ")} have`;
-      return [
-        `${which} no leader, so calls wait and the numbers here may be old. Check that most voters are up, and can reach each other.`,
-      ];
-    },
   };
 }

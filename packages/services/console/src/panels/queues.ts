@@ -1,7 +1,7 @@
 import type { MessageInfo, Queue } from "@coterie/queue";
 import { demandRemovable } from "@coterie/service-blocks/internal";
 import { counted, durationText } from "../format.ts";
-import type { Cell, Panel, Problem, Row } from "../panel.ts";
+import type { Cell, Panel, Row } from "../panel.ts";
 import { failedTitle } from "./failed-jobs.ts";
 import { linkToJob } from "./job-cells.ts";
 import {
@@ -18,7 +18,6 @@ import {
 } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { isOpen, pageFrom } from "./services.ts";
-import { workProblems } from "./work-problems.ts";
 
 const purge = "Delete all waiting messages";
 const moveEverything = "Move all waiting messages";
@@ -61,44 +60,6 @@ function queueRow(queue: KnownQueue, dead: KnownQueue | undefined): Row {
     isProblem: isStuck(queue),
     actions: [isPaused ? "Resume" : "Pause", moveEverything, purge],
   };
-}
-
-function problemsOf(queue: KnownQueue): Problem[] {
-  const { name, counts, owner } = queue;
-  const link = { panel: "Messages", within: name };
-  const waiting = counted(counts.ready, "job waits", "jobs wait");
-  if (counts.isPaused)
-    return [
-      {
-        text: `The queue ${name} is paused, and ${waiting}. Resume it when its workers are ready.`,
-        link,
-        isMinor: true,
-        action: { label: "Resume", ids: [name] },
-      },
-    ];
-  if (owner && isStuck(queue))
-    return [
-      {
-        text: `No worker takes the ${owner.label}: ${counts.ready} waiting. Start a worker that does.`,
-        link,
-      },
-    ];
-  if (owner?.kind === "job" && counts.delayed > 0)
-    return [
-      {
-        text: `Of the ${owner.label}, ${counted(counts.delayed, "has", "have")} thrown an error, and will be repeated. Check the worker's log.`,
-        link,
-        isMinor: true,
-      },
-    ];
-  return isStuck(queue)
-    ? [
-        {
-          text: `The queue ${name} has no worker, and ${waiting}. Start a worker for it, or move or purge the jobs.`,
-          link,
-        },
-      ]
-    : [];
 }
 
 export function queuesPanel(reader: QueueReader): Panel {
@@ -176,17 +137,6 @@ export function queuesPanel(reader: QueueReader): Panel {
         },
       },
     ],
-    async problems(signal) {
-      const [all, status] = [await reader.all(signal), cluster.status()];
-      // A node of an earlier release lists nothing.
-      const listed = new Set(
-        status.problems?.flatMap(({ kind, name }) => (kind === "no-worker" ? name : [])),
-      );
-      const others = all.filter(
-        ({ name, counts, owner }) => counts.isPaused || !listed.has(owner?.name || name),
-      );
-      return [...workProblems(status, all), ...others.flatMap(problemsOf)];
-    },
     async figures(signal) {
       if (!isOpen(cluster, "queues")) return [];
       const work = (await reader.all(signal)).filter(({ kind }) => kind === "work");

@@ -19,7 +19,6 @@ import {
   typeId,
   typeText,
 } from "./inspection.ts";
-import { objectProblems } from "./object-problems.ts";
 import {
   actionsOfRuns,
   actOnAll,
@@ -111,17 +110,6 @@ function rowOf(run: RunRow, now: number): Row {
 
 function runsPanel(cluster: ConsoleCluster): Panel {
   const { clock } = cluster.host;
-  /** The problems and the figures of one overview share a reading. */
-  let reading: Promise<Answer<"health">> | undefined;
-  const health = async (signal: AbortSignal): Promise<Answer<"health">> => {
-    if (!mayHaveObjects(cluster)) return [];
-    reading ??= inspectorOf(cluster)
-      .health({ signal })
-      .finally(() => {
-        reading = undefined;
-      });
-    return reading;
-  };
   return {
     title: runsTitle,
     tab: "All runs",
@@ -157,9 +145,11 @@ function runsPanel(cluster: ConsoleCluster): Panel {
     },
     nameOf: runNameOf,
     actions: actionsOfRuns(cluster),
-    problems: async (signal) => (await health(signal)).flatMap((type) => objectProblems(type, clock.wall())),
     async figures(signal) {
-      const workflows = (await health(signal)).filter(({ isWorkflow }) => isWorkflow);
+      if (!mayHaveObjects(cluster)) return [];
+      const workflows = (await inspectorOf(cluster).health({ signal })).filter(
+        ({ isWorkflow }) => isWorkflow,
+      );
       if (workflows.length === 0) return [];
       const value = workflows.reduce((sum, { failed }) => sum + failed, 0);
       const label = workflows.some(({ failed }) => failed >= countMax)

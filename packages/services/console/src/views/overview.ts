@@ -16,6 +16,11 @@ export interface Reported {
   readonly figures: readonly Figure[];
 }
 
+/** A problem of the cluster, and the title of the panel that has its action. */
+export interface PlacedProblem extends Problem {
+  readonly panel: string;
+}
+
 const problemsMax = 20;
 const decisionsMax = 3;
 const recentMs = 3_600_000;

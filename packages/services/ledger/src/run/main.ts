@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { warnOfRepeatedFlags } from "@coterie/host";
+import { printable } from "@coterie/node-kit";
 import { auditLedger } from "../audit/audit.ts";
 import { drawReceipt } from "../core/draw-receipt.ts";
 import { verifyReceipt } from "../core/receipt.ts";
@@ -27,7 +28,7 @@ const counted = (count: number, one: string, many: string): string => `${count} 
 async function audit(folder: string, log: string | undefined, files: readonly string[]): Promise<void> {
   const receipts = await Promise.all(files.map((file) => readFile(file, "utf8")));
   const { size, findings } = await auditLedger(folder, { ...(log && { log }), receipts });
-  for (const { text } of findings) console.log(text);
+  for (const { text } of findings) console.log(printable(text));
   const entries = counted(size, "entry", "entries");
   console.log(
     findings.length > 0
@@ -65,6 +66,6 @@ async function main(): Promise<void> {
 }
 
 main().catch((error: Error) => {
-  console.error(`coterie-ledger: ${error.message}`);
+  console.error(`coterie-ledger: ${printable(error.message, "lines")}`);
   process.exitCode = 1;
 });

@@ -77,6 +77,7 @@ async function run(args: readonly string[], io: Console): Promise<number> {
   const transactions = Object.hasOwn(transactionModels, values.model)
     ? transactionModels[values.model]
     : undefined;
+  if (values.html === "-") throw new CheckerOptionError("--html needs the name of a file, not -");
   if (transactions && values.html === undefined) return judgeTransactions(history, transactions, steps, io);
   if (transactions) throw new CheckerOptionError("--html only works with linearizability models");
   const model = Object.hasOwn(models, values.model) ? models[values.model] : undefined;
@@ -103,7 +104,7 @@ async function judgeLinearizability(
     io.out(`no valid order includes ${place}: ${JSON.stringify(operation)}\n`);
   }
   if (html !== undefined) {
-    await writeFile(html, drawLinearizability(history, model, report));
+    await writeFile(html, drawLinearizability(history, model, report), { mode: 0o600 });
     io.out(`picture written to ${html}\n`);
   }
   return { linearizable: report.judged.gaps ? 2 : 0, illegal: 1, unknown: 2 }[verdict];

@@ -1,8 +1,7 @@
-import type { ClusterStatus } from "@coterie/cluster";
-import type { Problem } from "../panel.ts";
+import type { KnownStatus, ListedProblem } from "./problem.ts";
 
 /** Says when the loss of one zone would stop the cluster, or when that is unknown. Empty if no node names a zone. */
-export function zoneProblems({ zones = [], members }: ClusterStatus): Problem[] {
+export function zoneProblems({ zones = [], members }: KnownStatus): ListedProblem[] {
   if (zones.length === 0) return [];
   const alive = members.filter(({ state }) => state === "alive");
   const voters = members.filter(({ votes }) => votes);
@@ -22,5 +21,5 @@ export function zoneProblems({ zones = [], members }: ClusterStatus): Problem[] 
     unnamed.length > 0 &&
       `The zone of ${unnamed.join(", ")} is unknown, so the loss of one zone may stop the cluster. Set COTERIE_ZONE on every node.`,
   ];
-  return texts.flatMap((text) => (text ? [{ text, isMinor: true }] : []));
+  return texts.flatMap((text) => (text ? [{ kind: "zone", about: "cluster", text, isMinor: true }] : []));
 }

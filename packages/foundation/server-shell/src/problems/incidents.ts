@@ -1,7 +1,5 @@
-import type { ClusterStatus, DecisionLine } from "@coterie/cluster";
-import { distanceText, shortened } from "../format.ts";
-import type { Problem } from "../panel.ts";
-import { historyTitle } from "./history.ts";
+import type { KnownDecision, KnownStatus, ListedProblem } from "./problem.ts";
+import { distanceText, shortened } from "./wording.ts";
 
 /** An operator should still see in the morning what was repaired at night. */
 const damageMs = 86_400_000;
@@ -10,11 +8,10 @@ const refusalMs = 3_600_000;
 const recentMs = 300_000;
 const refusalsMax = 3;
 
-const link = { panel: historyTitle };
 const sentence = (text: string): string => shortened(text, 500).replace(/(?<![.…])$/, ".");
 
 /** The latest damage or repair of each node. */
-function damageProblems(lines: readonly DecisionLine[], now: number): Problem[] {
+function damageProblems(lines: readonly KnownDecision[], now: number): ListedProblem[] {
   const found = lines.filter(
     ({ at, kind }) => (kind === "damage" || kind === "repair") && now - at < damageMs,
   );
@@ -25,14 +22,16 @@ function damageProblems(lines: readonly DecisionLine[], now: number): Problem[] 
         : ["has found damaged data", "Check its log and its disk, and keep the other nodes running."];
     return {
       text: `The node ${leader} ${what} (${distanceText(at, now)}). ${sentence(text)} ${advice}`,
-      link,
+      kind: kind!,
+      about: "node",
+      name: leader,
       isMinor: kind === "repair",
     };
   });
 }
 
 /** A node that is refused is often no member, so nothing else reports it. */
-function refusalProblems({ decisions, members }: ClusterStatus, now: number): Problem[] {
+function refusalProblems({ decisions, members }: KnownStatus, now: number): ListedProblem[] {
   const isAlive = (id: string | undefined): boolean =>
     members.some((one) => one.id === id && one.state === "alive");
   const texts = decisions.flatMap(({ at, kind, text }) => {
@@ -41,13 +40,18 @@ function refusalProblems({ decisions, members }: ClusterStatus, now: number): Pr
   });
   return [...new Set(texts)].slice(-refusalsMax).map((text) => ({
     text: `${sentence(text)} Correct the settings or the folder of that node, or stop it.`,
-    link,
+    kind: "refusal",
+    about: "cluster",
     isMinor: true,
   }));
 }
 
-/** What the nodes have reported lately. `listed` are the problems that the overview already has. */
-export function incidentProblems(status: ClusterStatus, listed: readonly Problem[], now: number): Problem[] {
+/** What the nodes have reported lately. `listed` are the problems that the list already has. */
+export function incidentProblems(
+  status: KnownStatus,
+  listed: readonly ListedProblem[],
+  now: number,
+): ListedProblem[] {
   const last = status.decisions.findLast(({ kind }) => kind !== "refusal");
   const isStuck =
     last?.isProblem === true &&
@@ -57,6 +61,6 @@ export function incidentProblems(status: ClusterStatus, listed: readonly Problem
   return [
     ...damageProblems(status.decisions, now),
     ...refusalProblems(status, now),
-    ...(isStuck ? [{ text: last.text, link, isMinor: true }] : []),
+    ...(isStuck ? [{ kind: "incident", about: "cluster" as const, text: last.text, isMinor: true }] : []),
   ];
 }

@@ -1,0 +1,61 @@
+import { defaultPrefix, type Views } from "@coterie/objects/remote";
+import { counted, type ListedProblem, shortened } from "@coterie/server-shell/internal";
+
+/** A failed run is kept for days, also if it should not be retried. After this time, it is a minor problem. */
+const urgentMs = 86_400_000;
+/** Counts of runs and alarms stop at this number. */
+const countMax = 1_000;
+
+/** What needs attention in one workflow, or in one type of objects. */
+export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<ListedProblem> {
+  const { prefix, type, isWorkflow, workers, failed, lastFailed, blocked, lastBlocked, stranded, parked } =
+    health;
+  const name = prefix === defaultPrefix ? type : `${type} (${prefix})`;
+  const problem = (kind: string, text: string): ListedProblem => ({
+    kind,
+    about: isWorkflow ? "workflow" : "object",
+    name: type,
+    prefix,
+    text,
+  });
+  const some = (count: number, one: string, many: string): string => {
+    const things = counted(count, isWorkflow ? "run" : "object");
+    return `${count < countMax ? "" : "At least "}${things} of ${name} ${count === 1 ? one : many}`;
+  };
+  const quoted = (count: number, run: Views.RunRow | undefined): string =>
+    run?.error === undefined
+      ? ""
+      : `${count === 1 ? "" : ", the latest"} with “${shortened(run.error, 160)}”`;
+  if (failed > 0)
+    yield {
+      ...problem(
+        "failed-runs",
+        `${some(failed, "has", "have")} failed${quoted(failed, lastFailed)}. Remove the cause, then retry.`,
+      ),
+      isMinor: failed < countMax && now - (lastFailed?.endedAt ?? now) > urgentMs,
+      target: failed === 1 ? lastFailed?.name : undefined,
+    };
+  if (blocked > 0)
+    yield {
+      ...problem(
+        "blocked",
+        `${some(blocked, "is", "are")} blocked${quoted(blocked, lastBlocked)}. Correct the code, or resume, retry or cancel.`,
+      ),
+      target: blocked === 1 ? lastBlocked?.name : undefined,
+    };
+  if (stranded > 0)
+    yield problem(
+      "stranded",
+      `${some(stranded, "is", "are")} due, but no running process ${workers === 0 ? `defines ${type}` : "has a version that is new enough"}. Start a worker that does.`,
+    );
+  // A parked run already counts as blocked.
+  if (parked > 0 && !isWorkflow)
+    yield problem(
+      "blocked",
+      `${some(parked, "has a parked alarm", "have parked alarms")}, because processes have failed while they ran onAlarm. Correct it, then set the alarm again.`,
+    );
+  if (!health.isIndexed) {
+    const text = `The runs of ${name} are not indexed yet, so failed runs may be missing here. If this lasts, start a worker of ${type}, and stop those of earlier releases.`;
+    yield { ...problem("not-indexed", text), isMinor: true };
+  }
+}

@@ -1,0 +1,43 @@
+import type { Clock } from "@coterie/host";
+import type { Views } from "@coterie/objects/remote";
+import type { Queues } from "@coterie/queue";
+import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
+import type { NodeMeter } from "../metrics/node-meter.ts";
+import type { NodeInspector } from "../node/node-inspector.ts";
+import type { OpenServices } from "../node/open-services.ts";
+import { jobProblems } from "./job-problems.ts";
+import type { ProblemSource } from "./problem-list.ts";
+import { typeProblems } from "./run-problems.ts";
+
+interface SourceParts {
+  readonly clock: Clock;
+  readonly services: OpenServices;
+  readonly meter: NodeMeter;
+  readonly inspector: NodeInspector;
+}
+
+/** What the services add to the list of problems. */
+export function problemSources({ clock, services, meter, inspector }: SourceParts): ProblemSource[] {
+  const ofTypes = (types: readonly Views.TypeHealth[]): ListedProblem[] =>
+    types.flatMap((type) => [...typeProblems(type, clock.wall())]);
+  const stuck = (): ListedProblem[] =>
+    meter.problems
+      // The source of runs has these too, with their errors.
+      .filter(({ kind }) => kind !== "blocked" && kind !== "stranded")
+      .map((problem) => ({ ...listedWork(problem), target: meter.placeOf(problem.kind, problem.name) }));
+  return [
+    { name: "waits", read: async () => stuck(), latest: stuck },
+    {
+      name: "jobs",
+      async read(deadline) {
+        const queues = services.get<Queues>("queues");
+        return queues ? jobProblems(queues, () => meter.history({}), deadline) : [];
+      },
+    },
+    {
+      name: "runs",
+      read: async (deadline) => ofTypes(await inspector.health(deadline.rest())),
+      latest: () => ofTypes(inspector.lastHealth),
+    },
+  ];
+}
