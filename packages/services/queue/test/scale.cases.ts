@@ -66,6 +66,7 @@ test.serial("a queue remembers as many ids as a quarter of the quota allows", (t
   };
   const limit = { type: "limit", version: 5, bytesMax: 8 * 5 * 65 };
   t.deepEqual([remembered(limit), remembered(limit, { type: "upgrade", version: 6 })], [2, 10]);
+  t.is(remembered({ ...limit, version: 11, steadyBytes: 1 }), 20, "with a steady quota, all ids stay");
 });
 
 test("a list with a key that few messages lack takes several short queries", async (t) => {
