@@ -9,6 +9,7 @@ import "./driver.cases.ts";
 import "./envelope.cases.ts";
 import "./events.cases.ts";
 import "./health.cases.ts";
+import "./last-answers.cases.ts";
 import "./link.cases.ts";
 import "./metrics.cases.ts";
 import "./once.cases.ts";

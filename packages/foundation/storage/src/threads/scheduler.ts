@@ -8,7 +8,7 @@ const { setTimeout, setInterval, clearInterval } = timers;
 const threadsMax = 32;
 /** A folder whose disk hangs leaves the other threads to other folders. */
 const threadsOfFolderMax = 6;
-/** Another thread starts if none has taken a call for this long, while calls wait. */
+/** Another thread starts if a call has waited this long. Beyond `overlap.threads`, no call may have begun in that time. */
 const stuckMs = 20;
 /** Quick syncs of several journals should overlap too. Up to `threads`, one starts whenever this many syncs have waited. */
 const overlap = { syncs: 50, threads: 4 };
@@ -43,7 +43,7 @@ export function schedule(call: Call): void {
   waiting.push(call);
   dispatch();
   if (slots.length === 0 || (call.name === "script" && slots.length < threadsKept)) startThread();
-  else if (call.name === "fdatasync" && waiting.length > 0 && slots.length < overlap.threads)
+  else if (call.name.endsWith("sync") && waiting.length > 0 && slots.length < overlap.threads)
     if (++delayedSyncs >= overlap.syncs) startThread();
 }
 
@@ -85,12 +85,12 @@ function begin(slot: Slot, call: Call): void {
 }
 
 function watch(): void {
-  const before = begunCalls;
+  const [before, last] = [begunCalls, waiting.at(-1)!];
   isWatching = true;
   setTimeout(() => {
     isWatching = false;
-    if (begunCalls === before && waiting.some(mayBegin) && slots.every(({ thread }) => thread.isInCall))
-      startThread();
+    const isStuck = begunCalls === before || (slots.length < overlap.threads && waiting.includes(last));
+    if (isStuck && waiting.some(mayBegin) && slots.every(({ thread }) => thread.isInCall)) startThread();
     dispatch();
   }, stuckMs).unref();
 }

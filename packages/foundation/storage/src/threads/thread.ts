@@ -32,7 +32,7 @@ const program = `
   const failure = (error) => ({ error: { ...error, code: error.code, message: error.message } });
   function answer([name, args, length]) {
     try {
-      if (name === "script") return { value: (0, eval)(args[0])(...args.slice(1)) };
+      if (name === "script") return { value: process.getBuiltinModule("node:vm").runInThisContext(args[0])(...args.slice(1)) };
       if (name === "realpath") return { value: fs.realpathSync.native(...args) };
       return { value: fs[name + "Sync"](...(length === undefined ? args : [args[0], shared, 0, length, args[1]])) };
     } catch (error) {
