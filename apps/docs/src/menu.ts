@@ -40,7 +40,7 @@ const contents: readonly Item[] = [
     "Operations",
     within(
       "operations",
-      "production security networks kubernetes monitoring tracing backup membership nodes upgrades troubleshooting",
+      "production security networks kubernetes monitoring tracing backup outages membership nodes upgrades troubleshooting",
     ),
   ),
   group("Compatible servers", "#servers", "conformance", "containers"),

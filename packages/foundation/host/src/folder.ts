@@ -161,6 +161,9 @@ export async function adoptFolder(
   // Folders of earlier versions have no marks. All folders of one cluster must get the same mark.
   const lineage = found.lineage ?? { ...newIdentity(id, "unknown"), founders: [`${former}/unknown`] };
   const born = await birthOf(directory);
+  // With this file, a cluster starts although it is behind its backup.
+  await using marker = await fileDisk(directory).open("host/adopted", { create: true });
+  await marker.sync();
   await file.replace({
     cluster,
     id,

@@ -229,7 +229,7 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Stops this node within about `timeoutMs`, by default 8,000. Running jobs, steps and methods get all but the last three
    * seconds of it, and at least half. Then their signal is aborted, and other nodes run them again. Disposing of the node does
-   * the same.
+   * the same. Throws `ClusterBackupError` after closing if the backup lacks writes that no other node will upload.
    */
   close(wait?: Wait): Promise<void>;
 }

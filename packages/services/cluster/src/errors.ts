@@ -33,9 +33,10 @@ export class ClusterMemberError extends Error {
 }
 
 /**
- * The backup is incomplete or damaged, its bucket has failed, its key is wrong, or this node cannot restore it.
+ * The backup is incomplete or damaged, its bucket has failed, its key is wrong, or this node cannot restore it or is behind it.
  * - May have happened: not applicable
- * - What to do: Restore an intact backup on a node that has an empty data folder and cannot reach a running cluster.
+ * - What to do: Restore an intact backup on a node that has an empty data folder and cannot reach a running cluster. After a
+ *   failed `close`, keep the folder, and start the node again so that it uploads its last writes.
  */
 export class ClusterBackupError extends Error {
   readonly code = "CLUSTER_BACKUP";

@@ -1,5 +1,11 @@
+import { errorText, systemClock, warnOfSetting, withTimeLimit } from "@coterie/host";
 import type { GroupsRecoveryReport } from "@coterie/raft";
 import { inStoppedNode } from "@coterie/server-shell/internal";
+import { Archive } from "./backup/archive.ts";
+import { openBranches } from "./backup/branches.ts";
+import { timeText } from "./backup/points.ts";
+import { defaultBranch } from "./backup/policy.ts";
+import { archiveSettings, hasBackup } from "./backup/settings.ts";
 import { ClusterOptionError } from "./errors.ts";
 import { recoverOn } from "./node/recovery.ts";
 import { settingsOf } from "./settings.ts";
@@ -15,11 +21,42 @@ export interface RecoverOptions {
 /**
  * Makes a stopped node the only voter, after most voters were lost for good. The node then refuses all other nodes of its cluster
  * until they start with empty folders. If the call is interrupted, the node does not start until you repeat the call.
+ * Warns if the backup at `COTERIE_BACKUP_URL` has writes that the node lacks.
  *
  * Throws `ClusterOptionError` if no node has used the folder, `FolderInUseError` if the node is running, and `NewerDataError`.
  */
 export async function recoverCluster(options: RecoverOptions = {}): Promise<GroupsRecoveryReport> {
   const { directory } = settingsOf(options);
   const acceptLoss = options.acceptLoss === true;
-  return await inStoppedNode(directory, (disk, id) => recoverOn(disk, id, acceptLoss), ClusterOptionError);
+  const report = await inStoppedNode(
+    directory,
+    (disk, id) => recoverOn(disk, id, acceptLoss),
+    ClusterOptionError,
+  );
+  if (hasBackup(undefined))
+    await compareWithBackup(report).catch((error: unknown) =>
+      warnOfSetting(`This folder could not be compared with the backup. ${errorText(error)}`),
+    );
+  return report;
+}
+
+async function compareWithBackup({ lost, whole, refused }: GroupsRecoveryReport): Promise<void> {
+  const [settings, clock] = [archiveSettings({}), systemClock()];
+  const branches = await withTimeLimit(clock, 10_000, (signal) =>
+    openBranches(new Archive(settings, clock, signal)),
+  );
+  const usual = defaultBranch(branches);
+  if (!usual?.head)
+    throw usual?.damage.values().next().value ?? new Error(`${settings.bucket.url} is empty.`);
+  const { ends, time } = usual.head.header;
+  const ahead = Object.entries(ends).flatMap(([group, { term, index }]) => {
+    const last = lost.get(group)?.last ?? { term: 0, index: 0 };
+    return !whole.includes(group) && !refused.has(group) && (term > last.term || index > last.index)
+      ? group
+      : [];
+  });
+  if (ahead.length > 0)
+    warnOfSetting(
+      `The backup at ${settings.bucket.url} is ahead of this folder in ${ahead.join(", ")}, with writes until ${timeText(time)}. A recovery loses them. To keep them, restore the backup instead.`,
+    );
 }

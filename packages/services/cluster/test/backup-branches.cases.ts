@@ -1,89 +1,11 @@
 import test from "ava";
 import { defaultBranch } from "../src/backup/policy.ts";
-import { recoverOn } from "../src/node/recovery.ts";
-import {
-  backupTo,
-  problemOf,
-  problemsOf,
-  put,
-  rangesOf,
-  restored,
-  restoreFrom,
-  TestBucket,
-  wallOf,
-} from "./backups.ts";
+import { adopted, recoverOn } from "../src/node/recovery.ts";
+import { running, Site } from "./backup-site.ts";
+import { backupTo, problemOf, problemsOf, put, rangesOf, restored, TestBucket, wallOf } from "./backups.ts";
 import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 
 const hourMs = 3_600_000;
-
-/** Clusters of one node each, with one bucket and one time. */
-class Site {
-  bucket = new TestBucket();
-  nodes = new Nodes("branches", [..."abcd", ...Array.from({ length: 12 }, (_, i) => `reader-${i}`)]);
-  world = this.nodes.world;
-  lines: string[] = [];
-  clockErrorMs = 0;
-  #readers = 0;
-  now: () => number;
-
-  async start(id, { mark = id, ...settings } = {}) {
-    const prepare = (host) => {
-      const wall = host.clock.wall.bind(host.clock);
-      const start = wall() - this.world.now;
-      this.now = () => start + this.world.now;
-      if (id.length === 1) host.clock.wall = () => wall() + this.clockErrorMs;
-      host.founderMarks = () => [mark];
-    };
-    const log = (line) => this.lines.push(line);
-    this.world.crash(id);
-    await this.nodes.start(id, { founders: [id], prepare, log, ...backupTo(this.bucket), ...settings });
-    await this.world.until(() => this.world.node(id) || this.world.failures.length > 0, 60_000);
-    if (this.world.failures.length > 0) throw this.world.failures.pop().error;
-  }
-
-  restore(id, request = {}, settings = {}) {
-    return this.start(id, { ...restoreFrom(this.bucket, request), ...settings });
-  }
-
-  /** Resolves with a time at which the backup has the value. */
-  async write(id, value) {
-    await put(this.nodes, value, id);
-    await this.world.runFor(1_500);
-    const time = this.now();
-    await this.world.runFor(100);
-    return time;
-  }
-
-  /** What a restore gives. Afterwards, `said` has its log. */
-  async read(request = {}) {
-    const id = `reader-${this.#readers++}`;
-    this.lines = [];
-    await this.restore(id, request, { continuousBackup: undefined });
-    return this.nodes.ask(id, greeting).finally(() => this.world.crash(id));
-  }
-
-  /** Lets time pass on both clocks of these nodes, without the cost of their timers. */
-  async skip(ids, ms) {
-    for (const id of ids) this.world.pause(id);
-    await this.world.runFor(ms);
-    for (const id of ids) this.world.resume(id);
-    await this.world.runFor(6_000);
-  }
-
-  get said() {
-    return this.lines.join("\n");
-  }
-
-  holdCopies() {
-    this.bucket.before = (step) => /^create branches.*parts/.test(step) && new Promise(() => {});
-  }
-}
-
-async function running(settings = (_site) => ({})) {
-  const site = new Site();
-  await site.start("a", settings(site));
-  return { site, first: await site.write("a", "first") };
-}
 
 test("copies of a quiet cluster change only their own branches, and do not become the default [slow]", async (t) => {
   const { site } = await running();
@@ -118,39 +40,6 @@ test("copies of a quiet cluster change only their own branches, and do not becom
   );
   await t.throwsAsync(site.read({ branch: 5 }), { message: /no branch 5.* one of 1, 2, 3, 4/ });
 });
-
-for (const hours of [23, 25])
-  test(`after ${hours} hours, no copy is the default, and each heir ${hours < 24 ? "yields to" : "prevails over"} a cluster that returns [slow]`, async (t) => {
-    const { site } = await running();
-    await site.restore("d");
-    await site.write("d", "copy");
-    const age = async (id) => {
-      await site.write(id, "young");
-      await site.skip([id, "d"], hours * hourMs);
-      // An uploader judges its branch again after a restart.
-      for (const restarts of [false, true]) {
-        for (const one of [id, "d"]) {
-          if (restarts) await site.start(one);
-          await site.write(one, one);
-        }
-        t.is(await site.read(), id);
-      }
-    };
-    await age("a");
-    let current = "a";
-    for (const heir of "bc") {
-      site.world.crash(current);
-      await site.restore(heir);
-      await age(heir);
-      await site.start(current);
-      await site.write(current, current);
-      const [winner, loser] = hours < 24 ? [current, heir] : [heir, current];
-      t.is(await site.read(), winner);
-      site.world.crash(loser);
-      current = winner;
-    }
-    t.deepEqual(await problemsOf(site.bucket), []);
-  });
 
 test("a copy with another name or key does not replace a cluster that is down [slow]", async (t) => {
   const { site } = await running();
@@ -197,29 +86,7 @@ test("a parent keeps what a branch without a full copy needs [slow]", async (t) 
   t.false(site.bucket.objects.has(base));
 });
 
-test("a replaced cluster that returns for a moment does not stay the default, but one that stays does [slow]", async (t) => {
-  const { site } = await running();
-  site.world.crash("a");
-  await site.restore("b");
-  await site.write("b", "second");
-  await site.start("a");
-  await site.write("a", "old");
-  t.regex(site.said, /stop this cluster within ten minutes/);
-  await site.write("b", "while both run");
-  t.is(await site.read(), "old");
-  site.world.crash("a");
-  await site.write("b", "third");
-  t.is(await site.read(), "third");
-  await site.start("a");
-  await site.world.runFor(610_000);
-  site.world.crash("a");
-  await site.start("b");
-  await site.write("b", "fourth");
-  t.is(await site.read(), "old");
-  t.regex(problemOf(site.nodes, "b"), /a restore takes branch 1/);
-});
-
-test("a moved or recovered folder continues the backup, and names the branch that has expired [slow]", async (t) => {
+test("a moved or recovered folder continues the backup [slow]", async (t) => {
   const { site, first } = await running();
   await site.start("a", { mark: "moved" });
   await site.write("a", "second");
@@ -227,9 +94,6 @@ test("a moved or recovered folder continues the backup, and names the branch tha
   t.deepEqual([await site.read(), await site.read({ at: first })], ["second", "first"]);
   await site.start("a", { mark: "moved", ...backupTo(site.bucket, { retentionMs: 1_000 }) });
   await site.write("a", "third");
-  t.regex(site.said, /Branch 1 of the backup ended at .* delete the folders/);
-  for (const name of site.bucket.names())
-    if (/^(log|bases|parts)/.test(name)) site.bucket.objects.delete(name);
   t.is(await site.read(), "third");
 
   const other = new Site();
@@ -245,22 +109,29 @@ test("a moved or recovered folder continues the backup, and names the branch tha
   for (const id of founders) nodes.world.crash(id);
   // Ids jump only from 2026 on.
   nodes.world.jump(survivor, 7 * 8_760 * hourMs);
-  await nodes.start(survivor);
+  await nodes.start(survivor, { ...nodes.settings.get(survivor), log: (line) => other.lines.push(line) });
   await nodes.up(survivor);
   await nodes.world.runFor(3_000);
+  t.regex(other.said, /backup is ahead of the recovered node/);
   t.deepEqual([await other.read(), await other.read({ branch: 1 })], ["hello", "lost"]);
 });
 
-test("an old copy of a folder writes nothing, even after its logs have moved on", async (t) => {
+test("an old copy of a folder starts only once it is adopted, and writes nothing, even after its logs have moved on", async (t) => {
   const [{ site }, { site: copy }] = [await running(), await running()];
   await site.write("a", "second");
   const changes = site.bucket.changes.length;
   const snapshots = { snapshotEntries: 5, trailingEntries: 0 };
+  for (let i = 0; i < 2; i++)
+    await t.throwsAsync(copy.start("a", { mark: "copy", ...backupTo(site.bucket) }), {
+      message: /is behind its backup/,
+    });
+  await copy.start("a", { mark: "copy", continuousBackup: undefined });
+  await copy.nodes.ask("a", ({ host }) => adopted.set(host.disk));
   await copy.start("a", { mark: "copy", ...backupTo(site.bucket) });
   await copy.write("a", "old");
   await copy.start("a", { mark: "copy", snapshots, ...backupTo(site.bucket, { backlogBytesMax: 1 }) });
   for (let i = 0; i < 20; i++) await copy.write("a", "old");
-  t.regex(problemOf(copy.nodes), /or of a copy of this one/);
+  t.regex(problemOf(copy.nodes), /is behind its backup/);
   t.is(site.bucket.changes.length, changes);
 });
 

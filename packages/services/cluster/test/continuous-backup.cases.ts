@@ -400,7 +400,7 @@ test("of two copies of a whole machine, the one that is behind the backup stops 
   clone.bucket.objects = original.bucket.objects;
   await put(clone.nodes, "cloned");
   await clone.nodes.world.runFor(2_000);
-  t.regex(problemOf(clone.nodes), /or of a copy of this one/);
+  t.regex(problemOf(clone.nodes), /is behind its backup/);
   for (const value of ["cloned again", "and again"]) await put(clone.nodes, value);
   await clone.nodes.world.runFor(30_000);
   t.is(await greetingIn(original.bucket), "third");

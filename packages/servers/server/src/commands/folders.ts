@@ -25,6 +25,8 @@ export async function recover(options: Partial<RecoverOptions>, others?: OtherNo
   if (voters !== undefined && voters.join() !== id)
     throw new SettingsError("This cluster recovers from one survivor: leave out --voters.");
   say(recoveryWarning);
+  if (!process.env.COTERIE_BACKUP_URL)
+    say("If the cluster has a continuous backup, set its variables to learn whether a restore loses less.");
   const { lost, whole, refused } = acceptLoss ? await recoverCluster({ directory, acceptLoss }) : plan;
   const rows = [...lost].map(([group, { before, last, done }]) => [
     group,

@@ -77,7 +77,7 @@ export class Archive extends Objects {
 
   /** Resolves with false if another writer has reserved this branch. */
   claim(id: number, author: Author): Promise<boolean> {
-    return this.create(claimName(id), [Buffer.from(JSON.stringify(author))]);
+    return this.create(claimName(id), [Buffer.from(JSON.stringify(author))], false);
   }
 
   isClaimed(id: number): Promise<boolean> {

@@ -43,6 +43,10 @@ export class Branch {
     return branch.last > 0 ? branch : undefined;
   }
 
+  get isClosed(): boolean {
+    return this.head?.number === this.last && this.head.header.isClosed === true;
+  }
+
   /** Finds all missing segments. */
   async list(): Promise<void> {
     if (this.#isListed) return;

@@ -1,4 +1,4 @@
-import { type Cancel, Deadline, endsWithin, errorText, type Wait } from "@coterie/host";
+import { type Cancel, Deadline, endsWithin, errorText, sleep } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { committedLogOf } from "@coterie/raft/leader";
 import { nodeCall } from "@coterie/server-shell/internal";
@@ -7,8 +7,10 @@ import type { BackupStatus } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { recordGroup } from "../node/groups.ts";
 import { moveLeader } from "../node/members/leaders.ts";
+import { adopted } from "../node/recovery.ts";
 import { Archive, BucketError } from "./archive.ts";
 import type { Place, SegmentHeader } from "./layout.ts";
+import { BehindError, ReplacedError } from "./ownership.ts";
 import { SameBackupCheck } from "./same-backup.ts";
 import { type Age, BranchClock } from "./times.ts";
 import { Uploader } from "./uploader.ts";
@@ -28,6 +30,12 @@ interface Progress {
 
 const progress: Method<null, Progress> = nodeCall("backup-progress");
 
+/** How long a start waits for the comparison with the backup, and for the decision about a new branch. */
+const checkMs = 5_000;
+const forkMs = 90_000;
+const retryMs = 100;
+/** The part of the time for closing that the node needs after its last upload, and its upper limit. */
+const afterUpload = { share: 0.3, ms: 1_750 };
 const askEveryMs = 5_000;
 /** Longer than an election together with the pause between two questions to the leader. */
 const staleMs = 15_000;
@@ -60,6 +68,12 @@ export class ContinuousBackup implements Disposable {
   #step: Promise<void> | undefined;
   #stepAt = 0;
   #takeOverAt = 0;
+  /** Whether the cluster's data was found to match its backup. */
+  #isChecked = false;
+  #isAdopted = false;
+  #isServing = false;
+  /** Set while a node that closes has not uploaded its last writes. */
+  #owesUpload = false;
   #cancel: Cancel = () => {};
 
   constructor(parts: UploaderParts) {
@@ -67,14 +81,7 @@ export class ContinuousBackup implements Disposable {
     const { id, epoch, clock, random } = parts.host;
     const draws = random.fork(`backup/${id}/${epoch}/${clock.wall()}`);
     const newId = (): string => `${draws.uint32().toString(36)}${draws.uint32().toString(36)}`;
-    this.#writer = {
-      id: newId(),
-      newId,
-      clock: new BranchClock(),
-      reportedBranches: new Set(),
-      uploadedBytes: 0,
-      gaps: 0,
-    };
+    this.#writer = { id: newId(), newId, clock: new BranchClock(), uploadedBytes: 0, gaps: 0 };
     this.#safeAt = clock.now();
     this.#sameBackup = new SameBackupCheck(
       clock,
@@ -84,7 +91,7 @@ export class ContinuousBackup implements Disposable {
       ...{ ageMs: this.#ageMs, ends: this.#ends, problem: this.#problem },
       hasBucketFailed: this.#error instanceof BucketError,
       branchAge: this.#writer.clock.read(clock.now()),
-      last: this.#uploader?.lastPlace,
+      last: this.#isChecked ? this.#uploader?.lastPlace : undefined,
     }));
   }
 
@@ -124,10 +131,36 @@ export class ContinuousBackup implements Disposable {
     };
   }
 
-  /** Call this once the node has joined its cluster. */
-  start(): void {
-    this.#safeAt = this.#parts.host.clock.now();
+  /**
+   * Call this once the node has joined its cluster. Throws `ClusterBackupError` if the cluster is behind its backup. If the bucket
+   * does not answer, the node starts, and checks later.
+   */
+  async start(signal: AbortSignal): Promise<void> {
+    const { host, knownRecord, tell } = this.#parts;
+    const [{ clock }, { restoredAfter, writers = [] } = {}] = [host, knownRecord().backup];
+    const [began, isNew] = [clock.now(), restoredAfter && writers.length === 0];
+    const leftMs = (): number =>
+      began + (isNew || this.#uploader?.isForking ? forkMs : checkMs) - clock.now();
+    this.#isAdopted = await adopted.isSet(host.disk);
+    this.#safeAt = began;
     this.#tick();
+    while (leftMs() > 0 && !this.#isChecked && !this.#stop.signal.aborted) {
+      await endsWithin(clock, this.#step ?? this.#run(), { signal, timeoutMs: leftMs() });
+      signal.throwIfAborted();
+      if (this.#isChecked || this.#leadersProblem || this.#isRefused) break;
+      if (this.#error instanceof BucketError && (!isNew || clock.now() > began + checkMs)) break;
+      await sleep(clock, retryMs, signal);
+    }
+    if (this.#isAdopted && this.#isChecked) await adopted.clear(host.disk);
+    this.#isServing = true;
+    this.#tell();
+    if (this.#uploader && !this.#isChecked && !this.#isRefused)
+      tell(`${host.id} starts before it could compare its data with the backup, and will do so later.`, true);
+  }
+
+  /** Whether another try would fail in the same way. */
+  get #isRefused(): boolean {
+    return this.#error instanceof ClusterBackupError && !(this.#error instanceof BucketError);
   }
 
   #tick(): void {
@@ -146,6 +179,12 @@ export class ContinuousBackup implements Disposable {
     this.#keepEntries();
     this.#tell();
     if (!this.#step && now >= this.#stepAt) void this.#run();
+    // The answer to a claim cannot wait for a long interval. The next round reports a bucket that fails.
+    else if (!this.#step)
+      this.#uploader?.look().then(
+        (isDue) => isDue && this.#hurry(),
+        () => {},
+      );
   }
 
   #keepEntries(): void {
@@ -197,8 +236,13 @@ export class ContinuousBackup implements Disposable {
         this.#step = undefined;
         if (uploader !== this.#uploader) return;
         this.#error = error;
-        if (error instanceof ClusterBackupError && !(error instanceof BucketError))
-          this.#stepAt = host.clock.now() + Math.max(refusedMs, settings.intervalMs);
+        // A clone of a machine that has appended a segment must not stop the running original.
+        if (
+          error instanceof ReplacedError ||
+          (error instanceof BehindError && !this.#isChecked && !this.#isAdopted)
+        )
+          host.fail(error);
+        else if (this.#isRefused) this.#stepAt = host.clock.now() + Math.max(refusedMs, settings.intervalMs);
         // A round that has missed its successor's turn does not wait for the turn after that.
         else if (uploader && !error && !this.#stop.signal.aborted && host.clock.now() >= this.#stepAt)
           void this.#run();
@@ -212,6 +256,7 @@ export class ContinuousBackup implements Disposable {
     this.#stepAt = nextInstant(began, settings.intervalMs);
     this.#isRestorable = false;
     this.#isRestorable = await uploader.round();
+    this.#isChecked = true;
     if (this.#isRestorable) this.#safeAt = began;
     this.#ends = uploader.ends;
     this.#keepEntries();
@@ -239,6 +284,7 @@ export class ContinuousBackup implements Disposable {
     if (answer?.branchAge && host.clock.now() < began + promptMs)
       this.#writer.clock.set(answer.branchAge, host.clock.now());
     if (leader === null) throw new Error("The cluster has no leader.");
+    this.#isChecked ||= answer?.last !== undefined;
     if (answer?.last) void this.#sameBackup.check(leader, answer.last);
     if (this.#isStale && (answer?.hasBucketFailed ?? true)) await this.#takeOver();
     if (!answer) throw new Error(`The leader ${leader} does not answer, or has no option backup.`);
@@ -259,40 +305,79 @@ export class ContinuousBackup implements Disposable {
     );
   }
 
-  /** Whether this node uploads, and its run of segments has no base yet. */
-  get lacksBase(): boolean {
-    return this.#uploader?.hasBase === false;
+  /** Whether the other voters can elect the next uploader. */
+  get #hasSuccessor(): boolean {
+    const { host, record, membership } = this.#parts;
+    const { voters } = record.inspect().members;
+    return (
+      2 * membership.alive().filter(({ id }) => id !== host.id && voters.includes(id)).length > voters.length
+    );
   }
 
-  /** Uploads the changes so far, if this node uploads. After a failure, it logs this and stops the backup. */
-  async flush(wait: Wait): Promise<void> {
-    const { host, tell, settings } = this.#parts;
+  get #isAlone(): boolean {
+    return this.#parts.record.inspect().members.voters.length === 1;
+  }
+
+  /** Uploads the changes of a node that closes. Call it while the node still serves, which a first base needs, and again at last. */
+  flush(closing: Deadline, isLast: boolean): Promise<void> | undefined {
     const uploader = this.#uploader;
-    if (!uploader || host.failed.aborted || this.#stop.signal.aborted) return;
-    let isComplete = false;
-    const finish = async (): Promise<void> => {
+    if (!uploader || !this.#isServing || this.#parts.host.failed.aborted || this.#stop.signal.aborted) return;
+    this.#owesUpload = true;
+    return isLast || !uploader.hasBase ? this.#flush(uploader, closing, isLast) : undefined;
+  }
+
+  async #flush(uploader: Uploader, closing: Deadline, isLast: boolean): Promise<void> {
+    const { clock } = this.#parts.host;
+    const leftMs = closing.left.timeoutMs! - Math.min(afterUpload.ms, afterUpload.share * closing.timeoutMs);
+    const [soon, late] = [clock.now() + Math.min(leftMs, closing.timeoutMs / 3), clock.now() + leftMs];
+    const isUrgent = (): boolean => this.#owesUpload && this.#isLastUploader && (isLast || this.#isChecked);
+    const ends = async (work: Promise<unknown>): Promise<boolean> =>
+      (await endsWithin(clock, work, { timeoutMs: Math.max(0, soon - clock.now()) })) ||
+      (isUrgent() && endsWithin(clock, work, { timeoutMs: Math.max(0, late - clock.now()) }));
+    const round = async (): Promise<void> => {
       await this.#step;
-      uploader.lookNow();
-      // The first base needs a round before it and a round after it.
-      for (
-        let rounds = 0;
-        rounds < 2 && !(isComplete && uploader.hasBase) && !this.#stop.signal.aborted;
-        rounds++
-      ) {
-        if (rounds > 0) await uploader.idle();
-        const safeAt = this.#safeAt;
-        await (this.#step ?? this.#run());
-        isComplete ||= this.#isRestorable || this.#safeAt > safeAt;
-        if (this.#error) return;
-      }
+      const safeAt = this.#safeAt;
+      if (uploader !== this.#uploader || this.#stop.signal.aborted) return;
+      await (this.#step ?? this.#run());
+      if (this.#isRestorable || this.#safeAt > safeAt)
+        this.#owesUpload &&= this.#isAlone && uploader.lacksDocuments;
     };
-    await endsWithin(host.clock, finish(), wait);
-    if (isComplete) return;
-    this[Symbol.dispose]();
-    tell(
-      `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. ${this.#problem ?? "The next leader uploads them."}`,
-      true,
+    const pause = (): Promise<unknown> =>
+      this.#error
+        ? sleep(clock, retryMs)
+        : Promise.all([uploader.hasBase || uploader.idle(), sleep(clock, 1)]);
+    const isDone = (): boolean => !this.#owesUpload && (isLast || uploader.hasBase);
+    await ends(
+      uploader.hasAll().then(
+        (hasAll) => {
+          this.#owesUpload &&= !hasAll;
+        },
+        () => {},
+      ),
     );
+    while (!isDone() && uploader === this.#uploader && (await ends(round())) && !isDone() && !this.#isRefused)
+      if (!(await ends(pause()))) break;
+    if (!isLast) this.#owesUpload = true;
+    else if (this.#isAlone) {
+      uploader.noteStop();
+      if (!this.#owesUpload) await ends(round());
+      this[Symbol.dispose]();
+    }
+  }
+
+  /** Voters that stop together lose their majority, so the upload cannot tell whether anything is missing. */
+  get #isLastUploader(): boolean {
+    return this.#isAlone || (!this.#hasSuccessor && this.#error instanceof BucketError);
+  }
+
+  /** Call this after `flush`. Throws `ClusterBackupError` if the backup lacks writes that no other node will upload. */
+  demandUploaded(): void {
+    const { host, settings, tell } = this.#parts;
+    if (!this.#owesUpload || !this.#uploader) return;
+    const cause = this.#error ?? this.#uploader.taskError;
+    const text = `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. Keep the folders until a node has uploaded them. ${cause ? errorText(cause) : "The upload has not ended in time."}`;
+    tell(text, true);
+    if (this.#isLastUploader) throw new ClusterBackupError(text, { cause });
   }
 
   [Symbol.dispose](): void {

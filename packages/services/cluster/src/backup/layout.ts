@@ -12,6 +12,7 @@ import type { TokenTable } from "../core/token-table.ts";
  * These objects are the first branch. A cluster that was restored, moved or recovered begins another one:
  *
  *   claims/000002                 Reserves the number of branch 2.
+ *   claims/after-000001           Of two clusters that want to replace branch 1, only one can create this.
  *   branches/000002/...           The objects above, for branch 2. Its segments' numbers continue those of its parent.
  *
  * A segment's name depends only on its branch and its number, so of two writers only one can append the next segment.
@@ -36,19 +37,15 @@ export interface Place {
 export interface BranchStart {
   /** The point from which the cluster got its data. */
   readonly parent: Place;
-  /** The end of the branch that was the default then. */
-  readonly replaces: Omit<Place, "run">;
+  /** The end of the branch that was the default then, and the claim that its writer has left unanswered. */
+  readonly replaces: Omit<Place, "run"> & { readonly claim?: number };
   /** The number and the time of the first segment. */
   readonly first: number;
   readonly time: number;
   /** Set once the branch stays the default, whatever earlier branches do. */
   readonly isSettled?: boolean;
-}
-
-/** The end of a branch that became the default while this cluster was down. If that branch goes on, it is the default again. */
-export interface Rival extends Omit<Place, "run"> {
-  /** At this age, the cluster has returned for good, and names the rival no more. */
-  readonly untilAgeMs: number;
+  /** Set if the branch has not replaced the backup's writer, as that of staging. */
+  readonly isCopy?: boolean;
 }
 
 /** The segment `number` has the time `to`. By the clock of the previous segment, it was `from` or later. */
@@ -77,7 +74,10 @@ export interface SegmentHeader {
   readonly run: Run;
   /** Missing in the first branch. */
   readonly branch?: BranchStart | undefined;
-  readonly rival?: Rival | undefined;
+  /** Only from 0.3.0 and earlier: a branch that is the default if it has gone on after this segment of it. */
+  readonly rival?: Omit<Place, "run"> | undefined;
+  /** Set if the cluster's only voter has stopped after this segment. */
+  readonly isClosed?: true | undefined;
   readonly cluster: string;
   /** Identifies the cluster: the public marks of its founders. */
   readonly marks: readonly string[];
@@ -152,6 +152,8 @@ const digits = (number: number, count: number): string => String(number).padStar
 export const branchFolder = (id: number): string => (id === 1 ? "" : `${folders.branches}${digits(id, 6)}/`);
 
 export const claimName = (id: number): string => `${folders.claims}${digits(id, 6)}`;
+
+export const heirName = (id: number): string => `${folders.claims}after-${digits(id, 6)}`;
 
 /** The branch of a claim, or of an object below `branches/`. 0 for any other name. */
 export const branchIn = (name: string): number =>

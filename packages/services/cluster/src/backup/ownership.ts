@@ -1,11 +1,14 @@
+import { sleep } from "@coterie/host";
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterBackupError } from "../errors.ts";
+import { lineOf } from "./ancestors.ts";
 import type { Archive } from "./archive.ts";
 import { type Branch, openBranches } from "./branches.ts";
-import { type BranchStart, branchFolder, type Link, type Rival } from "./layout.ts";
+import { type BranchStart, heirName, type Link } from "./layout.ts";
 import { isDamage } from "./objects.ts";
 import { routesTo, timeText } from "./points.ts";
-import { defaultBranch, isOwn, lookEveryMs, placeOf, roleIn, withoutRival } from "./policy.ts";
+import { answerMs, defaultBranch, isOwn, lookEveryMs, placeOf, roleIn } from "./policy.ts";
+import { awaitAnswer } from "./succession.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
 /** How a cluster begins a branch. */
@@ -26,10 +29,14 @@ export interface Standing {
   readonly isCovered: boolean;
 }
 
-/** After this time as the default, a branch stays so even if the replaced cluster returns. */
-const settleMs = 86_400_000;
-/** A replaced cluster that runs for less than this was probably started by mistake. */
-const returnMs = 600_000;
+/** The backup has writes of this cluster that its folders lack. */
+export class BehindError extends ClusterBackupError {}
+
+/** Another cluster has become the backup's writer. */
+export class ReplacedError extends BehindError {}
+
+const advice =
+  "To continue with the backup's data, restore it into empty folders. To keep this folder's data, give the cluster another COTERIE_BACKUP_URL.";
 
 /** Finds a cluster's branch of the backup, and watches the other branches. */
 export class Ownership {
@@ -41,12 +48,11 @@ export class Ownership {
   #knownId: number | undefined;
   #newestClaim = 1;
   #lookAt = 0;
-  #isDefault = false;
-  #rival: Rival | undefined;
-  /** When a new branch learns whether the replaced cluster has answered. */
-  #checkAt = Number.POSITIVE_INFINITY;
-  /** A segment tells later restores that this cluster has outlived the start of another branch. */
-  #owesAnswer = false;
+  /** A segment tells the author of a claim that this cluster still runs. */
+  owesAnswer = false;
+  isSurveyDue = false;
+  /** If this cluster is the backup's writer: its branch and the ancestors of that. */
+  line: readonly Branch[] = [];
   problem: string | undefined;
 
   constructor(parts: UploaderParts, writer: Writer, root: Archive) {
@@ -55,13 +61,15 @@ export class Ownership {
     this.#root = root;
   }
 
-  get isCheckDue(): boolean {
-    return this.#parts.host.clock.now() >= this.#checkAt;
+  behind(time: number): Error {
+    return new BehindError(
+      `This folder is behind its backup: ${this.#root.url} has writes until ${timeText(time)} that it lacks. ${advice}`,
+    );
   }
 
-  refusal(): Error {
-    return new ClusterBackupError(
-      `${this.#root.url} has the backup of another cluster, or of a copy of this one. Restore that backup, or give this cluster another URL.`,
+  #replaced(): Error {
+    return new ReplacedError(
+      `Another instance of this cluster has continued the backup at ${this.#root.url}, so this one is behind it, and stops. ${advice}`,
     );
   }
 
@@ -71,9 +79,9 @@ export class Ownership {
     const heads = new Map(this.#branches.map((branch) => [branch.id, branch.head]));
     this.#branches = await openBranches(this.#root, known ? heads.set(id, known) : heads);
     this.#knownId = known && id;
-    this.#owesAnswer ||= newest > this.#newestClaim;
+    this.owesAnswer ||= newest > this.#newestClaim;
     this.#newestClaim = newest;
-    if (this.isCheckDue) this.#checkAt = Number.POSITIVE_INFINITY;
+    [this.isSurveyDue, this.line] = [false, []];
   }
 
   /** `record` must be read after the survey. Throws `ClusterBackupError` if this cluster may not write. */
@@ -86,6 +94,7 @@ export class Ownership {
       const author =
         branch.head?.header ?? (branch.bases[0] && (await branch.base(branch.bases.at(-1)!))?.author);
       const role = author ? roleIn(author, record, marks) : "stranger";
+      if ((role === "owner" || role === "moved") && this.#isReplaced(branch)) throw this.#replaced();
       if (role === "owner") {
         this.#judge(branch);
         return {
@@ -93,11 +102,15 @@ export class Ownership {
           isCovered: branch.bases.length === 0 && (await this.#reaches(branch, branch.head)),
         };
       }
-      if (role !== "stranger" && branch.head)
-        return this.#fork(role, branch, placeOf(branch.id, branch.head), {
-          branch: branch.id,
-          number: branch.last,
-        });
+      if (role !== "stranger" && branch.head) return this.#forkAtEnd(role, branch);
+    }
+    const kin = branches.findLast(({ head }) =>
+      head?.header.marks.some((mark) => record.backup?.marks?.includes(mark)),
+    );
+    if (kin && record.backup?.url === this.#root.url) {
+      const { idsFrom = 0, time } = kin.head!.header;
+      if ((record.jump?.to ?? 0) > idsFrom) return this.#forkAtEnd("recovered", kin);
+      throw this.behind(time);
     }
     if (branches.length === 0) return { isCovered: false };
     const after = record.backup?.restoredAfter;
@@ -110,7 +123,19 @@ export class Ownership {
         return this.#fork("restored", branch!, parent, replaces, !("run" in after));
     }
     const [damage] = branches.findLast(({ head }) => !head)?.damage.values() ?? [];
-    throw damage ?? this.refusal();
+    if (damage) throw damage;
+    // Two new instances have found the bucket empty.
+    if (this.#parts.isAuto && Object.keys(record.services).length === 0) throw this.#replaced();
+    throw new ClusterBackupError(
+      `${this.#root.url} has the backup of another cluster, or of a copy of this one. Restore that backup, or give this cluster another URL.`,
+    );
+  }
+
+  #forkAtEnd(cause: Fork["cause"], branch: Branch): Promise<Standing> {
+    return this.#fork(cause, branch, placeOf(branch.id, branch.head!), {
+      branch: branch.id,
+      number: branch.last,
+    });
   }
 
   async #fork(
@@ -135,59 +160,38 @@ export class Ownership {
     return false;
   }
 
-  /** Reports a branch that restores pass over, and branches that no cluster prunes. */
+  #isReplaced(own: Branch): boolean {
+    return this.#branches.some(({ id, head }) => {
+      const start = head?.header.branch;
+      if (!start || id <= own.id || head.header.cluster !== this.#parts.cluster) return false;
+      const isHeir = start.replaces.branch === own.id;
+      if (start.isSettled) return isHeir || own.head?.header.branch?.isSettled;
+      // An earlier release begins its branch first, and a running writer answers afterwards.
+      return isHeir && this.#knownId === undefined && start.replaces.number >= own.last;
+    });
+  }
+
+  /** A cluster with another name than the backup's writer never replaces that. */
+  get #hasWritersName(): boolean {
+    const headers = this.#branches.flatMap(({ head }) => head?.header ?? []);
+    return (
+      (headers.findLast(({ branch }) => branch?.isSettled) ?? headers[0])?.cluster === this.#parts.cluster
+    );
+  }
+
+  /** Reports a branch that restores pass over. */
   #judge(own: Branch): void {
-    const { host, settings, tell, cluster } = this.#parts;
-    const [{ url }, before] = [this.#root, defaultBranch(this.#branches)!];
-    const next = { id: own.id, last: own.last + 1, head: withoutRival(own.head) };
-    const afterNext = this.#branches.map((branch) => (branch === own ? next : branch));
-    const usual = defaultBranch(afterNext)!;
-    this.#isDefault = usual === next;
-    this.#owesAnswer ||= this.#isDefault && before !== own;
-    if (this.#knownId === undefined) {
-      const { rival, ageMs = 0 } = own.head?.header ?? {};
-      const hasReturned = this.#isDefault && before.id > own.id;
-      if (hasReturned && !this.#rival)
-        tell(
-          `Another cluster has continued the backup at ${url} as branch ${before.id}. This cluster now becomes the default of a restore again. If the other one has replaced it, stop this cluster within ten minutes.`,
-          true,
-        );
-      this.#rival = hasReturned
-        ? { untilAgeMs: ageMs + returnMs, ...rival, branch: before.id, number: before.last }
-        : rival;
-    }
+    const next = { id: own.id, last: own.last + 1, head: own.head };
+    const usual = defaultBranch(
+      this.#branches.map((one) => (one === own ? next : one)),
+      this.#parts.cluster,
+    )!;
+    if (usual === next && own.head && !own.head.header.branch?.isCopy && this.#hasWritersName)
+      this.line = lineOf(this.#branches, own);
     this.problem =
-      this.#isDefault || defaultBranch(afterNext, cluster) === next
+      usual === next
         ? undefined
-        : `This cluster writes to branch ${own.id} of ${url}, but a restore takes branch ${usual.id}, which another cluster has written. Give this cluster its own URL, or restore it with restore.branch (COTERIE_RESTORE_BRANCH) set to ${own.id}.`;
-    if (!this.#isDefault || own.bases.length === 0) return;
-    for (const { id, head } of this.#branches) {
-      if (id === own.id || !head || head.header.time > host.clock.wall() - settings.retentionMs) continue;
-      if (this.#writer.reportedBranches.has(id)) continue;
-      this.#writer.reportedBranches.add(id);
-      const folders = id === 1 ? "folders bases/, log/, merged/ and parts/" : `folder ${branchFolder(id)}`;
-      tell(
-        `Branch ${id} of the backup ended at ${timeText(head.header.time)}, before the retention period. This cluster neither needs nor prunes it. To free its space, delete the ${folders} in ${url}.`,
-        true,
-      );
-    }
-  }
-
-  /** Whether the branch, which has this age, now stays the default. */
-  settles(ageMs = 0): boolean {
-    return this.#isDefault && ageMs >= settleMs;
-  }
-
-  /** The rival that a segment of this age names. */
-  async rivalAt(ageMs = 0): Promise<Rival | undefined> {
-    const rival = this.#rival;
-    if (!rival || ageMs >= rival.untilAgeMs) this.#rival = undefined;
-    else
-      this.#rival = {
-        ...rival,
-        number: (await this.#root.branch(rival.branch).lastNumber(rival.number)) ?? 0,
-      };
-    return this.#rival;
+        : `This cluster writes to branch ${own.id} of ${this.#root.url}, but a restore takes branch ${usual.id}, which another cluster has written. Give this cluster its own URL, or restore it with restore.branch (COTERIE_RESTORE_BRANCH) set to ${own.id}.`;
   }
 
   /** The lowest segment of the branch `id` that a branch without a base continues. Those that ended before the retention do not count. */
@@ -204,9 +208,39 @@ export class Ownership {
     return lowest;
   }
 
+  /** Decides for good whether a new branch replaces the backup's writer, or is a copy. Throws `ReplacedError`. */
+  async begin(
+    { replaces, cause }: Fork,
+    record: ClusterRecord,
+    marks: readonly string[],
+    signal: AbortSignal,
+  ): Promise<{ id: number; isCopy: boolean }> {
+    const [root, { host, cluster, isAuto, settings, tell }] = [this.#root, this.#parts];
+    const id =
+      (replaces.claim ?? 0) > this.#branches.at(-1)!.id ? replaces.claim! : await this.#claim(record, marks);
+    if (!this.#hasWritersName) return { id, isCopy: true };
+    const endedIn = (branches: readonly Branch[]): Branch | undefined => {
+      if (branches.some((one) => one.id === id)) throw new Error("Another process has begun the branch.");
+      const usual = defaultBranch(branches, cluster);
+      return usual?.id === replaces.branch && usual.last <= replaces.number ? usual : undefined;
+    };
+    let ended = endedIn(this.#branches);
+    if (ended && !replaces.claim && !ended.isClosed) {
+      tell(`${host.id} waits to learn whether another cluster still writes to ${root.url}.`);
+      await awaitAnswer(root, ended, { ...settings, clock: host.clock, signal });
+      ended = endedIn(await openBranches(root));
+    }
+    if (ended && !(await root.create(heirName(ended.id), [Buffer.from(this.#writer.id)]))) {
+      // The other heir begins its branch now, unless it has failed.
+      await sleep(host.clock, answerMs, signal);
+      ended = endedIn(await openBranches(root));
+    }
+    if (!ended && isAuto && cause === "restored") throw this.#replaced();
+    return { id, isCopy: !ended };
+  }
+
   /** Reserves the number of a new branch. Two leaders of one cluster get the same number. */
-  async claim(record: ClusterRecord, marks: readonly string[]): Promise<number> {
-    this.#checkAt = this.#parts.host.clock.now() + 2 * lookEveryMs;
+  async #claim(record: ClusterRecord, marks: readonly string[]): Promise<number> {
     const used = this.#branches.at(-1)?.id ?? 1;
     for (let id = used + 1; id <= this.#newestClaim; id++) {
       const claim = await this.#root.claimOf(id).catch((error: unknown) => {
@@ -221,23 +255,15 @@ export class Ownership {
     return id;
   }
 
-  /** Whether an idle cluster must show that it still runs. */
-  async isAnswerDue(): Promise<boolean> {
-    const now = this.#parts.host.clock.now();
-    if (this.#owesAnswer || now < this.#lookAt) return this.#owesAnswer;
-    this.#lookAt = now + lookEveryMs;
-    const known = this.#rival?.number;
-    this.#owesAnswer = (await this.rivalAt(this.#writer.clock.read(now)?.ms))?.number !== known;
-    if (await this.#root.isClaimed(this.#newestClaim + 1))
-      [this.#owesAnswer, this.#newestClaim] = [true, this.#newestClaim + 1];
-    return this.#owesAnswer;
-  }
-
-  lookNow(): void {
-    this.#lookAt = 0;
-  }
-
-  noteSegment(): void {
-    [this.#owesAnswer, this.#lookAt] = [false, this.#parts.host.clock.now() + lookEveryMs];
+  /** Looks for a new claim, and for an heir of the branch `id`. Resolves with whether a round is due. */
+  async look(id: number): Promise<boolean> {
+    const [root, now, next] = [this.#root, this.#parts.host.clock.now(), this.#newestClaim + 1];
+    if (now >= this.#lookAt) {
+      this.#lookAt = now + lookEveryMs;
+      if (await root.isClaimed(next)) this.isSurveyDue = true;
+      else if (next > id + 1 && (await root.has(heirName(id))))
+        this.isSurveyDue ||= (await root.branchIds()).at(-1) !== this.#branches.at(-1)?.id;
+    }
+    return this.isSurveyDue;
   }
 }

@@ -1,11 +1,11 @@
 // Chooses what a restore reads.
-import { type Clock, sleep } from "@coterie/host";
+import type { Clock } from "@coterie/host";
 import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
 import { type Branch, openBranches } from "./branches.ts";
-import type { Base, Link } from "./layout.ts";
+import type { Base, BranchStart, Link } from "./layout.ts";
 import { foreignSegment, noBase, pointAt, pointBefore, type Route, routesTo, timeText } from "./points.ts";
-import { type BackupRights, defaultBranch, idTimeOf, lookEveryMs, placeOf, withoutRival } from "./policy.ts";
+import { type BackupRights, defaultBranch, idTimeOf, placeOf } from "./policy.ts";
 import type { Segment } from "./segment.ts";
 
 export interface PathRequest {
@@ -14,7 +14,8 @@ export interface PathRequest {
   /** The name of the cluster that restores. */
   readonly cluster?: string | undefined;
   readonly clock: Clock;
-  readonly signal: AbortSignal;
+  /** Where the writer has stopped, if the caller has waited for that. */
+  readonly replaces?: BranchStart["replaces"] | undefined;
 }
 
 /** A base, and the segments that lead from it to the point `number`. */
@@ -33,16 +34,13 @@ export interface RestorePath extends Link {
   segments(from?: number): AsyncIterable<Segment>;
 }
 
-/** The time in which a running cluster answers a new branch. */
-const answerMs = lookEveryMs + 2_000;
-
 /**
  * The ways to restore a backup, best first. If reading a path finds damage, the next one avoids that object. Throws
  * `ClusterBackupError` when no path is left.
  */
 export async function* findPaths(root: Archive, request: PathRequest): AsyncIterable<RestorePath> {
   const { at, cluster, clock } = request;
-  const branches = await answeredBranches(root, request);
+  const branches = await openBranches(root);
   const usual = defaultBranch(branches, cluster);
   if (!usual) throw noBase(root);
   const chosen = branches.find(({ id }) => id === (request.branch ?? usual.id));
@@ -76,7 +74,7 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
         idTime: Math.max(header.time, ...branches.map(idTimeOf)),
         restoredAfter: {
           parent: placeOf(branch.id, point),
-          replaces: { branch: usual.id, number: usual.last },
+          replaces: request.replaces ?? { branch: usual.id, number: usual.last },
         },
         warnings: [...(isShort ? [loss] : detour), ...notes],
         parts: (from = 0) => readParts(route, from),
@@ -86,24 +84,6 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
     point = await pointBefore(branches, branch, Math.max(branch.holeUpTo(number), header.run.first));
   }
   throw damage()[0] ?? noBase(root);
-}
-
-/** Opens the branches. If one has just become the default, the cluster that it replaces gets time to show that it still runs. */
-async function answeredBranches(
-  root: Archive,
-  { at = Number.POSITIVE_INFINITY, branch, cluster, clock, signal }: PathRequest,
-): Promise<Branch[]> {
-  const branches = await openBranches(root);
-  const usual = defaultBranch(branches, cluster);
-  const isRival = branches.some(({ head }) => head?.header.rival?.branch === usual?.id);
-  const began = isRival ? usual?.head?.header.time : usual?.head?.header.branch?.time;
-  const waitMs = began === undefined ? 0 : Math.min(answerMs, began + answerMs - clock.wall());
-  if (branch !== undefined || waitMs <= 0 || at < (usual?.head?.header.branch?.time ?? 0)) return branches;
-  await sleep(clock, waitMs, signal);
-  const later = await openBranches(root, new Map(branches.map(({ id, head }) => [id, head])));
-  for (const one of later)
-    if (branches.some(({ id, last }) => id === one.id && last < one.last)) one.head = withoutRival(one.head);
-  return later;
 }
 
 /** Warns of the branches that the operator may have meant instead. */

@@ -1,8 +1,10 @@
 // The decisions about a continuous backup, without I/O.
 import type { Author, BranchStart, Link, Place } from "./layout.ts";
 
-/** How often an idle cluster looks for a new branch. */
+/** How often a writer looks for a new claim. */
 export const lookEveryMs = 5_000;
+/** The time in which a running writer answers a claim. */
+export const answerMs: number = lookEveryMs + 3_000;
 const idsPerMs = 100;
 const idsBegin = Date.UTC(2026, 0);
 
@@ -10,6 +12,9 @@ const idsBegin = Date.UTC(2026, 0);
 export interface BackupRights {
   /** The latest processes of this cluster that may have written segments. */
   readonly writers?: readonly string[];
+  /** The marks in its segments at `url`. By these, an old folder finds its branch without knowing the last writer. */
+  readonly marks?: readonly string[];
+  readonly url?: string;
   /** Where this cluster was restored from. Releases without branches have noted the backup's last segment. */
   readonly restoredAfter?: Pick<BranchStart, "parent" | "replaces"> | Omit<Place, "branch">;
   /** A process that has uploaded entries which this copy of the cluster lacks. */
@@ -51,18 +56,15 @@ interface BranchEnd {
   readonly head: Link | undefined;
 }
 
-/** The same segment, as one of a cluster that is known to run. */
-export const withoutRival = (link: Link | undefined): Link | undefined =>
-  link && { ...link, header: { ...link.header, rival: undefined } };
-
 /**
- * The branch that a restore takes unless it is told otherwise. A branch replaces another one only if that has not written since.
- * A node of the cluster `name` does not leave a branch with this name for one with another name. `branches` are oldest first.
+ * The branch that a restore takes unless it is told otherwise: the last settled one. Earlier releases settle a branch only after a
+ * day. Until then, it replaces another one only if that has not written since, and a node of the cluster `name` does not leave a
+ * branch with this name for one with another name. `all` are oldest first.
  */
-export function defaultBranch<End extends BranchEnd>(
-  branches: readonly End[],
-  name?: string,
-): End | undefined {
+export function defaultBranch<End extends BranchEnd>(all: readonly End[], name?: string): End | undefined {
+  const branches = all.filter(
+    ({ head }, i) => i === 0 || !head?.header.branch?.isCopy || head.header.cluster === name,
+  );
   const startOf = ({ head }: End): BranchStart | undefined => head?.header.branch;
   const replaced = (one: End): BranchStart["replaces"] => startOf(one)?.replaces ?? { branch: 0, number: 0 };
   const latestFirst = (a: End, b: End): number =>

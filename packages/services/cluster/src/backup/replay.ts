@@ -31,7 +31,11 @@ export interface ReplayParts {
   readonly origin: Origin;
   readonly serviceList: ServiceList;
   readonly release: Release;
-  readonly options: NodeServicesOptions & { readonly cluster?: string | undefined };
+  readonly options: NodeServicesOptions & {
+    readonly cluster?: string | undefined;
+    readonly autoRestore?: unknown;
+    readonly continuousBackup?: { readonly intervalMs: number } | undefined;
+  };
   readonly signal: AbortSignal;
   readonly tell: (text: string, isProblem?: boolean) => void;
 }

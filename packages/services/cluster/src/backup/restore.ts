@@ -10,6 +10,7 @@ import { noBase } from "./points.ts";
 import { importDocument, otherRestore, Replay, type ReplayParts } from "./replay.ts";
 import { RestoreFolder } from "./restore-folder.ts";
 import type { RestoreSettings } from "./settings.ts";
+import { awaitStop } from "./succession.ts";
 
 /** Opens a backup for reading. It is read twice. */
 export type BackupSource = () => AsyncIterable<Uint8Array>;
@@ -32,13 +33,10 @@ async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts):
   const [{ clock }, { at, branch }] = [host, settings];
   const archive = new Archive(settings, clock, signal, { isPatient: true, remembers: true, tell });
   let folder: RestoreFolder | undefined;
-  for await (const path of findPaths(archive, {
-    at,
-    branch,
-    cluster: options.cluster ?? "coterie",
-    clock,
-    signal,
-  })) {
+  const name = options.cluster ?? "coterie";
+  const asker = { clock, signal, intervalMs: options.continuousBackup?.intervalMs };
+  const replaces = options.autoRestore ? await awaitStop(archive, name, asker, tell) : undefined;
+  for await (const path of findPaths(archive, { at, branch, cluster: name, clock, replaces })) {
     const { cluster, services, time, run, clusterVersion } = path.header;
     demandReadable(parts, path.header);
     if (!folder) {

@@ -1,9 +1,11 @@
 import { errorText } from "@coterie/host";
 import { offerOf } from "../node/quota/capacity.ts";
+import { pruneAncestors } from "./ancestors.ts";
 import type { Archive } from "./archive.ts";
 import { Inventory, type Loss } from "./inventory.ts";
 import { type Base, type Link, parseBaseName } from "./layout.ts";
 import { Merger } from "./merger.ts";
+import type { Ownership } from "./ownership.ts";
 import { prune, removeParts } from "./pruning.ts";
 import { doubtMs, isBaseDue, oldestNeeded, SteadyClock, steadyTimeOf } from "./retention.ts";
 import type { UploaderParts } from "./uploader-parts.ts";
@@ -15,6 +17,7 @@ interface UpkeepWork {
   readonly merges: boolean;
   /** Parts from this `first` on may belong to an upload of the caller that still runs. */
   readonly ownFrom: number;
+  readonly ownership?: Pick<Ownership, "line" | "neededIn">;
 }
 
 const everyMsMax = 600_000;
@@ -101,7 +104,7 @@ export class Upkeep {
     last: Link,
     base: Base | undefined,
     needed: number,
-    { merges, ownFrom }: UpkeepWork,
+    { merges, ownFrom, ownership }: UpkeepWork,
   ): Promise<void> {
     const { host, settings } = this.#parts;
     const { url } = archive;
@@ -140,6 +143,10 @@ export class Upkeep {
     inventory.forgetBefore(first);
     // The segments before a branch's first base are restorable through its parent.
     await this.#delete(prune(archive, bases, last.header.branch && !oldest ? 0 : first));
+    if (ownership && ownership.line.length > 1 && complete.length > 0)
+      await this.#delete(
+        pruneAncestors(ownership.line, (id) => ownership.neededIn(id), now, settings.retentionMs),
+      );
   }
 
   #delete(deleting: Promise<void>): Promise<void> {

@@ -15,6 +15,8 @@ export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
   readonly distributed: DistributedCut;
   readonly cluster: string;
   readonly settings: BackupSettings;
+  /** Whether `restore` is `auto`, with which a new cluster only serves as the writer of its backup. */
+  readonly isAuto: boolean;
   readonly record: RecordLog;
   readonly versions: VersionKeeper;
   /** The record as this node has last read it. */
@@ -30,8 +32,6 @@ export interface Writer {
   readonly id: string;
   readonly newId: () => string;
   readonly clock: BranchClock;
-  /** The expired branches that the log has named. */
-  readonly reportedBranches: Set<number>;
   uploadedBytes: number;
   gaps: number;
 }

@@ -58,6 +58,7 @@ export class Uploader implements Disposable {
   /** When the bucket last confirmed `#last`, by both clocks, because either may stand still. Undefined: it must be read again. */
   #confirmed: Moment | undefined;
   #hasProbed = false;
+  #isClosed: true | undefined;
   #tokens: string | undefined;
   /** Uploads a base. */
   #task: { readonly done: Promise<void>; readonly stop: AbortController } | undefined;
@@ -111,9 +112,27 @@ export class Uploader implements Disposable {
     return this.#documents.problem;
   }
 
-  /** Makes the next round look for new branches. */
-  lookNow(): void {
-    this.#ownership.lookNow();
+  get lacksDocuments(): boolean {
+    return this.#documents.areDue;
+  }
+
+  get isForking(): boolean {
+    return this.#fork !== undefined;
+  }
+
+  /** Whether another cluster waits for an answer, or has replaced this one. */
+  look(): Promise<boolean> {
+    return this.#ownership.look(this.#branch);
+  }
+
+  /** Makes the next round say that the cluster has stopped, so that its successor need not wait. */
+  noteStop(): void {
+    [this.#isClosed, this.#ownership.owesAnswer] = [true, true];
+  }
+
+  /** Whether the backup can restore all writes. Needs no answer from the bucket. */
+  async hasAll(): Promise<boolean> {
+    return (this.hasBase || this.#isCovered) && !(await this.#hasNews());
   }
 
   /** Resolves once the running upload of a base has ended. */
@@ -130,13 +149,15 @@ export class Uploader implements Disposable {
     // Unlike the next segment, the one that is found still names a base that has been lost.
     let found: Link | undefined;
     try {
-      if (!this.#confirmed || isUpkeepDue || this.#ownership.isCheckDue) await this.#open();
+      if (!this.#confirmed || isUpkeepDue || (await this.look())) await this.#open();
       found = this.#last;
       if (!this.#hasProbed) await this.#root.demandSupport();
       this.#hasProbed = true;
-      if ((await this.#hasNews()) || (await this.#ownership.isAnswerDue())) {
+      if ((await this.#hasNews()) || this.#ownership.owesAnswer) {
         await this.#confirm();
+        const forks = this.isForking;
         await this.#appendPoint();
+        if (forks) await this.#open();
       }
     } catch (error) {
       this.#confirmed = undefined;
@@ -151,7 +172,8 @@ export class Uploader implements Disposable {
 
   #startUpkeep(last: Link, merges: boolean): void {
     const needed = this.#ownership.neededIn(this.#branch);
-    void this.#upkeep.start(this.#archive, last, this.#base, needed, { merges, ownFrom: this.#ownFrom });
+    const work = { merges, ownFrom: this.#ownFrom, ownership: this.#ownership };
+    void this.#upkeep.start(this.#archive, last, this.#base, needed, work);
   }
 
   get #isFree(): boolean {
@@ -184,8 +206,9 @@ export class Uploader implements Disposable {
     // The record forgets old writers, but must keep the one that proves this cluster's right.
     const proof = last ?? (fork?.cause === "restored" ? undefined : fork?.link);
     const writers = [...(proof ? [proof.header.writer] : []), this.#writer.id];
-    if (!state.backup?.writers?.includes(this.#writer.id))
-      await record.propose({ type: "backup", writers }, this.#deadline().rest());
+    const marks = fork ? (proof?.header.marks ?? state.backup?.marks ?? []) : this.#marks;
+    if (!state.backup?.writers?.includes(this.#writer.id) || String(marks) !== String(state.backup.marks))
+      await record.propose({ type: "backup", writers, marks, url: this.#root.url }, this.#deadline().rest());
     // A new base replaces a damaged one.
     const base = own?.bases[0] && (await own.base(own.bases.at(-1)!));
     const end = Math.max(own?.last ?? 0, known?.number ?? 0, base?.point ?? 0);
@@ -246,10 +269,16 @@ export class Uploader implements Disposable {
 
   /** Whether the next segment may continue `ends`. Throws if this cluster is an outdated copy. */
   async #continues(logs: CutLogs): Promise<boolean> {
-    const [fork, { record, knownRecord }] = [this.#fork, this.#parts];
+    const [fork, { record, knownRecord, tell }] = [this.#fork, this.#parts];
     if (fork ? !fork.link : this.#beginning) return false;
     // Shards are compared only by their terms, and a recovered cluster may use a lost term again.
     if (!logs.contradict(this.ends)) return !(fork?.cause === "recovered" && knownRecord().sharding);
+    const { time } = (fork?.link ?? this.#last!).header;
+    if (fork?.cause === "recovered")
+      tell(
+        `The backup is ahead of the recovered node. To get its writes until ${timeText(time)}, restore branch ${fork.parent.branch} of ${this.#root.url}.`,
+        true,
+      );
     if (fork && fork.cause !== "moved") return false;
     // Once the logs have moved on, they no longer show the difference.
     if (fork)
@@ -257,7 +286,7 @@ export class Uploader implements Disposable {
         { type: "backup", writers: [], behind: fork.link!.header.writer },
         this.#deadline().rest(),
       );
-    throw this.#ownership.refusal();
+    throw this.#ownership.behind(time);
   }
 
   /** Appends the entries up to a new restore point, in as many segments as they need. */
@@ -272,9 +301,11 @@ export class Uploader implements Disposable {
     const stamp = writer.clock.stamp(writer.id, first, moment, previous);
     const steadyTime = this.#upkeep.steadyTime(this.#last);
     if (fork) {
-      this.#branch = await this.#ownership.claim(record, this.#marks);
-      this.#start = { parent: fork.parent, replaces: fork.replaces, first, time: stamp.time };
-    } else if (this.#start && this.#base && this.#ownership.settles(stamp.ageMs))
+      const { id, isCopy } = await this.#ownership.begin(fork, record, this.#marks, this.#stop.signal);
+      const { parent, replaces } = fork;
+      this.#branch = id;
+      this.#start = { parent, replaces, first, time: stamp.time, isCopy, isSettled: !isCopy };
+    } else if (this.#start && this.#ownership.line.length > 0)
       this.#start = { ...this.#start, isSettled: true };
     const tokens = JSON.stringify(record.tokens ?? null);
     const author = {
@@ -286,7 +317,7 @@ export class Uploader implements Disposable {
     const common = {
       ...{ ...author, ...stamp, steadyTime, cluster: this.#parts.cluster, versions: logs.versions },
       clusterVersion: this.#parts.versions.writable,
-      rival: await this.#ownership.rivalAt(stamp.ageMs),
+      isClosed: this.#isClosed,
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
       tokens: uploaded || tokens !== this.#tokens ? record.tokens : undefined,
@@ -301,7 +332,7 @@ export class Uploader implements Disposable {
     this.#tokens = tokens;
     if (fork)
       this.#parts.tell(
-        `This cluster was ${fork.cause}, so it continues the backup at ${this.#root.url} as branch ${this.#branch}. Branch ${fork.parent.branch} stays as it is.`,
+        `This cluster was ${fork.cause}, so it continues the backup at ${this.#root.url} as branch ${this.#branch}.`,
       );
     if (uploaded?.run.id === this.#last!.header.run.id)
       await this.#addBase({ ...uploaded, author, point: this.#last!.number, time: stamp.time, steadyTime });
@@ -408,7 +439,7 @@ export class Uploader implements Disposable {
     this.#confirmed = began;
     [this.#beginning, this.#fork] = [undefined, undefined];
     this.#news.noteSegment();
-    this.#ownership.noteSegment();
+    this.#ownership.owesAnswer = false;
   }
 
   /** A base is uploaded next to the segments, so that it does not delay those. */

@@ -11,6 +11,9 @@ import { recordGroup } from "./groups.ts";
 /** Exists from a recovery until the cluster's record says that the services must skip the lost numbers. */
 export const recovered: Marker = new Marker("cluster", "recovered");
 
+/** Set by `adoptFolder`, with which the operator accepts lost writes. Exists until the folder matches its backup. */
+export const adopted: Marker = new Marker("host", "adopted");
+
 /** Recovers all groups of a stopped node, or only reports what that would do. Throws the errors of `recoverGroups`. */
 export async function recoverOn(disk: Disk, id: NodeId, acceptLoss: boolean): Promise<GroupsRecoveryReport> {
   const plan = await recoverGroups(disk, { id });

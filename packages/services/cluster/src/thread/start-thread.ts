@@ -17,7 +17,7 @@ import { FolderInUseError } from "@coterie/storage";
 import { AddressInUseError, InsecureAddressError } from "@coterie/transport";
 import { clusterErrors } from "../client/node-view.ts";
 import { type ClusterOptions, logOf } from "../cluster-options.ts";
-import { ClusterOptionError } from "../errors.ts";
+import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import type { OwnNode } from "../local/own-node.ts";
 import type { NodeMode } from "../node/open-node.ts";
 import { answerCredentials, withoutProviders } from "./credentials.ts";
@@ -146,6 +146,10 @@ export async function startThread(
       send({ type: "connect", port: port2 });
       return portCarrier(port1);
     },
-    close,
+    async close(wait) {
+      const hadFailed = failure.signal.aborted;
+      await close(wait);
+      if (!hadFailed && failure.signal.reason instanceof ClusterBackupError) throw failure.signal.reason;
+    },
   };
 }
