@@ -106,7 +106,7 @@ export class StaleError extends Error {
 }
 
 /**
- * The group is overloaded: too many calls are pending on this member, or the call would miss its deadline.
+ * The group is overloaded: too many calls are pending on this member, or calls run out of time while they wait for their turn.
  * - May have happened: no
  * - What to do: Wait for earlier calls to complete, then retry.
  */

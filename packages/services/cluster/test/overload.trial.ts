@@ -182,6 +182,8 @@ for (const bytes of [10_000, 3_000])
     const { service: store, ...group } = await narrowed("client", 3, (cluster) => cluster.store(), 40);
     const to = founders.find((id) => id !== clientLink.node);
     await group.world.call(to, (node) => node.transferLeadership({ to }));
+    // The links forget their earlier round trips.
+    await group.world.runFor(10_000);
     const write = () => store.put("key", value.slice(0, bytes));
     const seen = await burst(
       { ...group, renew: async () => true },

@@ -1,5 +1,5 @@
 /** A caller's turn ends once its calls have cost this much. */
-const turnCost = 16_384;
+const turnCost = 8_192;
 /** How long a call may wait while its caller is being shed. */
 const shortMs = 300;
 /** Shedding ends after this time without a refusal. A longer time without a result is a stall. */

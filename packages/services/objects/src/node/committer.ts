@@ -45,7 +45,7 @@ export class Committer {
 
   /**
    * Resolves with the revision, or with undefined if the condition did not hold. Throws the store's errors. A commit with a
-   * `deadline` is new work, and gets `BusyError` if it would be too late. Other commits go first. `share` is one of `shares`, or 0.
+   * `deadline` is new work, and gets `BusyError` under lasting overload. Other commits go first. `share` is one of `shares`, or 0.
    */
   commit(txn: Txn, share: number, deadline?: number): Promise<number | undefined> {
     const batcher = this.#batcher;
