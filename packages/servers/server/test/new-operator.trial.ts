@@ -5,7 +5,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { freePorts, temporaryFolder } from "@coterie/test-support";
+import { freePorts, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 
 test.skipIf(process.platform === "win32")(
@@ -74,7 +74,10 @@ test.skipIf(process.platform === "win32")(
     const lose = (id) => rmSync(join(cwd, "data", id), { recursive: true });
     await kill(nodes.splice(1));
     for (const id of ["b", "c"]) lose(id);
-    await t.throwsAsync(ask("status"), { message: /coterie-server recover --help/ });
+    // The advice comes only once the node knows that the voters do not answer.
+    await until(async () =>
+      /coterie-server recover --help/.test((await t.throwsAsync(ask("status"))).message),
+    );
     await kill(nodes.splice(0));
     t.regex(await follow("most nodes are lost"), /a, b, c.*unchanged.*Nothing was changed.*recovered.*Done/s);
 

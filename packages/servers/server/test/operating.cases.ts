@@ -212,6 +212,7 @@ test.serial(
       cluster.handle(request, response);
     });
     cluster.host.health.impair("A sync hangs.");
+    t.regex(await ask("status"), /A sync hangs/);
     t.regex(await ask(`problems --url ${old}`), /^failed.*earlier release.*A sync hangs/s);
   },
 );

@@ -92,10 +92,10 @@ onUnix(
       const run = shell(t, `${server} ${name} --url ${http}`, folder, { COTERIE_TOKEN: valid.token });
       t.is(await run.code, 1);
       t.regex(run.output, /reaches no majority/);
-      t.notRegex(run.output, /recover/);
     }
+    t.is((await get("/console", {})).status, 401, "a browser asks for a token");
     const refused = await Promise.all([
-      ...[revoked, {}].flatMap((token) => [get("/coterie/v1/status", token), get("/console", token)]),
+      ...["/coterie/v1/status", "/console"].map((path) => get(path, revoked)),
       ...["/readyz", "/coterie/v1/tokens", "/console?panel=Keys", "/console?api=/keys"].map((path) =>
         get(path),
       ),

@@ -180,3 +180,16 @@ test("the log names a voter that fails or stays away, once, but not one that res
     "The voter c does not answer",
   ]);
 });
+
+test("the metric follows failed jobs, although no reader asks for the list", async (t) => {
+  await using cluster = await testCluster({ onWarning() {} });
+  const queues = await cluster.queues();
+  const queue = await queues.open("mail", { attemptsMax: 1 });
+  await queue.put(1);
+  await (await queue.get()).reject();
+  await cluster.advance(20_000);
+  t.regex(cluster.prometheus(), /coterie_problem\{kind="failed-jobs",name="mail"/);
+  await queues.existing("mail.dead").purge();
+  await cluster.advance(20_000);
+  t.notRegex(cluster.prometheus(), /failed-jobs/);
+});

@@ -10,6 +10,7 @@ interface Member {
   readonly version: string;
   readonly release?: string;
   readonly zone?: string;
+  readonly problems?: readonly string[];
   readonly isLeaving: boolean;
 }
 
@@ -43,7 +44,8 @@ export async function clusterStatus(cluster: Cluster, { wait }: ApiRequest): Pro
   const { store_keys, store_keys_total: keys = store_keys } = store?.metrics() ?? {};
   const releases = Object.fromEntries(members.map((member) => [member.id, member.release]));
   const outage = outageOf({ id, members, groups: { [mainGroup]: groups[mainGroup] ?? { leader: null } } });
-  return json({ id, ...groups[mainGroup], keys, groups, releases, clusterVersion, outage });
+  const problems = members.find((member) => member.id === id)?.problems;
+  return json({ id, ...groups[mainGroup], keys, groups, releases, clusterVersion, outage, problems });
 }
 
 /** `removed`: a node whose removal is committed, although this node may not have applied it yet. */

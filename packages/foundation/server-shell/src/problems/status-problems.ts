@@ -30,7 +30,7 @@ export function outageOf({
   const away = missingMajority(members);
   const limit = `This is only the view of ${id}: what it knows of members, jobs and runs may be old or incomplete.`;
   if (away.length > 0)
-    return `${id} reaches no majority, because it gets no answer from ${away.join(", ")}. It cannot tell whether they are down, or it is cut off. ${limit} Start the voters with their folders, or repair the network.`;
+    return `${id} reaches no majority, because it gets no answer from ${away.join(", ")}. It cannot tell whether they are down, or it is cut off. ${limit} Start the voters with their folders, or repair the network. Only if their disks are lost for good, see coterie-server recover --help.`;
   const names = Object.entries(groups).flatMap(([name, { leader }]) => (leader === null ? name : []));
   if (names.length === 0) return undefined;
   const which = names.length === 1 ? `The group ${names[0]} has` : `The groups ${names.join(", ")} have`;

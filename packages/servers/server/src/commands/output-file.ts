@@ -14,7 +14,7 @@ type Fill<Result> = (write: Write) => Promise<Result>;
 const privateMode = 0o600;
 const endingSignals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** Under Yarn's Plug'n'Play, file handles have no working `sync`. */
-const sync = promisify(fsync);
+const sync = (fd: number): Promise<void> => promisify(fsync)(fd);
 
 export function isStandardOutput(path: string): boolean {
   if (path === "-") return true;

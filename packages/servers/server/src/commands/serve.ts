@@ -225,7 +225,9 @@ function routesOf({ cluster, checkReader }: OwnView<ClusterHandle>): Route {
     try {
       rights.set(request, await authorize(request));
     } catch (error) {
-      if (!(error instanceof AccessDeniedError))
+      // Only a 401 lets a browser ask for another token.
+      const mayRetry = showsOwnView(request) && /^Basic /i.test(request.headers.authorization ?? "");
+      if (!(error instanceof AccessDeniedError || mayRetry))
         return answer(
           response,
           503,

@@ -27,6 +27,8 @@ interface Answer extends GroupStatus {
   readonly id: string;
   /** Says why the node cannot confirm its view. */
   readonly outage?: string;
+  /** Those of the node itself, such as a full disk. */
+  readonly problems?: readonly string[];
   readonly keys?: number;
   /** A node of `openCluster` reports each of its replicated groups. */
   readonly groups?: Readonly<Record<string, GroupStatus>>;
@@ -107,7 +109,8 @@ export async function status(addresses: readonly string[], json = false, token?:
       )
     );
   for (const { message } of refusals) note(message);
-  for (const answer of answers) if (answer?.outage) note(answer.outage);
+  for (const answer of answers)
+    for (const text of [answer?.problems, answer?.outage].flat()) if (text) note(text);
   // Scripts take success to mean that a gateway serves.
   if (addresses.every(isGateway) && answers.every((answer) => answer === undefined || answer.outage))
     process.exitCode = 1;

@@ -2,12 +2,12 @@ import { timingSafeEqual } from "node:crypto";
 import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import { hasExpired } from "../core/token-table.ts";
 import { storedTokens } from "./stored-tokens.ts";
-import { anonymous, TokenAccess, type TokenKeeper } from "./token-keeper.ts";
+import { anonymous, missingToken, TokenAccess, type TokenKeeper } from "./token-keeper.ts";
 
 export interface ReaderParts {
   readonly keeper: TokenKeeper;
-  /** Whether a check with a majority is bound to fail. */
-  readonly isCutOff: () => boolean;
+  /** Whether too few voters answer. */
+  readonly missesVoters: () => boolean;
   /** False on a new or emptied disk, whose lack of tokens says nothing. */
   readonly hasRecord: () => boolean;
 }
@@ -15,6 +15,8 @@ export interface ReaderParts {
 /** Checks tokens for reads of the node's own state, and for nothing else. Without a majority, the last known tokens count. */
 export class ReaderTokens {
   readonly #parts: ReaderParts;
+  /** The commit index at which the last check has found no majority. */
+  #failedAt: number | undefined;
   #stored: { readonly place: string; readonly all: Promise<readonly TokenAccess[]> } | undefined;
 
   constructor(parts: ReaderParts) {
@@ -23,12 +25,17 @@ export class ReaderTokens {
 
   /** Throws like `TokenKeeper.accessOf`. A token that this node does not know may be new, so only a majority refuses it. */
   async check(hash: string | undefined): Promise<{ access: TokenAccess; isConfirmed: boolean }> {
-    const { keeper, isCutOff } = this.#parts;
-    let access = isCutOff() ? await this.#find(hash) : undefined;
+    const { keeper, missesVoters } = this.#parts;
+    const { leader, commitIndex } = keeper.record.status();
+    // A mere election is worth waiting for.
+    const isCutOff = leader === null && (commitIndex === this.#failedAt || missesVoters());
+    let access = isCutOff ? await this.#find(hash) : undefined;
     try {
       if (access === undefined) return { access: await keeper.accessOf(hash), isConfirmed: true };
     } catch (error) {
-      if (!(error instanceof AccessDeniedError)) access = await this.#find(hash);
+      if (error instanceof AccessDeniedError) throw error;
+      this.#failedAt = commitIndex;
+      access = await this.#find(hash);
       if (access === undefined) throw error;
     }
     return { access, isConfirmed: false };
@@ -41,7 +48,9 @@ export class ReaderTokens {
     const place = `${term} ${log.lastIndex} ${commitIndex}`;
     if (this.#stored?.place !== place) this.#stored = { place, all: this.#read() };
     const given = Buffer.from(hash);
-    return (await this.#stored.all).find(
+    const all = await this.#stored.all;
+    if (hash === "" && all[0]?.token !== anonymous) throw missingToken();
+    return all.find(
       ({ token }) =>
         token.hash.length === given.length &&
         timingSafeEqual(Buffer.from(token.hash), given) &&

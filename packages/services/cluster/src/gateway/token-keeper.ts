@@ -40,6 +40,11 @@ export const anonymous: KnownToken = {
   expiresAt: null,
 };
 
+export const missingToken = (): Error =>
+  new AccessDeniedError(
+    "This cluster has tokens, so every client needs one. Set COTERIE_TOKEN, or send the header Authorization: Bearer TOKEN.",
+  );
+
 const catchUpMs = 3_000;
 /** A read may have to wait for new connections and for an election. */
 const catchUpTrips = 16;
@@ -129,10 +134,7 @@ export class TokenKeeper implements Disposable {
   }
 
   #refusal(hash: string | undefined, token: KnownToken | undefined): Error {
-    if (hash === undefined)
-      return new AccessDeniedError(
-        "This cluster has tokens, so every client needs one. Set COTERIE_TOKEN, or send the header Authorization: Bearer TOKEN.",
-      );
+    if (hash === undefined) return missingToken();
     if (token) return new AccessDeniedError(`The token ${token.name} has expired. Create a new one.`);
     return new AccessDeniedError(
       "The token is unknown, has expired or was revoked. Use one from COTERIE_TOKENS of the nodes, or create a new one.",

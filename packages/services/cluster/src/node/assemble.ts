@@ -205,7 +205,7 @@ function startGateway(parts: WithServices, { cluster, ready }: Owner): Front {
   const { record, origin, services } = parts;
   const readers = new ReaderTokens({
     keeper: tokens,
-    isCutOff: () => record.status().leader === null && missingMajority(cluster.status().members).length > 0,
+    missesVoters: () => missingMajority(cluster.status().members).length > 0,
     hasRecord: () =>
       origin.earlierServices !== undefined &&
       record.inspect().log.lastIndex > 0 &&

@@ -89,8 +89,8 @@ export class ClusterNode implements ClusterHandle {
   async join(signal: AbortSignal): Promise<void> {
     await this.#parts.used.join(signal);
     await this.#parts.versions.start();
-    this.#hasJoined = true;
     await this.#parts.backups.continuous?.start(signal);
+    this.#hasJoined = true;
   }
 
   /** Called when the cluster's record has changed. */
