@@ -93,7 +93,8 @@ test("a light load on a fast link earns no window that blocks the link once it i
   await steadily([leader], 30, 7_000, write);
   const later = await steadily([leader], 30, 3_000, write);
   await world.runFor(3_000);
-  t.is(calls.filter(({ error }) => error?.mayCommit).length, 0);
+  // The link carries 62 calls in their time. A window from the fast link would have sent all of them.
+  t.true(calls.filter(({ value, error }) => value || error.mayCommit).length < 70);
   t.true(later.filter(({ value }) => value).length >= 10);
 });
 

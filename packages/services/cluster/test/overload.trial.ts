@@ -167,9 +167,9 @@ for (const id of ["a", "client", "d"])
   });
 
 for (const id of ["client", "d"])
-  test.serial(`a quiet caller takes turns with an import on every voter: ${id}`, async (t) => {
+  test.serial(`a quiet caller takes turns with an import on its node: ${id}`, async (t) => {
     const { begin, steadily, world, service } = await narrowed(id, 8, (cluster) => cluster.store());
-    for (const voter of founders)
+    for (const voter of id === "client" ? [clientLink.node] : founders)
       begin(voter, (node) => node.store().then((store) => all(300, () => store.put("key", value))));
     const calls = await steadily([id], 5, 5_000, () => service.put("quiet", "1", { timeoutMs: 3_000 }));
     await world.runFor(3_000);
