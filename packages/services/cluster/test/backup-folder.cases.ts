@@ -84,7 +84,7 @@ test("a node that closes completes its backup, and each restore goes beyond all 
   await t.throwsAsync(verifyBackup({ ...backup, key: "x".repeat(32) }), { message: /another key/ });
 });
 
-test("a copy of a node's folder begins a branch, and the node keeps its own", async (t) => {
+test("a copy of a stopped node's folder continues its backup, and the original no longer starts", async (t) => {
   const { root, backup, open } = setUp(t);
   {
     await using original = await open("original");
@@ -94,12 +94,10 @@ test("a copy of a node's folder begins a branch, and the node keeps its own", as
   const copy = await open("copy");
   await until(() => copy.metrics().backup_uploaded_bytes_total > 0);
   await copy[Symbol.asyncDispose]();
-  await using original = await open("original");
-  await (await original.store()).put("greeting", "again");
-  await until(() => original.metrics().backup_uploaded_bytes_total > 0);
+  await t.throwsAsync(open("original"), { code: "CLUSTER_BACKUP", message: /Another instance/ });
   t.like(await listBackup(backup), [
-    { branch: { id: 1, isDefault: true } },
-    { branch: { id: 2, parent: 1 } },
+    { branch: { id: 1, isDefault: false } },
+    { branch: { id: 2, parent: 1, isDefault: true } },
   ]);
 });
 
