@@ -5,7 +5,7 @@ import { FileRebuild } from "./file-rebuild.ts";
 import type { LazyCommits, OpenState } from "./lazy-commits.ts";
 import { type FileErrors, freeBytesAt, logBytesMaxOf, SqliteFile } from "./sqlite-file.ts";
 
-export type ShrinkerHost = Pick<Host, "clock" | "warn">;
+export type ShrinkerHost = Pick<Host, "clock" | "warn"> & Partial<Pick<Host, "fail">>;
 
 export interface ShrinkerParts {
   readonly host: ShrinkerHost;

@@ -36,18 +36,23 @@ class FileClosedError extends StoppedError {}
 
 /** The errors with which files have reported damage. Each service has its own class. */
 const damages = new WeakSet<object>();
+/** The errors after which the node stops. */
+const fatalErrors = new WeakSet<object>();
 
 /** Whether a read has failed because the state on disk is damaged or is being replaced. The read can be repeated after that. */
 export function isUnavailable(error: unknown): boolean {
   return damages.has(error as object) || error instanceof FileClosedError;
 }
 
-/** Returns undefined instead of such an error. A watch then waits for the next change, and a new state counts as a change. */
+/**
+ * Returns undefined instead of such an error, or of one that stops the node. A watch then waits for the next change, and a new
+ * state counts as a change.
+ */
 export function ifAvailable<Answer>(read: () => Answer): Answer | undefined {
   try {
     return read();
   } catch (error) {
-    if (isUnavailable(error)) return undefined;
+    if (isUnavailable(error) || fatalErrors.has(error as object)) return undefined;
     throw error;
   }
 }
@@ -62,6 +67,7 @@ export class SqliteFile {
   #identity: unknown;
   readonly #readers: Set<SqliteFile> = new Set();
   #onClose: (() => void) | undefined;
+  #stop: ((error: Error) => void) | undefined;
   #failure: Error | undefined;
   #isClosed = false;
   /** Called once, at the first damage. */
@@ -69,6 +75,11 @@ export class SqliteFile {
 
   static async open(path: string, errors: FileErrors, disk: StateDisk = realStateDisk): Promise<SqliteFile> {
     return withDescriptor(disk, path, () => new SqliteFile(disk, path, errors));
+  }
+
+  /** Calls `stop` when the file becomes unusable for another reason than damage. */
+  static stopOnFailure(file: SqliteFile, stop: (error: Error) => void): void {
+    file.#stop = stop;
   }
 
   static diskOf(file: SqliteFile): StateDisk {
@@ -197,8 +208,11 @@ export class SqliteFile {
       damages.add(failure);
       return this.#report(failure);
     }
+    if (keepsTransaction(error)) return failure;
     // Further statements would see and store a wrong state.
-    if (!keepsTransaction(error)) this.#failure = failure;
+    this.#failure = failure;
+    if (this.#stop) fatalErrors.add(failure);
+    this.#stop?.(failure);
     return failure;
   }
 

@@ -142,6 +142,12 @@ export class StateFiles<Opened extends OpenState> {
       throw error;
     }
     file.onDamage = (error) => this.#damaged(error);
+    const host = this.#host;
+    // If a command has failed, the log stops the node first, with an error that names the entry.
+    if (host?.fail)
+      SqliteFile.stopOnFailure(file, (error) =>
+        host.clock.wake(host.clock.now(), () => file.isOpen && host.fail?.(error)),
+      );
     this.#copies = new FileCopies(file);
     this.#commits = undefined;
     this.#shrinker = undefined;

@@ -41,7 +41,6 @@ async function scenario(ports) {
       await store.put(`${round}/${i}`, "value");
       stored.push(`${round}/${i}`);
     }
-    // A known gap: after a statement has failed in the background, the state file refuses reads, but only a write stops the node.
     for (const key of stored) ok(await store.get(key), `${key} is lost`);
     await (await (await cluster.queues()).open("mail")).put(round);
   };
