@@ -30,7 +30,7 @@ test("callers take turns by cost, and each keeps its order", (t) => {
   const { add, drain } = begin();
   const [large, small] = [{}, {}];
   for (const name of "ABC") add(name, 10_000, large, 50_000);
-  for (const name of "abc") add(name, 10_000, small, 10_000);
+  for (const name of "abc") add(name, 10_000, small, 5_000);
   t.is(drain(), "A a b B c C");
 });
 
