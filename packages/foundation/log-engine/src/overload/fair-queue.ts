@@ -124,8 +124,9 @@ export class FairQueue<Call extends QueuedCall> {
   /** Notes that a call has succeeded, `latencyMs` after its start. */
   completed(latencyMs: number, now: number): void {
     if (now - this.completedAt > calmMs) this.#stall = { from: this.completedAt, until: now };
+    // Calls end in batches, whose last call is the fastest. So a peak counts for a while.
+    this.#latencyMs = Math.max(latencyMs, this.#latencyMs - (now - this.completedAt) / 2);
     this.completedAt = now;
-    this.#latencyMs = latencyMs;
   }
 
   /** Notes that a waiting or started call has run out of time. Returns whether load was the cause, and not an outage. */
