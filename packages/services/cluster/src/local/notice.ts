@@ -47,7 +47,7 @@ export async function removeNotice(directory: string): Promise<void> {
   try {
     unlinkSync(pathIn(directory));
   } catch {
-    // A notice that stays leads to a socket at which nobody answers.
+    // A notice that stays leads to a socket at which no process answers.
   }
 }
 
