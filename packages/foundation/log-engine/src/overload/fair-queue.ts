@@ -1,7 +1,7 @@
 /** A caller's turn ends once its calls have cost this much. */
 const turnCost = 8_192;
 /** How long a call may wait while its caller is being shed. */
-const shortMs = 300;
+const shortMs = 150;
 /** Shedding ends after this time without a refusal. A longer time without a result is a stall. */
 const calmMs = 1_000;
 /** The share of a time limit that counts as its beginning, or as its end. */
