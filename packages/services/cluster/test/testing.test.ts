@@ -1,5 +1,6 @@
 import "./simulate-cluster.cases.ts";
 import "./test-cluster.cases.ts";
+import "./instances.cases.ts";
 import "./work-problems.cases.ts";
 import "./middleware.cases.ts";
 import "./workers.cases.ts";

@@ -37,13 +37,14 @@ export class Advancer {
   readonly #parts: AdvancerParts;
   readonly #running: Set<Running> = new Set();
   #method: Running | undefined;
-  #objects: ReturnType<typeof inspectObjects> | undefined;
+  readonly #objects: Set<Objects> = new Set();
   /** The next alarm of an object, and the changes that it includes. Objects find their alarms by polling. */
   #alarm = { at: Number.POSITIVE_INFINITY, changes: -1 };
   #started = 0;
   #latest = "";
   #onEnd = (): void => {};
   #isAdvancing = false;
+  #moved: Promise<void> = Promise.resolve();
   #turnedAt = 0;
 
   constructor(parts: AdvancerParts) {
@@ -51,7 +52,9 @@ export class Advancer {
   }
 
   follow(objects: Objects): void {
-    this.#objects = inspectObjects(objects);
+    if (this.#objects.has(objects)) return;
+    this.#objects.add(objects);
+    objects.stopped.addEventListener("abort", () => this.#objects.delete(objects));
   }
 
   async watch({ kind, title }: Pick<Work, "kind" | "title">, run: () => unknown): Promise<unknown> {
@@ -92,23 +95,34 @@ export class Advancer {
     this.#isAdvancing = true;
     try {
       this.#catchUp([...this.pollers]);
-      await this.#moveTo(this.#parts.clock.time + ms, () => false);
+      await this.#moveBy(ms, () => false);
     } finally {
       this.#isAdvancing = false;
     }
   }
 
   /** Moves the clock until the promise has settled. */
-  async advanceUntil(promise: Promise<void>): Promise<void> {
+  async advanceUntil(promise: Promise<unknown>): Promise<void> {
     let isOver = false;
     const over = (): void => {
       isOver = true;
       this.#onEnd();
     };
     promise.then(over, over);
-    this.#objects = undefined;
-    await this.#moveTo(this.#parts.clock.time + 86_400_000, () => isOver);
-    return promise;
+    await Promise.race([promise, this.#moveBy(86_400_000, () => isOver)]);
+    await promise;
+  }
+
+  /** Stops looking for alarms, because a store that closes may not answer. */
+  unfollow(): void {
+    this.#objects.clear();
+  }
+
+  /** Moves take turns. Otherwise, one could skip ahead while the other still runs what is due. */
+  #moveBy(ms: number, isOver: () => boolean): Promise<void> {
+    const move = this.#moved.then(() => this.#moveTo(this.#parts.clock.time + ms, isOver));
+    this.#moved = move.catch(() => {});
+    return move;
   }
 
   async #moveTo(end: number, isOver: () => boolean): Promise<void> {
@@ -120,6 +134,7 @@ export class Advancer {
       if (started !== this.#started) clock.resumePolls();
       started = this.#started;
       if (this.#alarm.changes !== clock.changes) await this.#readAlarm();
+      if (isOver()) return;
       const alarmAt = this.#alarm.at > clock.time ? this.#alarm.at : end;
       clock.time = Math.max(clock.time, Math.min(end, alarmAt, clock.nextDue));
       onTime?.(clock.forHost.wall());
@@ -130,8 +145,10 @@ export class Advancer {
   async #readAlarm(): Promise<void> {
     const { clock } = this.#parts;
     const { changes } = clock;
+    let wall = Number.POSITIVE_INFINITY;
     // The objects may have been closed.
-    const wall = (await this.#objects?.nextDue().catch(() => undefined)) ?? Number.POSITIVE_INFINITY;
+    for (const { nextDue } of [...this.#objects].map(inspectObjects))
+      wall = Math.min(wall, (await nextDue().catch(() => undefined)) ?? wall);
     this.#alarm = { at: Math.floor(clock.time) + wall - clock.forHost.wall(), changes };
   }
 
@@ -167,7 +184,8 @@ export class Advancer {
 
   /** The work that holds the clock. */
   #awaited(): Running[] {
-    if (this.#objects?.isBusy()) this.#method ??= { title: "a method of an object", waitedMs: 0 };
+    if ([...this.#objects].some((one) => inspectObjects(one).isBusy()))
+      this.#method ??= { title: "a method of an object", waitedMs: 0 };
     else this.#method = undefined;
     const all = this.#method ? [...this.#running, this.#method] : [...this.#running];
     return all.filter(({ waitedMs }) => waitedMs < (this.#parts.workWaitMs ?? workWaitMsDefault));

@@ -2,10 +2,18 @@ import { type Clock, type Host, MetricsRegistry, seededRandom } from "@coterie/h
 import { type Disk, memoryDisk } from "@coterie/storage";
 import { type Channel, type Codec, NobodyAnsweredError, type Transport } from "@coterie/transport";
 
-const id = "test";
+/** Connects the hosts of one test: what receives a message, by host and channel. */
+export type Receivers = Map<string, (from: string, bytes: Uint8Array) => void>;
+
+export interface LoneHostParts {
+  readonly clock: Clock;
+  readonly receivers: Receivers;
+  warn(text: string): void;
+  onWrite(): void;
+}
 
 /** A host without sockets, files or real timers. */
-export function loneHost(clock: Clock, warn: (text: string) => void, onWrite: () => void): Host {
+export function loneHost(id: string, { clock, receivers, warn, onWrite }: LoneHostParts): Host {
   const failure = new AbortController();
   const metrics = new MetricsRegistry();
   return {
@@ -15,7 +23,7 @@ export function loneHost(clock: Clock, warn: (text: string) => void, onWrite: ()
     warn: (text) => warn(text),
     // biome-ignore lint/plugin: two test clusters must not draw the same idempotency keys.
     random: seededRandom(crypto.randomUUID()),
-    transport: loopback(clock),
+    transport: loopback(id, clock, receivers),
     disk: watchedDisk(onWrite),
     failed: failure.signal,
     fail(error) {
@@ -44,8 +52,8 @@ function watchedDisk(onWrite: () => void): Disk {
   return disk;
 }
 
-/** Delivers a node's messages to itself. `memoryNetwork` would use `setImmediate`, which a test runner may have replaced. */
-function loopback(clock: Clock): Transport {
+/** Delivers messages on the test's clock. `memoryNetwork` would use `setImmediate`, which a test runner may have replaced. */
+function loopback(id: string, clock: Clock, receivers: Receivers): Transport {
   return {
     id,
     address: `memory://${id}`,
@@ -54,21 +62,20 @@ function loopback(clock: Clock): Transport {
     discover: (address) => Promise.reject(new NobodyAnsweredError(address, 0)),
     metrics: () => ({}),
     open<Message>(name: string, codec: Codec<Message>): Channel<Message> {
-      let receiver: ((from: string, message: Message) => void) | undefined;
       return {
         name,
         send(to, message) {
-          if (to !== id) return false;
+          if (to !== id && !receivers.has(`${to} ${name}`)) return false;
           const bytes = codec.encode(message).finish();
-          clock.wake(clock.now(), () => receiver?.(id, codec.decode(bytes)));
+          clock.wake(clock.now(), () => receivers.get(`${to} ${name}`)?.(id, bytes));
           return true;
         },
         receive(next) {
-          receiver = next;
+          receivers.set(`${id} ${name}`, (from, bytes) => next(from, codec.decode(bytes)));
         },
         drained: async () => {},
         [Symbol.dispose]() {
-          receiver = undefined;
+          receivers.delete(`${id} ${name}`);
         },
       };
     },

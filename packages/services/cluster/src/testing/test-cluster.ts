@@ -1,5 +1,5 @@
 import { createMembership } from "@coterie/gossip";
-import { StoppedError, systemClock, type Wait, warnOfUnknown } from "@coterie/host";
+import { type Host, StoppedError, systemClock, type Wait, warnOfUnknown } from "@coterie/host";
 import { attachToHook, checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
 import { lengthenLeases } from "@coterie/store/internal";
 import type { ClientOptions } from "../client/connect.ts";
@@ -9,6 +9,7 @@ import { startCluster } from "../node/start-cluster.ts";
 import type { NodeStartOptions } from "../node/start-options.ts";
 import type { ServicesOptions } from "../services/options.ts";
 import { Advancer } from "./advancer.ts";
+import { instanceOn } from "./instance.ts";
 import { loneHost } from "./lone-host.ts";
 import { demandRealTimers } from "./real.ts";
 import { TestClock } from "./test-clock.ts";
@@ -41,6 +42,11 @@ export interface TestCluster extends ClusterHandle {
    * waits for the work that is due now. Throws `ClusterOptionError` and `StoppedError`.
    */
   advance(ms: number): Promise<void>;
+  /**
+   * Returns a handle for one more process of the application, such as its next release. It has its own `tasks` and `objects`, and
+   * its `close` stops only these. All other services are the cluster's. Throws `StoppedError`.
+   */
+  instance(): ClusterHandle;
 }
 
 const optionNames: Readonly<Record<keyof TestClusterOptions, true>> = {
@@ -74,8 +80,21 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       throw new ClusterOptionError(`${name} must be a function, not ${String(value)}.`);
 
   const clock = new TestClock(start);
-  const host = loneHost(clock.forHost, onWarning, () => clock.noteChange());
   const advancer = new Advancer({ clock, workWaitMs, onTime, onWarning });
+  const parts = {
+    clock: clock.forHost,
+    receivers: new Map(),
+    warn: onWarning,
+    onWrite: () => clock.noteChange(),
+  };
+  const createHost = (id: string): Host => {
+    const host = loneHost(id, parts);
+    useMiddleware(host, options.middleware);
+    attachToHook(host, { pollers: advancer.pollers });
+    watchWork(host, (work, run) => advancer.watch(work, run));
+    return host;
+  };
+  const host = createHost("test");
   const membership = createMembership(host, { seeds: [] });
   const own: NodeStartOptions = {
     founders: [host.id],
@@ -86,13 +105,56 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
     queues: { ...queues, leaseMs },
     ...(documents && { documents }),
   };
-  useMiddleware(host, options.middleware);
-  attachToHook(host, { pollers: advancer.pollers });
-  watchWork(host, (work, run) => advancer.watch(work, run));
   const node = withCallers(
     await startCluster(host, membership, own, async () => membership[Symbol.asyncDispose]()),
   );
   onTime?.(start);
+
+  const instances: ClusterHandle[] = [];
+  let isClosed = false;
+  const demandOpen = (): void => {
+    if (isClosed) throw new StoppedError("The test cluster was closed.");
+  };
+  const members: Pick<TestCluster, "now" | "advance" | "instance" | "close" | typeof Symbol.asyncDispose> = {
+    get now() {
+      return host.clock.wall();
+    },
+    [Symbol.asyncDispose]: () => members.close(),
+    async advance(ms) {
+      demandDuration("advance takes", ms);
+      demandOpen();
+      await advancer.advance(ms);
+      for (const one of [node, ...instances]) one.host.failed.throwIfAborted();
+    },
+    instance() {
+      demandOpen();
+      const instance = withCallers(instanceOn(node, createHost(`instance-${instances.length + 1}`)));
+      instances.push(instance);
+      const close = (wait?: Wait): Promise<void> => advancer.advanceUntil(instance.close(wait));
+      return decorated(onTestClock(instance, advancer, options), {
+        close,
+        [Symbol.asyncDispose]: () => close(),
+      });
+    },
+    async close(wait?: Wait) {
+      advancer.unfollow();
+      // The time limits of closing must pass, too.
+      if (instances.length > 0)
+        await advancer.advanceUntil(Promise.all(instances.map((one) => one.close(wait))));
+      await advancer.advanceUntil(node.close(wait));
+      isClosed = true;
+      clock.clear();
+    },
+  };
+  return decorated(onTestClock(node, advancer, options), members);
+}
+
+/** Adapts the services of a handle to a clock that stands still, and then skips days. */
+function onTestClock(
+  node: ClusterHandle,
+  advancer: Advancer,
+  { coordination }: TestClusterOptions,
+): ClusterHandle {
   // The default time limit of `withLock` would follow the long lease.
   const lockTimeoutMs = Math.max(10_000, 2 * (coordination?.leaseMs ?? 10_000));
   const cluster = withServices(node, {
@@ -111,34 +173,14 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       return decorated(service, { withLock });
     },
   });
-
-  let isClosed = false;
-  const members: Pick<TestCluster, "now" | "advance" | "objects" | "close" | typeof Symbol.asyncDispose> = {
-    get now() {
-      return host.clock.wall();
-    },
-    [Symbol.asyncDispose]: () => members.close(),
-    async advance(ms) {
-      demandDuration("advance takes", ms);
-      if (isClosed) throw new StoppedError("The test cluster was closed.");
-      await advancer.advance(ms);
-      host.failed.throwIfAborted();
-    },
-    async objects(definitions, given) {
-      // The objects need the long leases too.
-      await cluster.store({ signal: given?.signal, timeoutMs: given?.timeoutMs });
-      const opened = await node.objects(definitions, given);
-      if (given?.runs !== false) advancer.follow(opened);
-      return opened;
-    },
-    async close(wait?: Wait) {
-      // The time limits of closing must pass, too.
-      await advancer.advanceUntil(node.close(wait));
-      isClosed = true;
-      clock.clear();
-    },
+  const objects: ClusterHandle["objects"] = async (definitions, given) => {
+    // The objects need the long leases too.
+    await cluster.store({ signal: given?.signal, timeoutMs: given?.timeoutMs });
+    const opened = await node.objects(definitions, given);
+    if (given?.runs !== false) advancer.follow(opened);
+    return opened;
   };
-  return decorated(cluster, members);
+  return decorated(cluster, { objects });
 }
 
 function demandDuration(what: string, ms: number): void {
