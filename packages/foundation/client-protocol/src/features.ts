@@ -27,13 +27,26 @@ export const features = {
   "move-pages": ["queues.propose/command/type=move/afterId"],
   "schedule-tags": ["tasks.change/declarations/tags"],
   "cluster-version": ["cluster.raiseVersion"],
+  "problem-list": ["inspector.problems"],
   "store-batches": [
     "store.batchCounts",
     "store.getMany",
     "store.propose/command/type=batch",
     "store.propose/command/omitsAnswers",
   ],
+  "running-definitions": [
+    "queues.propose/command/type=declare",
+    "queues.propose/command/settings/reset",
+    "queues.lookUp/settings/reset",
+    "queues.read/query/type=origins",
+  ],
+  "late-acknowledgements": ["queues.propose/command/type=acknowledge-late"],
   "kept-turns": ["queues.propose/command/*/keepsTurn"],
+  "schedule-states": [
+    "tasks.change/declarations/addsLate",
+    "tasks.change/declarations/needsCode",
+    "tasks.schedules/all",
+  ],
 } as const;
 
 export type Feature = keyof typeof features;

@@ -1,5 +1,6 @@
 // For Coterie's own packages. Any release may change these exports.
-export { onAcknowledged } from "./node/delivery.ts";
+export { type HeldMessage, onAcknowledged } from "./node/delivery.ts";
 export type { MessageOutcome, Outcomes } from "./node/history/outcomes.ts";
+export { NamedQueue } from "./node/named-queue.ts";
 export { keepsTurn } from "./node/put-commands.ts";
 export { type QueuesNode, queuesMachine } from "./node/queues.ts";

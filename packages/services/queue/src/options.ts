@@ -209,13 +209,16 @@ export const queueTable: OptionTable<QueueOptions> = {
 /** The options of an existing queue. `jitter` is optional, so that a program's own implementation of `Queue` needs none. */
 export type CurrentOptions = Required<Omit<QueueOptions, "jitter">> & Pick<QueueOptions, "jitter">;
 
-/** `@coterie/tasks` names the options that come from a job's definition. */
-export type DeclaredOptions = QueueOptions & { readonly declared?: QueueOptions | undefined };
+/** `@coterie/tasks` names the options that come from a job's definition, and the overrides that end. */
+export type DeclaredOptions = QueueOptions & {
+  readonly declared?: QueueOptions | undefined;
+  readonly reset?: readonly string[] | undefined;
+};
 
 /** The given options, and the complete options of a new queue. Throws `OptionError`. */
 export function chooseQueueOptions(
   queue: string,
-  { declared, ...given }: DeclaredOptions,
+  { declared, reset, ...given }: DeclaredOptions,
 ): { readonly settings: QueueOptions; readonly defaults: QueueSettings } {
   const deadLetters = given.deadLetters === undefined ? `${queue}.dead` : given.deadLetters;
   const chosen = Object.entries(chooseOptions("open", { ...given, deadLetters }, queueTable));
@@ -223,6 +226,11 @@ export function chooseQueueOptions(
     chosen.filter(([name]) => given[name as keyof QueueOptions] !== undefined),
   );
   if (declared) settings.declared = chooseQueueOptions(queue, declared).settings;
+  if (reset !== undefined) {
+    if (!(Array.isArray(reset) && reset.every((option) => Object.hasOwn(queueTable, option))))
+      throw new OptionError(`reset must be a list of options, such as ["rateMax"], not ${String(reset)}.`);
+    settings.reset = [...new Set(reset)];
+  }
   if (given.failureQueue === queue)
     throw new OptionError(`The failureQueue of ${queue} must be another queue.`);
   // Without the settings of versions 3, 7 and 10, members of earlier releases can apply the command.

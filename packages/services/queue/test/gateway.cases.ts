@@ -39,6 +39,7 @@ const valid = {
   message: { ...put, subject: "s.t" },
   flows: [[{ ...put, queue: "r", id: "f" }, child, { ...child, parent: 1 }]],
   endings: [ending],
+  definitions: [{ rateMax: 3, subjects: ["s.#"] }],
   after: { place: "ready", id: 1, priority: 0, key: "" },
   ...{ isPaused: false, ids: [1, 2], id: 1, delayMs: 3, leaseMs: 100, consumer: 1, prefetch: 2, wants: 1 },
   ...{ mayWait: true, limit: 2, search: "", wanted: ["ready"], key: "k" },
@@ -105,7 +106,14 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
   const send = async ([type, changes]) => {
     const session = [...machine.state.sessions.keys()].at(-1) ?? 0;
     const held = machine.state.queues.get("q")?.places.held.minKey() ?? ending;
-    const endings = [{ ...ending, id: held.id, attempt: held.attempt }];
+    const endings = [
+      {
+        ...ending,
+        id: held.id,
+        attempt: held.attempt,
+        ...(type === "acknowledge-late" && { how: "acknowledged", queue: "q" }),
+      },
+    ];
     const sent = structuredClone({
       ...valid,
       type,
@@ -141,6 +149,7 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });
     for (const message of machine.state.delivered) causeOf(message.error);
   };
+  for (const type of types) await send([type, []]);
   await fc.assert(fc.asyncProperty(requests, send), { numRuns: depth(2_000), endOnFailure: true });
   t.deepEqual([...accepted].sort(), types.toSorted());
   t.true(isShort || (refused > 200 && machine.state.turn > 10), `${refused} ${machine.state.turn}`);

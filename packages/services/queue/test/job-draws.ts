@@ -76,7 +76,12 @@ function drawCommand(state, random, index, at) {
       }),
     },
   });
-  const open = () => ({ type: "open", client: pick(["x", "y"]), epoch: index, leaseMs: 150 });
+  const open = () => ({
+    type: "open",
+    client: pick(["x", "y"]),
+    epoch: index,
+    leaseMs: state.isVersion11 ? pick([15, 150]) : 150,
+  });
   const settle = () => {
     const { id, attempt, session } = any((one) => one.session !== 0);
     const how = pick(["acknowledged", "acknowledged", "refused", "refused", "refused", "released"]);
@@ -111,6 +116,19 @@ function drawCommand(state, random, index, at) {
     () => ({ type: "cancel-id", queue, customId: "a", held: pick([true, false]) }),
     () => flow(),
   ];
+  const latest = [
+    () => ({ type: "declare", session, queue, definitions: pick([[], [openQueue().settings]]) }),
+    () => ({ ...openQueue(), settings: { reset: ["keyConcurrencyMax", "keyRateMax", "ageingMs"] } }),
+    () => ({ type: "move", queue, to: pick(names), afterId: 0 }),
+    () => {
+      const one = any(({ losses, death }) => losses || death);
+      const { id, attempt } = one;
+      return {
+        type: "acknowledge-late",
+        endings: [{ id, attempt, how: "acknowledged", queue: (one.death ?? one).queue }],
+      };
+    },
+  ];
   return pick([
     ...Array(6).fill(settle),
     consume,
@@ -122,6 +140,7 @@ function drawCommand(state, random, index, at) {
     () => ({ type: "move", queue: "dead", to: "q" }),
     () => ({ type: pick(["cancel-message", "move-messages", "reschedule", "set-aside"]), ...about(any()) }),
     pick(rare),
+    ...(state.isVersion11 ? [pick(latest), pick(latest)] : []),
   ])();
 }
 

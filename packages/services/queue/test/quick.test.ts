@@ -17,6 +17,7 @@ import "./producer.cases.ts";
 import "./quotas.cases.ts";
 import "./real.cases.ts";
 import "./reason.cases.ts";
+import "./releases.cases.ts";
 import "./replacements.cases.ts";
 import "./scale.cases.ts";
 import "./stored.cases.ts";

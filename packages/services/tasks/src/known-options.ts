@@ -102,7 +102,7 @@ const namesOf: Readonly<Record<Call, object>> = {
   run: { ...message, ...addAll, onProgress: true },
   runFlow: { ...addAll, onProgress: true },
   work,
-  configure: { ...queue, ...wait },
+  configure: { ...queue, reset: true, ...wait },
   defineTask: {
     ...queue,
     input: true,
@@ -128,7 +128,7 @@ const namesOf: Readonly<Record<Call, object>> = {
   },
   stream: { after: true, signal: true },
   cancel: { running: true, ...wait },
-  storedSchedules: { name: true, ...wait },
+  storedSchedules: { name: true, all: true, ...wait },
   "A job of a batch or flow": task,
 };
 

@@ -1,6 +1,7 @@
 import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import { hookOf, ownHandler } from "@coterie/host/internal";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
+import { NamedQueue } from "@coterie/queue/internal";
 import { eitherName, type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
 import type { Assigner } from "./assigner.ts";
 import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
@@ -24,6 +25,7 @@ import {
   type ScheduleOptions,
   type TaskWorkOptions,
 } from "./options.ts";
+import { asDeclared, type ConfigureOptions, configure } from "./queue-settings.ts";
 import { Replies, type ReplyRoute } from "./replies.ts";
 import {
   type Schedule,
@@ -144,12 +146,19 @@ export class QueuedTasks implements TasksHandle {
         this.#queues.open(queue, { ...settings, timeoutMs });
       const failures =
         onFailure && (await open(failureQueueOf(name), { attemptsMax: Number.POSITIVE_INFINITY }));
-      const queue = await open(name, {
-        ...queueOptionsOf(task),
+      const settings = {
+        ...(isDefinition(task) && task.queueOptions),
         ...(failures && { failureQueue: failures.name }),
-      });
+      };
+      const queue = await open(name, isDefinition(task) ? asDeclared(settings) : settings);
       if (this.#isClosing) throw stopped();
-      const attempts = new Attempts(this.#host, task, this.#replies, traceOption(options) === false);
+      const attempts = new Attempts(
+        this.#host,
+        task,
+        this.#replies,
+        traceOption(options) === false,
+        own.retryAfterMs,
+      );
       const run = typeof handler === "function" ? handler : threads!.run;
       const handle = ownHandler((message: Delivery<TaskMessage<never>>) => {
         const output = attempts.run(run, message);
@@ -160,7 +169,9 @@ export class QueuedTasks implements TasksHandle {
       const consumers = [this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others)];
       if (failures)
         consumers.push(consumeFailures(this.#host, failures, onFailure, own.concurrency ?? 1, attempts.warn));
+      const withdraw = isDefinition(task) ? NamedQueue.declare(queue, settings) : undefined;
       const worker: Consumer = new TaskWorker(this.#host, consumers, attempts, async () => {
+        withdraw?.();
         if (threads) await threads.close();
         this.#consumers.delete(worker);
       });
@@ -215,20 +226,15 @@ export class QueuedTasks implements TasksHandle {
     return knownOptions(call, options);
   }
 
-  async configure(task: Named, options: QueueOptions & Wait = {}): Promise<void> {
+  async configure(task: Named, options: ConfigureOptions & Wait = {}): Promise<void> {
     checkOptions("configure", options, "{ concurrencyMax: 5 }");
     warnOfLoneTimeout(task, options);
     const { signal, timeoutMs, ...given } = knownOptions("configure", options);
     const time = new Deadline(this.#host.clock, { signal, timeoutMs });
-    const defined = queueOptionsOf(task);
-    await this.#queues.open(nameOf(task), { ...defined, ...given, signal, timeoutMs });
-    if (!defined.declared) return;
-    // The queue has skipped the values that equal the definition's, even if the caller wants them back.
-    const wanted = Object.keys(given).length > 0 ? given : defined.declared;
-    await this.#queues.open(nameOf(task), { ...wanted, ...time.left });
+    await configure(this.#queues, task, given, time);
   }
 
-  every(task: Named, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
+  every(task: Named, pattern: string, input?: unknown, options?: ScheduleOptions): Schedule {
     const start = (): Schedule => this.#startSchedule(task, pattern, input, options);
     return hookOf(this.#host).reloader?.schedule(nameOf(task), options?.id, start) ?? start();
   }
@@ -248,11 +254,16 @@ export class QueuedTasks implements TasksHandle {
   }
 
   async storedSchedules(
-    options: Wait & { readonly name?: Named | undefined } = {},
+    options: Wait & { readonly name?: Named | undefined; readonly all?: boolean | undefined } = {},
   ): Promise<readonly StoredScheduleInfo[]> {
     checkOptions("storedSchedules", options, '{ name: "report" }');
-    const { name, ...wait } = knownOptions("storedSchedules", options);
-    return this.#schedules.listStored(name && nameOf(name), wait);
+    const { name, all, ...wait } = knownOptions("storedSchedules", options);
+    return this.#schedules.listStored({ name: name && nameOf(name), all }, wait);
+  }
+
+  async runSchedule(task: Named, id: string, wait: Wait = {}): Promise<number> {
+    checkOptions("runSchedule", wait, "{ timeoutMs: 10_000 }");
+    return this.#schedules.run(nameOf(task), id, wait);
   }
 
   async removeSchedule(task: Named, id: string, wait: Wait = {}): Promise<boolean> {
@@ -364,12 +375,6 @@ export class QueuedTasks implements TasksHandle {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-/** The queue applies a `declared` option only if it is new or has changed. */
-function queueOptionsOf(task: Named): QueueOptions & { readonly declared?: QueueOptions } {
-  const declared = isDefinition(task) ? task.queueOptions : {};
-  return Object.keys(declared).length > 0 ? { ...declared, declared } : {};
 }
 
 function stopped(): StoppedError {

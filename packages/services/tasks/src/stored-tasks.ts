@@ -214,7 +214,37 @@ export class StoredTasks {
       );
       return false;
     }
-    return (await this.#queues.existing(message.queue).move([id], message.death.queue, time.left)).length > 0;
+    return (await this.#retryWithChildren(message, time)).length > 0;
+  }
+
+  /** A parent would fail again without its failed children. So they are retried, and bring it back. Returns the jobs of its name. */
+  async #retryWithChildren(root: MessageInfo<TaskMessage<unknown>>, time: Deadline): Promise<number[]> {
+    const [all, causes] = [[root], [] as MessageInfo[]];
+    for (const job of all) {
+      const failed =
+        job.body.onChildFailure === "continue" ? [] : (job.outcomes ?? []).filter(({ isDone }) => !isDone);
+      if (failed.length === 0) causes.push(job);
+      for (const { id } of failed) {
+        const child = await this.#find(id, time.left);
+        if (child?.death === undefined) {
+          this.#host.warn?.(
+            `Job ${root.id} of ${root.death!.queue} is not retried, because it needs job ${id}, which was cancelled, has expired or was moved. Add the flow again.`,
+          );
+          return [];
+        }
+        all.push(child);
+      }
+    }
+    let count = 0;
+    for (const same of Map.groupBy(causes, ({ queue, death }) =>
+      JSON.stringify([queue, death!.queue]),
+    ).values())
+      for (let at = 0; at < same.length; at += retriesMax) {
+        const ids = same.slice(at, at + retriesMax).map(({ id }) => id);
+        count += (await this.#queues.existing(same[0]!.queue).move(ids, same[0]!.death!.queue, time.left))
+          .length;
+      }
+    return count > 0 ? all.filter(({ death }) => death!.queue === root.death!.queue).map(({ id }) => id) : [];
   }
 
   /** Goes through the failed jobs once, by id. So it ends even if the jobs fail again at once. */
@@ -229,8 +259,14 @@ export class StoredTasks {
           .list({ after, limit: retriesMax, ...time.left })
           .catch(ignoreMissing);
         const own = page?.messages.filter(({ death }) => death?.queue === name) ?? [];
-        const ids = own.flatMap(({ id, death }) => (death!.isFinal ? [] : id));
-        skipped += own.length - ids.length;
+        const ids: number[] = [];
+        for (const { id, death, childrenLeft } of own) {
+          const parent =
+            childrenLeft === undefined || death!.isSuperseded ? null : await this.#find(id, time.left);
+          if (death!.isFinal) skipped++;
+          else if (parent?.death) count += (await this.#retryWithChildren(parent, time)).length;
+          else ids.push(id);
+        }
         if (ids.length > 0) count += (await dead.move(ids, name, time.left)).length;
         after = page?.next;
       }

@@ -1,5 +1,5 @@
 import type { NoFaults, Storable, Wait } from "@coterie/host";
-import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
+import type { Consumer, PutOptions } from "@coterie/queue";
 import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
 import type { TaskContext } from "./attempts.ts";
 import type {
@@ -11,6 +11,7 @@ import type {
   TaskOutput,
 } from "./definition.ts";
 import type { ScheduleOptions, TaskWorkOptions } from "./options.ts";
+import type { ConfigureOptions } from "./queue-settings.ts";
 import type { Schedule, StoredScheduleInfo } from "./schedules/schedules.ts";
 import type {
   CancelOptions,
@@ -77,6 +78,13 @@ export interface TasksHandle extends Tasks {
     task: Omit<NewTask, "id"> & Partial<Pick<DefinedTask<Output>, "definition">>,
     options?: AddAllOptions & Pick<RunOptions<Progress>, "onProgress">,
   ): Promise<Output>;
+  /** Schedules a job that needs no input. */
+  every<Definition extends AnyTaskDefinition>(
+    task: string | (Definition & (undefined extends TaskInput<Definition> ? unknown : never)),
+    pattern: string,
+    input?: undefined,
+    options?: ScheduleOptions,
+  ): Schedule;
   /**
    * Adds a job at the times of a cron pattern. If several processes call this method with the same arguments, each run starts
    * once. On a node, the schedule ends with its process. A client stores it: see the option `stored`. Throws `OptionError`,
@@ -93,11 +101,16 @@ export interface TasksHandle extends Tasks {
    * options, the definition's values apply again. Other options are kept.
    * `holdMsMax` limits the duration of each attempt; `timeoutMs` only limits how long this call waits.
    */
-  configure(task: string | AnyTaskDefinition, options?: QueueOptions & Wait): Promise<void>;
-  /** The stored schedules of all processes, sorted by name and id. */
+  configure(task: string | AnyTaskDefinition, options?: ConfigureOptions & Wait): Promise<void>;
+  /** The stored schedules of all processes, sorted by name and id. With `all`, also those that end with their processes. */
   storedSchedules(
-    options?: Wait & { readonly name?: string | AnyTaskDefinition | undefined },
+    options?: Wait & {
+      readonly name?: string | AnyTaskDefinition | undefined;
+      readonly all?: boolean | undefined;
+    },
   ): Promise<readonly StoredScheduleInfo[]>;
+  /** Adds a job of a schedule now, and returns its number. The tasks of `openCluster` always have this method. */
+  runSchedule?(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<number>;
   /** Removes a stored schedule, and stops it in this process. Returns whether there was such a schedule. */
   removeSchedule(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<boolean>;
   /** @deprecated Use `search({ name, status })`. It returns the newest job first, and this call the next to start. */

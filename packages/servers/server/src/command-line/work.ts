@@ -1,5 +1,12 @@
 import { type Command, Option } from "commander";
-import { changeQueue, configureQueue, countJobs, listSchedules, removeSchedule } from "../commands/queues.ts";
+import {
+  changeQueue,
+  configureQueue,
+  countJobs,
+  listSchedules,
+  removeSchedule,
+  showQueueOptions,
+} from "../commands/queues.ts";
 import { changeRuns, getRun, listRuns } from "../commands/runs.ts";
 import { SettingsError } from "../errors.ts";
 import { duration, pairs, size, whole } from "./arguments.ts";
@@ -9,7 +16,8 @@ import { gatewayCommand } from "./options.ts";
 const positive = whole(1, Number.MAX_SAFE_INTEGER);
 
 /** An option's name says its unit. */
-function optionValue(text: string, name: string): number | null {
+function optionValue(text: string, name: string): number | null | "default" {
+  if (text === "default") return text;
   if (text === "none") return null;
   if (/bytes/i.test(name)) return size(text);
   return /Ms(?![a-z])/.test(name) && !/^\d+$/.test(text)
@@ -55,12 +63,15 @@ export function queueCommands(jobs: Command): void {
   gatewayCommand(jobs, "configure <name>", "change the limits of a queue")
     .argument(
       "<option=value...>",
-      "such as ttlMs=1d, holdMsMax=5m, bytesMax=500MB or rateMax=none",
+      "such as ttlMs=1d, holdMsMax=5m, bytesMax=500MB, rateMax=none, or rateMax=default to end an override",
       pairs(optionValue),
     )
     .action(configureQueue);
-  gatewayCommand(jobs, "schedules", "show the stored schedules").action(listSchedules);
-  gatewayCommand(jobs, "unschedule <name> <id>", "remove a stored schedule").action(removeSchedule);
+  gatewayCommand(jobs, "options <name>", "show the options of a queue, and what has set them").action(
+    showQueueOptions,
+  );
+  gatewayCommand(jobs, "schedules", "show the schedules").action(listSchedules);
+  gatewayCommand(jobs, "unschedule <name> <id>", "remove a schedule").action(removeSchedule);
 }
 
 export function runCommands(program: Command): void {

@@ -58,9 +58,22 @@ export async function changeQueue(
   );
 }
 
+export async function showQueueOptions(name: string, options: GatewayOptions): Promise<void> {
+  const found = await askGateway<{ options: object; origins: Record<string, string> }>(options, {
+    method: "GET",
+    path: ["queues", name, "options"],
+  });
+  const rows = Object.entries(found.options).map(([option, value]) => [
+    option,
+    String(value ?? "") || "none",
+    found.origins[option] ?? "default",
+  ]);
+  sayResult(options.json, found, table(["option", "value", "set by"], rows.sort()));
+}
+
 export async function configureQueue(
   name: string,
-  values: Readonly<Record<string, number | null>>,
+  values: Readonly<Record<string, number | null | "default">>,
   options: GatewayOptions,
 ): Promise<void> {
   await askGateway(options, {
@@ -74,19 +87,25 @@ export async function configureQueue(
 export async function listSchedules(options: GatewayOptions): Promise<void> {
   type Schedule = Readonly<Record<"name" | "id" | "pattern" | "timeZone", string>> & {
     readonly nextRun?: string;
+    readonly lastRun?: { readonly at: string };
   };
   const { schedules } = await askGateway<{ schedules: Schedule[] }>(options, {
     method: "GET",
     path: ["schedules"],
   });
-  const rows = schedules.map(({ name, id, pattern, timeZone, nextRun = "" }) => [
+  const rows = schedules.map(({ name, id, pattern, timeZone, nextRun = "", lastRun }) => [
     name,
     id,
     pattern,
     timeZone,
     nextRun,
+    lastRun?.at ?? "",
   ]);
-  sayResult(options.json, schedules, table(["name", "id", "pattern", "time zone", "next run"], rows));
+  sayResult(
+    options.json,
+    schedules,
+    table(["name", "id", "pattern", "time zone", "next run", "last run"], rows),
+  );
 }
 
 export async function removeSchedule(name: string, id: string, options: GatewayOptions): Promise<void> {

@@ -418,7 +418,19 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     ),
   },
   "/queues/{name}/options": {
-    post: operation("configureQueue", "Sets options.", [], done, json("Numbers by name; null for no limit.")),
+    get: operation(
+      "getQueueOptions",
+      "Returns the options in force, and what has set them.",
+      [],
+      answer({ options: { type: "object" }, origins: { type: "object" } }),
+    ),
+    post: operation(
+      "configureQueue",
+      "Sets options.",
+      [],
+      done,
+      json('Numbers by name; null for no limit; "default" ends an override.'),
+    ),
   },
   "/queues/{name}/pause": { post: operation("pauseQueue", "Starts no more jobs.", [], done) },
   "/queues/{name}/resume": { post: operation("resumeQueue", "Starts jobs again.", [], done) },
@@ -426,7 +438,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
   "/queues/{name}/purge": { post: operation("purgeJobs", "Deletes jobs.", ["only"], count) },
   "/queues/{name}/move": { post: operation("moveJobs", "Moves the waiting jobs.", ["to"], count) },
   "/schedules": {
-    get: operation("listSchedules", "Lists the stored schedules.", [], answer({ schedules: list })),
+    get: operation("listSchedules", "Lists the schedules.", [], answer({ schedules: list })),
   },
   "/schedules/{name}/{schedule}": { delete: operation("removeSchedule", "Removes a schedule.", [], done) },
   "/workflows/{type}": {

@@ -20,8 +20,8 @@ import { isReserved } from "./reserved-queues.ts";
 /** The routes with which an operator repairs queues and schedules. */
 export function queueRoutes(cluster: Cluster, access: Access): Routes {
   const tasksOf = (wait: Wait): Promise<TasksHandle> => cluster.tasks(wait) as Promise<TasksHandle>;
-  const open = async (name: string, wait: Wait): Promise<Queue> => {
-    access.demand("queues", "write", name);
+  const open = async (name: string, wait: Wait, right: "read" | "write" = "write"): Promise<Queue> => {
+    access.demand("queues", right, name);
     const queues = await cluster.queues(wait);
     // A misspelled name must not look like a success.
     if (!isReserved(name) && (await queues.names(wait)).includes(name)) return queues.existing(name);
@@ -49,6 +49,10 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
       },
     },
     "/queues/{name}/options": {
+      async GET({ name, wait }) {
+        const queue = await open(name, wait, "read");
+        return json({ options: await queue.options(wait), origins: await queue.origins?.(wait) });
+      },
       async POST(request) {
         const { name, wait } = request;
         access.demand("queues", "write", name);
@@ -96,7 +100,7 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     "/schedules": {
       async GET({ wait }) {
         access.demand("queues", "read", "");
-        const all = await (await tasksOf(wait)).storedSchedules(wait);
+        const all = await (await tasksOf(wait)).storedSchedules({ ...wait, all: true });
         return json({ schedules: all.map(({ input: _, ...schedule }) => plain(schedule)) });
       },
     },
@@ -115,13 +119,19 @@ async function optionsIn(request: ApiRequest, queue: Queue): Promise<QueueOption
   const [body, current] = [await jsonBody(request), await queue.options(request.wait)];
   if (typeof body !== "object" || body === null) throw malformed('Send an object such as {"ttlMs":60000}.');
   const known = Object.entries(current).flatMap(([name, value]) => (typeof value === "number" ? name : []));
-  return Object.fromEntries(
-    Object.entries(body).map(([name, value]) => {
-      if (!known.includes(name))
-        throw malformed(`The option ${name.slice(0, 40)} is unknown. Use ${known.join(", ")}.`);
-      return [name, value ?? Number.POSITIVE_INFINITY];
-    }),
+  const reset = Object.entries(body).flatMap(([name, value]) =>
+    value === "default" && Object.hasOwn(current, name) ? name : [],
   );
+  const options = Object.fromEntries(
+    Object.entries(body)
+      .filter(([name]) => !reset.includes(name))
+      .map(([name, value]) => {
+        if (!known.includes(name))
+          throw malformed(`The option ${name.slice(0, 40)} is unknown. Use ${known.join(", ")}.`);
+        return [name, value ?? Number.POSITIVE_INFINITY];
+      }),
+  );
+  return { ...options, ...(reset.length > 0 && { reset }) };
 }
 
 /** Other names may share the dead-letter queue, and keep their jobs. */

@@ -4,7 +4,7 @@ import type { Steps } from "./collections.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
 import { addConsumer, dispatch, removeConsumer, settled, updatePool } from "./dispatch.ts";
 import { limits } from "./limits.ts";
-import { attemptsMaxOf, isExpired, type Message } from "./message.ts";
+import { attemptsMaxOf, isExpired, type Message, storedLostReason } from "./message.ts";
 import { delayOwner, onOwnerDone } from "./owners.ts";
 import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
@@ -58,15 +58,23 @@ export function settle(state: State, session: Session, { endings, tellsLate }: C
   return { values: late, ...(cancelled.length > 0 && { cancelled }) };
 }
 
-function end(state: State, message: Message, ending: Ending): void {
+export function end(state: State, message: Message, ending: Ending): void {
   const { how, retryAfterMs, reason, error, result, isPostponed } = ending;
   if (message.isCancelled) return state.requeue(message);
   if (how === "refused" && isPostponed && state.isVersion7 && Number.isFinite(retryAfterMs))
-    return postpone(state, message, retryAfterMs!);
+    return error && state.isVersion11
+      ? decline(state, message, retryAfterMs!, reason ?? "", error)
+      : postpone(state, message, retryAfterMs!);
   if (how === "refused") return refuse(state, message, reason ?? "refused", retryAfterMs ?? null, error);
   if (how === "released") return state.requeue(message);
   if (result && message.children?.owned) onOwnerDone(state, message);
   state.acknowledge(message, result ? bodyOf(result) : ("" as Body), reason ?? "");
+}
+
+/** The consumer leaves the message to others. That is no failure, but the message shows the error, and keeps its turn in its key. */
+function decline(state: State, held: Message, delayMs: number, reason: string, error: string): void {
+  const shown = { error, reason: reason.slice(0, limits.reasonLengthMax) };
+  state.requeue(held, { ...cleared, ...shown, ...state.after(delayMs) });
 }
 
 function postpone(state: State, held: Message, delayMs: number): void {
@@ -109,5 +117,6 @@ export function* endTimers(state: State): Steps {
 function endDelay(state: State, message: Message): void {
   const end = state.timers.endOf(message);
   if (end > state.time) state.change(message, { ...message, ...state.until(end) });
+  else if (message.losses?.isLast) state.bury(message, storedLostReason);
   else state.update(message, state.after(0));
 }

@@ -3,6 +3,7 @@ import { inMemory } from "./collections.ts";
 import type { BasicCounts } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, type Place, placeOf } from "./message.ts";
+import { type Origins, originsOf } from "./origins.ts";
 import { newPlaces, type Queue } from "./queue.ts";
 import { shownSettings } from "./quota.ts";
 import type { QueueSettings } from "./settings.ts";
@@ -31,6 +32,7 @@ export interface Cursor extends Pick<Message, "id" | "priority" | "key"> {
 /** Queries of operators. Like `Operation`, they are not part of the public type `Query`. */
 export type Inspection =
   | { readonly type: "describe"; readonly queue: string }
+  | { readonly type: "origins"; readonly queue: string }
   | { readonly type: "list-queues"; readonly after: string; readonly limit: number; readonly search: string }
   | { readonly type: "inspect"; readonly id: number }
   | {
@@ -59,6 +61,7 @@ export interface Inspected {
 
 /** The answer to each query; null if the queue or message does not exist. */
 export interface Findings {
+  readonly origins: Origins | null;
   describe: Description | null;
   "list-queues": { readonly queues: readonly Description[]; readonly next: string | undefined };
   inspect: Inspected | null;
@@ -66,7 +69,7 @@ export interface Findings {
 }
 
 export function isInspection(query: { readonly type: string }): query is Inspection {
-  return ["describe", "list-queues", "inspect", "list-messages"].includes(query.type);
+  return ["describe", "origins", "list-queues", "inspect", "list-messages"].includes(query.type);
 }
 
 export function inspect(state: State, query: Inspection): Findings[keyof Findings] {
@@ -78,6 +81,7 @@ export function inspect(state: State, query: Inspection): Findings[keyof Finding
   const queue = state.queues.get(query.queue);
   if (queue === undefined) return null;
   if (query.type === "describe") return describe(state, queue);
+  if (query.type === "origins") return originsOf(state, queue);
   const { wanted, key, after, limit } = query;
   const hasKey = (message: Message): boolean => key === undefined || (message.onward ?? message).key === key;
   if (wanted === undefined) return pageOf(state, byId(state, queue, after, key), limit, hasKey);

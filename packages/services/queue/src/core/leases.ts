@@ -1,4 +1,5 @@
 import type { CommandOf } from "./commands.ts";
+import { onRenewed, onWithdrawn } from "./declarations.ts";
 import { endJudging, offerAsJudge, removeConsumer } from "./dispatch.ts";
 import { earlierVerdictOn } from "./judges.ts";
 import { limits } from "./limits.ts";
@@ -12,6 +13,7 @@ export function renew(state: State, session: Session): void {
   session.expiresAt = state.time + session.leaseMs + 1;
   state.nextExpiry = Math.min(state.nextExpiry, session.expiresAt);
   endWatches(session);
+  onRenewed(state, session);
   offerAsJudge(state, session);
 }
 
@@ -52,6 +54,7 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
   session.held.clear();
   if (session.judges !== null) endJudging(state, session);
   state.deleteSession(session);
+  for (const queue of session.declarations?.keys() ?? []) onWithdrawn(state, queue);
 }
 
 /** Requeues a message whose session was lost, unless it has failed too often. */
@@ -64,9 +67,17 @@ function lose(state: State, message: Message, session: Session): void {
   state.lost++;
   state.hasJustLost = true;
   state.observer?.onAttemptEnded(message, "lost");
-  if (failures >= attemptsMaxOf(message, queue.settings)) return state.bury(message, storedLostReason);
   const blame = charged > 0 && { lost: message.lost + charged, reason: storedLostReason, error: "" };
-  state.requeue(message, { failures, ...marks, ...blame });
+  const lost: Partial<Message> = { failures, ...marks, ...blame };
+  if (failures < attemptsMaxOf(message, queue.settings)) return state.requeue(message, lost);
+  // A process whose lease has expired may only be blocked. One that has restarted cannot succeed any more.
+  const maySucceed = state.isVersion11 && session.expiresAt <= state.time;
+  if (!maySucceed || message.isSuperseded || message.children?.isOutdated)
+    return state.bury(message, storedLostReason);
+  // In log time, because the time for which a node was blocked counts as downtime.
+  const delay = { ...state.after(0), availableAt: state.time + session.leaseMs };
+  const losses = { ...lost.losses!, isLast: true } as const;
+  state.requeue(message, { ...lost, ...delay, expiresAt: 0, losses });
 }
 
 /** Ends the sessions whose leases have expired. Skips the search if no lease can have expired yet. */

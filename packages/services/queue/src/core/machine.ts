@@ -2,6 +2,7 @@ import { type ByteCodec, type LogPosition, type StateMachine, values } from "@co
 import { bytesOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { Answer, Command, CommandOf, Peeked, Query, Result } from "./commands.ts";
+import { changeSettings, reviewSettings } from "./declarations.ts";
 import { consume, endTimers, settle } from "./deliveries.ts";
 import { applyKeyLimits, dispatch, removeConsumer } from "./dispatch.ts";
 import { endForwarded, receive } from "./forwarding.ts";
@@ -19,6 +20,7 @@ import {
   operate,
   performAddition,
 } from "./operations.ts";
+import type { Change } from "./origins.ts";
 import { move, openQueue, publish, purge, put, removeQueue } from "./puts.ts";
 import type { Queue } from "./queue.ts";
 import { shownSettings } from "./quota.ts";
@@ -86,6 +88,7 @@ export class QueuesMachine {
     yield* endTimers(state);
     if (!state.isVersion10 && this.versionOf(command) >= 10) beginVersion10(state);
     const result = yield* performAny(state, command, index);
+    if (state.toReview.size > 0) yield* reviewSettings(state);
     yield* dispatch(state);
     if (state.isVersion7) yield* state.history.archive.trim();
     for (const message of state.overdue) this.onOverdue(message);
@@ -144,19 +147,12 @@ export class Machine extends QueuesMachine implements StateMachine<Command, Resu
 }
 
 function* performAny(state: State, command: Command | Operation | Addition, index: number): Steps<Result> {
-  if (isAddition(command)) return yield* performAddition(state, command);
+  if (isAddition(command)) return yield* performAddition(state, command, index);
   return isOperation(command) ? yield* operate(state, command) : yield* perform(state, command, index);
 }
 
 function* perform(state: State, command: Command, index: number): Steps<Result> {
-  if (command.type === "open-queue") {
-    const result = openQueue(state, command);
-    if (result.refused !== undefined) return result;
-    const queue = state.queues.get(command.queue)!;
-    yield* queue.sortLine();
-    if ("keyConcurrencyMax" in command.settings) yield* applyKeyLimits(state, queue);
-    return result;
-  }
+  if (command.type === "open-queue") return yield* performOpening(state, command);
   if (command.type === "receive") return receive(state, command);
   if (command.type === "open") {
     // The log index serves as a unique session id.
@@ -173,6 +169,26 @@ function* perform(state: State, command: Command, index: number): Steps<Result> 
   return "session" in command
     ? yield* performInSession(state, command)
     : yield* performOnQueue(state, command, queue!);
+}
+
+function* performOpening(state: State, command: CommandOf<"open-queue">): Steps<Result> {
+  const { settings, defaults } = command;
+  const current = state.queues.get(command.queue)?.settings;
+  const hasOrigins =
+    state.isVersion11 &&
+    current !== undefined &&
+    (current.forwards ?? defaults.forwards) === undefined &&
+    ("reset" in settings || (settings.declared ?? current.declared) !== undefined);
+  const { reset: _, ...plain } = settings as Change;
+  const result: Result = hasOrigins ? { values: [] } : openQueue(state, { ...command, settings: plain });
+  if (result.refused !== undefined) return result;
+  const queue = state.queues.get(command.queue)!;
+  if (hasOrigins) yield* changeSettings(state, queue, command.settings);
+  else {
+    yield* queue.sortLine();
+    if ("keyConcurrencyMax" in settings) yield* applyKeyLimits(state, queue);
+  }
+  return result;
 }
 
 /** A node falls back to version 0 while a member is down. That version does not know the rules of version 10. */

@@ -73,6 +73,8 @@ export interface Losses {
   /** The log times at which the latest attempt has begun and was lost. */
   readonly startedAt: number;
   readonly lostAt: number;
+  /** Since version 11: no attempt is left. The message only waits for a late acknowledgement, and fails when its delay ends. */
+  readonly isLast?: true;
 }
 
 /** The fields that decide when it is a ready message's turn, besides its priority and id. */

@@ -1,5 +1,8 @@
-import { type Message, sizeOfOutcome } from "./message.ts";
+import { homeOf, keepMsOf } from "./history/life.ts";
+import { firstOfKey, isUnstarted } from "./key-order.ts";
+import { customIdOf, keyOrder, type Message, sizeOfOutcome } from "./message.ts";
 import { askOwner } from "./owners.ts";
+import type { Queue } from "./queue.ts";
 import { fresh, type State } from "./state.ts";
 
 /** A superseded or final dead letter must not return to its queue. */
@@ -8,10 +11,11 @@ export function mayMove({ death }: Message, to: string): boolean {
 }
 
 /**
- * Moves a waiting message to another queue, where it has no failures. A failed child that returns to its own queue makes its parent
+ * Moves a waiting message to another queue. A dead letter starts again there. A failed child that returns to its own queue makes its parent
  * wait again. If the parent has failed meanwhile, it returns too, and so on up to the root of the flow.
  */
 export function moveMessage(state: State, first: Message, firstQueue: string): void {
+  if (state.isVersion11 && first.death === null) return transfer(state, first, state.queues.get(firstQueue)!);
   if (first.death?.owner && first.death.queue === firstQueue) return askOwner(state, first);
   for (let [message, queue] = [first, firstQueue]; ; ) {
     const parent = message.death?.queue === queue ? parentOf(state, message) : undefined;
@@ -21,6 +25,7 @@ export function moveMessage(state: State, first: Message, firstQueue: string): v
       ...idIn(state, message, queue),
       queue,
       death: null,
+      ...(state.isVersion11 && { life: lifeIn(state, message, queue) }),
       ...(parent && { parent }),
     });
     if (parent === undefined) return;
@@ -33,9 +38,45 @@ export function moveMessage(state: State, first: Message, firstQueue: string): v
   }
 }
 
-/** A dead letter that returns to its queue takes its id back, unless another message holds it. */
+/** Changes only the queue of a message that has not failed permanently. */
+function transfer(state: State, message: Message, to: Queue): void {
+  const { id, key, agesFrom, replacement } = message;
+  const from = state.queues.get(message.queue)!;
+  const ids = idIn(state, message, to.name);
+  state.add(message, {
+    ...message,
+    ...ids,
+    queue: to.name,
+    life: lifeIn(state, message, to.name),
+    // A superseded message stays behind, and could not unblock this one.
+    replacement: replacement && { since: replacement.since },
+    ...(to.settings.forwards !== undefined && { isSuspect: false, losses: null }),
+  });
+  if (to.settings.forwards !== undefined) return;
+  const { putId } = ids;
+  if (from.ownIds?.get(putId) === id)
+    to.remember(putId, id, from.ownIds.ends.get(putId)! - state.time, message.shape);
+  else if (from.ids.getWithin(putId, from.settings.rememberMs) === id)
+    to.remember(putId, id, undefined, message.shape);
+  const moved = state.messages.get(id)!;
+  if (to.ages && agesFrom !== 0) state.change(moved, { ...moved, agesFrom });
+  const first = moved.isBehind ? firstOfKey(state, to, key) : undefined;
+  if (first && isUnstarted(first) && keyOrder.compare(moved, first) < 0)
+    state.change(first, { ...first, isBehind: true });
+}
+
+/** A queue gets its history only with its first job, so the message brings its own time. */
+function lifeIn({ queues }: State, message: Message, queue: string): Message["life"] {
+  const keepMs = keepMsOf(queues.get(homeOf(message))?.settings ?? {});
+  const { settings } = queues.get(queue)!;
+  const isUndecided = (settings.keepMs ?? settings.keepMax) === undefined;
+  return keepMs > 0 && isUndecided ? { keepMs, ...message.life } : message.life;
+}
+
+/** A message holds its id in the new queue, unless another one does. Before version 11, only a returning dead letter has an id. */
 function idIn(state: State, message: Message, queue: string): Pick<Message, "putId" | "formerId"> {
-  const id = message.death?.queue === queue ? message.formerId : "";
+  const keepsId = state.isVersion11 && !message.death?.isSuperseded;
+  const id = message.death?.queue === queue ? message.formerId : keepsId ? customIdOf(message) : "";
   const isFree = id !== "" && state.queues.get(queue)!.holderOf(id) === undefined;
   return isFree ? { putId: id, formerId: "" } : { putId: "", formerId: id };
 }

@@ -2,9 +2,11 @@ import { reserveStartOf } from "@coterie/state-machine";
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
 import { type CancelId, cancelById, cancelMessage } from "./custom-ids.ts";
+import { type Declare, declare } from "./declarations.ts";
 import { release } from "./dispatch.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
 import type { Report } from "./history/recorder.ts";
+import { type AcknowledgeLate, acknowledgeLate } from "./late-work.ts";
 import { closeSession } from "./leases.ts";
 import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
@@ -59,6 +61,8 @@ export type Addition =
   | Report
   | CancelId
   | PutBatch
+  | Declare
+  | AcknowledgeLate
   /** After a restore or a recovery: continues the ids beyond `to`, and ends all sessions. Repeating it has no effect. */
   | { readonly type: "jump"; readonly version: 8; readonly to: number }
   /** Deletes a message. A held message stays until its delivery ends, and its consumer is told. */
@@ -86,7 +90,7 @@ export type Addition =
   | { readonly type: "upgrade"; readonly version: 9 }
   /** Includes version 9. Any other command of version 10 has the same effect. */
   | { readonly type: "upgrade"; readonly version: 10 }
-  /** Includes version 10, and adds `keepsTurn`. No other command has this version. */
+  /** Includes version 10. The other commands of version 11 must follow it. */
   | { readonly type: "upgrade"; readonly version: 11 };
 
 const additions = new Set<string>([
@@ -94,6 +98,8 @@ const additions = new Set<string>([
   "put-flows",
   "put-batch",
   "jump",
+  "declare",
+  "acknowledge-late",
   "shorten-delays",
   "set-aside",
   "cancel-message",
@@ -108,7 +114,7 @@ export function isAddition(command: { readonly type: string }): command is Addit
   return additions.has(command.type);
 }
 
-export function* performAddition(state: State, command: Addition): Steps<Result> {
+export function* performAddition(state: State, command: Addition, index: number): Steps<Result> {
   switch (command.type) {
     case "upgrade":
       if (command.version === 5) allowManyJudges(state);
@@ -124,6 +130,10 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       return cancel(state, command.queue, command.id);
     case "cancel-id":
       return cancelById(state, command);
+    case "declare":
+      return declare(state, command, index);
+    case "acknowledge-late":
+      return acknowledgeLate(state, command);
     case "jump":
       return jump(state, command.to);
     case "report":

@@ -17,7 +17,7 @@ import { OwnIds } from "./own-ids.ts";
 import { type IdsGroup, PutIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
-import { type QueueSettings, unlimited } from "./settings.ts";
+import { type Override, type QueueSettings, unlimited } from "./settings.ts";
 import { Suspects } from "./suspects.ts";
 import { type Tree, tree } from "./tree.ts";
 
@@ -85,6 +85,10 @@ export class Queue {
   judge = 0;
   /** Whether deliveries are suspended. */
   isPaused = false;
+  /** Since version 11: the options that were set by hand, if the queue has a definition. */
+  overrides: Readonly<Record<string, Override>> = {};
+  /** Since version 11: the log time at which the settings are compared with the running workers again; 0: they agree. */
+  reviewAt = 0;
   consumers = 0;
   /** The number of consumers of each session that has any. The order may differ after restoring a snapshot. */
   readonly sessions: Map<Session, number> = new Map();

@@ -1,3 +1,5 @@
+import type { Declared } from "./settings.ts";
+
 /** Since version 10: consumers of one session that share a limit. Each of them has a copy. */
 export interface Pool {
   readonly number: number;
@@ -45,6 +47,8 @@ export interface Session {
   judges: string | null;
   /** The version of the client's state machine. Earlier releases do not record it, so no command may depend on it. */
   supports?: number;
+  /** Since version 11: the definitions of the workers for each queue, with the log index of their declaration. */
+  declarations?: Map<string, { readonly definitions: readonly Declared[]; readonly index: number }>;
 }
 
 /** Whether a renewal is overdue. The process may have died, and a suspect would then get the blame. */

@@ -1,4 +1,5 @@
 import { historyLimits } from "./history/life.ts";
+import { limits } from "./limits.ts";
 
 /** The settings of a queue. Durations are in milliseconds of log time. Snapshots contain these field names. */
 export interface QueueSettings {
@@ -56,6 +57,35 @@ export const unlimited: Readonly<Record<"concurrencyMax" | "rateMax" | "rateWind
     rateWindowMs: 1_000,
     ageingMs: Number.POSITIVE_INFINITY,
   };
+
+/** Some options of a queue, by their names. */
+export type Declared = Readonly<Record<string, unknown>>;
+
+/** A value that was set by hand. It yields to a definition whose value is not among those that it has `replaced`. */
+export interface Override {
+  readonly value: unknown;
+  readonly replaced: readonly unknown[];
+}
+
+/** The values to which the options of a job's queue return. All releases must use the same values. */
+export function defaultsOf(queue: string): Declared {
+  return {
+    ...unlimited,
+    ...version7Settings,
+    attemptsMax: 5,
+    lostAttemptsMax: 5,
+    backoffMs: 1_000,
+    backoffMsMax: 3_600_000,
+    jitter: 0,
+    holdMsMax: Number.POSITIVE_INFINITY,
+    ttlMs: Number.POSITIVE_INFINITY,
+    bytesMax: limits.queueBytesMax,
+    deadLetters: `${queue}.dead`,
+    rememberMs: 600_000,
+    subjects: [],
+    keepMs: historyLimits.keepMs,
+  };
+}
 
 /** Whether the settings limit deliveries over all consumers. */
 export function hasLimits({ concurrencyMax, rateMax }: QueueSettings): boolean {

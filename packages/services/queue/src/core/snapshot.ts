@@ -7,7 +7,7 @@ import type { HistoryClock } from "./history/recorder.ts";
 import { hasKeyLimits } from "./key-limits.ts";
 import { type Message, optionalFields, sizeOf, usual } from "./message.ts";
 import type { OwnIds } from "./own-ids.ts";
-import type { Totals } from "./queue.ts";
+import type { Queue, Totals } from "./queue.ts";
 import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import type { QueueSettings } from "./settings.ts";
@@ -49,6 +49,8 @@ interface StoredQueue {
   readonly judge: number;
   readonly idsSince: number;
   readonly isPaused?: true;
+  readonly overrides?: Queue["overrides"];
+  readonly reviewAt?: number;
   readonly rate?: readonly RateEntry[];
   readonly keyLimits?: { readonly since: number; readonly keylessTurn: number };
 }
@@ -118,14 +120,17 @@ export function headsOf(state: State): StoredRecord[] {
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];
-  for (const { name, settings, totals, judge, ids, isPaused, rate, keyLimits } of state.queues.values()) {
+  for (const queue of state.queues.values()) {
+    const { name, settings, totals, judge, ids, isPaused, rate, keyLimits, overrides, reviewAt } = queue;
     const stored = {
       queue: name,
       settings,
       totals: { ...totals },
       judge,
       idsSince: ids.since,
-      ...(hasKeyLimits(settings) && {
+      ...(Object.keys(overrides).length > 0 && { overrides }),
+      ...(reviewAt > 0 && { reviewAt }),
+      ...((hasKeyLimits(settings) || keyLimits.deliveries.since > 0 || keyLimits.keylessTurn > 0) && {
         keyLimits: { since: keyLimits.deliveries.since, keylessTurn: keyLimits.keylessTurn },
       }),
     };
@@ -263,6 +268,8 @@ export function take(state: State, record: StoredRecord): void {
   else {
     const queue = state.queue(record.queue, record.settings);
     queue.judge = record.judge;
+    queue.overrides = record.overrides ?? {};
+    queue.reviewAt = record.reviewAt ?? 0;
     queue.isPaused = record.isPaused ?? false;
     queue.rate.entries = record.rate ?? [];
     queue.ids.since = record.idsSince;

@@ -11,6 +11,7 @@ import {
   asIncoming,
   asOutgoing,
   cancelledReason,
+  customIdOf,
   givingUpId,
   holdsKey,
   isExpired,
@@ -101,6 +102,10 @@ export class State {
   nextExpiry: number = Number.POSITIVE_INFINITY;
   /** Queues that may have messages to deliver. Empty between commands. */
   readonly touched: Set<Queue> = new Set();
+  /** Queues whose running definitions may have changed. Empty between commands. */
+  readonly toReview: Set<string> = new Set();
+  /** The latest messages with an id that were cancelled, even without a history. No command may depend on them. */
+  readonly lastCancelled: Set<number> = new Set();
   /** Messages that the current command has delivered. */
   delivered: Message[] = [];
   /** Deliveries that the current command has ended, because they took too long. */
@@ -250,7 +255,8 @@ export class State {
     const isAside =
       (here.isAside && (here.availableAt !== 0 || Boolean(here.children?.left))) ||
       (replacement?.isBlocked === true && key !== "" && sharesKeys(settings));
-    const staysFirst = replacement !== null && before?.key === key && holdsKey(before);
+    const staysFirst =
+      replacement !== null && before?.queue === here.queue && before.key === key && holdsKey(before);
     const isBehind = key !== "" && !staysFirst && !isAside && queue.isBusy(here.key);
     const agesFrom = ages ? Math.max(this.time, here.availableAt) : 0;
     const keyTurn = here.key !== "" && hasKeyLimits(settings) ? this.turn : 0;
@@ -280,6 +286,9 @@ export class State {
   delete(message: Message, reason = "deleted"): void {
     this.#tellParent(message, { isDone: false, result: "" as Body, reason });
     const state = reason === expiredReason ? "expired" : "cancelled";
+    const { lastCancelled } = this;
+    if (state === "cancelled" && customIdOf(message) && lastCancelled.add(message.id).size > limits.stepMax)
+      lastCancelled.delete(lastCancelled.values().next().value!);
     this.history.onEnd(this.history.endAttempt(message, "cancelled"), state, reason);
     this.change(message, undefined);
   }

@@ -1,6 +1,6 @@
 import type { Urgency } from "@coterie/state-machine";
 
-const first: ReadonlySet<string> = new Set(["open", "renew", "settle"]);
+const first: ReadonlySet<string> = new Set(["open", "renew", "settle", "acknowledge-late"]);
 const newWork: ReadonlySet<string> = new Set(["put", "put-batch", "publish", "put-flows", "receive"]);
 
 /** An overloaded group refuses only new messages. The other commands help to get rid of messages. */

@@ -8,9 +8,10 @@ import {
   Waiting,
 } from "@coterie/host";
 import { type BatchSize, takeFitting } from "@coterie/service-blocks/internal";
-import type { Ending } from "../core/commands.ts";
+import type { Command, Ending } from "../core/commands.ts";
+import type { AcknowledgeLate } from "../core/late-work.ts";
 import { limits } from "../core/limits.ts";
-import { DeliveryLostError, isDenial, isTooLarge } from "../errors.ts";
+import { DeliveryLostError, isDenial, isTooLarge, valuesOf } from "../errors.ts";
 import type { QueuesLog, Sessions } from "../options.ts";
 import type { ReportRoute } from "./history/reports.ts";
 import type { InboxView } from "./views.ts";
@@ -23,6 +24,8 @@ interface Ack extends BatchSize {
   ending: Ending;
   /** Whether the ending was already sent, but no response has arrived. */
   wasSent: boolean;
+  /** Whether the ending is an acknowledgement that may count after the end of its session. */
+  readonly mayBeLate: boolean;
 }
 
 const retryMs = 100;
@@ -49,7 +52,7 @@ export class AckBatcher {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #sessions: Pick<Sessions, "session" | "end">;
-  readonly #upgradeTo7: InboxView["upgradeTo7"];
+  readonly #view: Pick<InboxView, "upgradeTo7" | "isVersion11">;
   readonly #callers: Waiting<"cancelled" | undefined>;
   readonly #waiting: Ack[] = [];
   #inFlight: Promise<void> | undefined;
@@ -68,9 +71,9 @@ export class AckBatcher {
     clock: Clock,
     timeoutMs: number,
     sessions: Pick<Sessions, "session" | "end">,
-    upgradeTo7?: InboxView["upgradeTo7"],
+    view: Pick<InboxView, "upgradeTo7" | "isVersion11"> = {},
   ) {
-    this.#upgradeTo7 = upgradeTo7;
+    this.#view = view;
     this.#log = log;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
@@ -85,6 +88,7 @@ export class AckBatcher {
     ending: Ending,
     wait: Wait = {},
     isLazy = false,
+    mayBeLate = false,
   ): Promise<"cancelled" | undefined> {
     if (this.#closed) throw this.#closed();
     const number = ++this.#last;
@@ -100,6 +104,7 @@ export class AckBatcher {
       queue,
       ending,
       wasSent: false,
+      mayBeLate,
       count: 1,
       bytes: (ending.result ?? ending.error)?.length ?? 0,
     });
@@ -114,7 +119,12 @@ export class AckBatcher {
   }
 
   get reportRoute(): ReportRoute {
-    return { log: this.#log, clock: this.#clock, timeoutMs: this.#timeoutMs, upgradeTo7: this.#upgradeTo7 };
+    return {
+      log: this.#log,
+      clock: this.#clock,
+      timeoutMs: this.#timeoutMs,
+      upgradeTo7: this.#view.upgradeTo7,
+    };
   }
 
   /** Whether no more endings will be sent. */
@@ -155,15 +165,32 @@ export class AckBatcher {
   #send(batch: readonly Ack[]): Promise<void> {
     const { session } = this.#sessions;
     const current = batch.filter((ack) => ack.session === session);
-    for (const ack of batch) if (ack.session !== session) this.#lose(ack);
-    return current.length > 0 ? this.#propose(session!, current) : Promise.resolve();
+    if (current.length === batch.length) return this.#propose(session!, current);
+    const late = this.#sendLate(batch.filter((ack) => ack.session !== session));
+    return current.length > 0 ? this.#propose(session!, current).then(() => late) : late;
+  }
+
+  /** For endings whose session has ended. One try is enough, because the group delivers their messages again. */
+  async #sendLate(batch: readonly Ack[]): Promise<void> {
+    const late = this.#view.isVersion11 ? batch.filter(({ mayBeLate }) => mayBeLate) : [];
+    if (late.length > 0) {
+      const endings = late.map(({ ending, queue }) => ({ ...ending, queue }));
+      const command: AcknowledgeLate = { type: "acknowledge-late", version: 11, endings };
+      try {
+        const result = await this.#log.propose(command as unknown as Command, { timeoutMs: this.#timeoutMs });
+        for (const i of valuesOf(result, "")) this.#callers.answer(late[i]!.number, undefined);
+      } catch {
+        for (const ack of late) ack.wasSent = true;
+      }
+    }
+    for (const ack of batch) this.#lose(ack);
   }
 
   /** Settling a delivery twice is harmless, because only this session can settle it. */
   async #propose(session: number, batch: readonly Ack[]): Promise<void> {
     const endings = batch.map(({ ending }) => ending);
     const wait = { timeoutMs: this.#timeoutMs };
-    const upgrade = endings.some(({ isPostponed }) => isPostponed) && this.#upgradeTo7?.request();
+    const upgrade = endings.some(({ isPostponed }) => isPostponed) && this.#view.upgradeTo7?.request();
     if (upgrade) await upgrade;
     try {
       const at = Math.round(this.#clock.wall());
@@ -173,8 +200,9 @@ export class AckBatcher {
         for (const i of result.cancelled ?? []) this.#callers.answer(batch[i]!.number, "cancelled");
         for (const { number } of batch) this.#callers.answer(number, undefined);
       } else {
-        for (const ack of batch) this.#lose(ack);
+        const late = this.#sendLate(batch);
         this.#sessions.end(session);
+        await late;
       }
       this.#countMax = Math.min(limits.stepMax, 2 * this.#countMax);
     } catch (error) {

@@ -124,6 +124,7 @@ export type Delivered = Omit<
   /** The gateways of earlier releases do not send it. */
   readonly putAt?: number;
   readonly putId?: string;
+  readonly attemptsMax?: number;
 };
 
 const bodies = values<unknown>();
@@ -143,6 +144,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly #storedBody: Delivered["body"];
   readonly #session: number;
   readonly #failures: number;
+  #attemptsMax: number = Number.POSITIVE_INFINITY;
   readonly #lostAttempts: number;
   readonly #storedError: string;
   readonly #parent: number;
@@ -159,6 +161,9 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #isInterrupted = false;
   #isCancelled = false;
   #isSuperseded = false;
+  #mayHaveStopped = false;
+  /** How many attempts in a row were lost just before this one. */
+  readonly #losses: number;
   readonly #acks: AckBatcher;
   readonly #settling: (message: HeldMessage<Body>) => void;
   readonly #hasRoom: () => boolean;
@@ -191,6 +196,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#session = message.session;
     this.#failures = message.failures;
     this.#lostAttempts = message.lost;
+    this.#losses = message.losses?.count ?? 0;
     this.#storedError = message.error;
     this.#parent = message.parent;
     this.#wantsResult = message.parent !== 0 || Boolean(message.life ?? message.children?.owned);
@@ -210,6 +216,25 @@ export class HeldMessage<Body> implements Delivery<Body> {
       };
       Object.defineProperty(this, "body", { get, enumerable: false });
     }
+  }
+
+  limitAttempts(attemptsMax: number = Number.POSITIVE_INFINITY): void {
+    this.#attemptsMax = attemptsMax;
+  }
+
+  get isLastAttempt(): boolean {
+    return this.#failures + 1 >= this.#attemptsMax;
+  }
+
+  /** Why an acknowledgement would drop this result, although the group has a use for it. */
+  whyNotKept(result: unknown): string | undefined {
+    return this.#wantsResult ? encoded(result, this.#awaitedBytesMax).reason : undefined;
+  }
+
+  /** Like `requeue`, but the message shows the error. */
+  decline(cause: unknown, retryAfterMs: number): Promise<void> {
+    const shown = { reason: reasonOf(cause), error: encodeError(cause) ?? "" };
+    return this.#settle({ how: "refused", isPostponed: true, retryAfterMs, ...shown });
   }
 
   get failures(): number {
@@ -347,7 +372,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     // An acknowledgement may still count after its time limit.
     const patience = this.#onAcknowledged ? { timeoutMs: Number.POSITIVE_INFINITY, ...wait } : wait;
     const send = (): Promise<"cancelled" | undefined> =>
-      this.#acks.settle(this.#session, this.queue, ending, patience, isLazy);
+      this.#acks.settle(this.#session, this.queue, ending, patience, isLazy, this.hasSucceeded);
     return this.#reports?.isBusy ? this.#reports.sent.then(send) : send();
   }
 
@@ -359,6 +384,36 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   onAcknowledged(listener: () => void): void {
     this.#onAcknowledged = listener;
+  }
+
+  /** Must be called before acknowledging for a holder that has only returned. If it has read `signal`, its work may be unfinished. */
+  onReturned(): void {
+    this.#mayHaveStopped = this.#lost?.signal.aborted === true;
+  }
+
+  get hasSucceeded(): boolean {
+    return this.#ending?.how === "acknowledged" && !this.#mayHaveStopped && !this.#isOverdue;
+  }
+
+  /** Whether this message was delivered only because that attempt was lost. */
+  repeats({ id, queue, attempt }: HeldMessage<Body>): boolean {
+    return (
+      id === this.id &&
+      queue === this.queue &&
+      attempt < this.attempt &&
+      this.attempt - attempt <= this.#losses
+    );
+  }
+
+  get followsLoss(): boolean {
+    return this.#losses > 0;
+  }
+
+  /** Acknowledges the message with the result of an earlier attempt that has succeeded. */
+  acknowledgeFor(earlier: HeldMessage<Body>): Promise<void> {
+    const { attempt: _, ...ending } = earlier.#ending!;
+    this.#onAcknowledged = earlier.#onAcknowledged;
+    return this.#settle(ending);
   }
 
   lose(): void {

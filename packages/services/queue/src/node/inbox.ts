@@ -6,6 +6,7 @@ import { hasLimits, type QueueSettings } from "../core/settings.ts";
 import { errorOf, isDenial } from "../errors.ts";
 import type { QueuesLog, QueuesOptions, Sessions } from "../options.ts";
 import { AckBatcher, closingMs } from "./ack-batcher.ts";
+import { Declarer } from "./declarer.ts";
 import { type Delivered, HeldMessage } from "./delivery.ts";
 import { Handlers } from "./handlers.ts";
 import { lostAttemptsMaxDefault, lostReason } from "./lost-attempts.ts";
@@ -45,6 +46,7 @@ export class Inbox {
   readonly #sessions: Sessions;
   readonly #receivers: SessionRequests<Receiver>;
   readonly acks: AckBatcher;
+  readonly declarer: Declarer;
   readonly pools: WorkerPools = new WorkerPools();
   readonly #handlers: Handlers;
   readonly #held: Map<number, HeldMessage<unknown>> = new Map();
@@ -98,6 +100,7 @@ export class Inbox {
         extended: (delivered = this.#delivered) => {
           this.#delivered = delivered;
           view.onSession?.(this.#sessions.session);
+          this.declarer.send();
           this.#receivers.repeat();
           this.#receiveLate();
         },
@@ -130,7 +133,10 @@ export class Inbox {
       () => this.#appliedSession,
       (session, number, receiver) => this.#announce(session, number, receiver),
     );
-    this.acks = new AckBatcher(log, clock, timeoutMs, this.#sessions, view.upgradeTo7);
+    this.acks = new AckBatcher(log, clock, timeoutMs, this.#sessions, view);
+    this.declarer = new Declarer(log, () =>
+      view.isVersion11 && !this.#failure ? this.#sessions.session : undefined,
+    );
   }
 
   /** Returns the value of an `open` or a `renew`. */
@@ -378,6 +384,7 @@ export class Inbox {
       void this.#cancel(message.consumer);
       return;
     }
+    held.limitAttempts(message.attemptsMax || this.settingsOf(message.queue)?.attemptsMax);
     this.#held.set(message.id, held);
     if (message.availableAt !== 0) this.#watch(held, receiver);
     if (receiver.wants === 1) this.#receivers.delete(message.consumer);

@@ -16,6 +16,7 @@ import {
 } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
 import { customIdOf, type Death, placeOf } from "../core/message.ts";
+import type { Origins } from "../core/origins.ts";
 import { unlimited, version7Settings } from "../core/settings.ts";
 import { NoQueueError } from "../errors.ts";
 import {
@@ -147,6 +148,12 @@ export class Inspector {
       ...retentionOf(settings),
       subjects: [...subjects],
     } as CurrentOptions;
+  }
+
+  async origins(queue: string, read: ReadOptions): Promise<Origins> {
+    const found = await this.#read({ type: "origins", queue }, read);
+    if (found === null) throw new NoQueueError(queue);
+    return found;
   }
 
   async queues({ after, limit, search, ...read }: ListQueuesOptions): Promise<QueuesPage> {

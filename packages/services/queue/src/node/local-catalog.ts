@@ -1,7 +1,8 @@
-import type { Wait } from "@coterie/host";
+import { type Clock, Deadline, type Wait } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { QueuesMachine } from "../core/machine.ts";
+import { type Change, changedValues, isSame, resolve } from "../core/origins.ts";
 import { unlimited, version7Settings } from "../core/settings.ts";
 import { QueueElsewhereError, valuesOf } from "../errors.ts";
 import { chooseQueueOptions, type QueueOptions, type QueuesLog } from "../options.ts";
@@ -13,8 +14,10 @@ export class LocalCatalog implements Catalog {
   readonly #log: QueuesLog;
   readonly #machine: QueuesMachine;
   readonly #clusters: Clusters;
+  readonly #clock: Clock;
 
-  constructor(log: QueuesLog, machine: QueuesMachine, clusters: Clusters) {
+  constructor(log: QueuesLog, machine: QueuesMachine, clusters: Clusters, clock: Clock) {
+    this.#clock = clock;
     this.#log = log;
     this.#machine = machine;
     this.#clusters = clusters;
@@ -33,6 +36,17 @@ export class LocalCatalog implements Catalog {
     if (current === undefined || (current.forwards === undefined && this.#clusters.isElsewhere(name)))
       return false;
     if (settings.bytesMax === limits.queueBytesMax && !current.isBytesMaxChosen) return false;
+    const { state } = this.#machine;
+    if ("reset" in settings) return false;
+    if (
+      "declared" in settings ||
+      (state.isVersion11 && current.declared && Object.keys(settings).length > 0)
+    ) {
+      const queue = state.queues.get(name)!;
+      const resolved = resolve(state, queue, settings);
+      if (!isSame(changedValues(queue, resolved), {})) return false;
+      if (state.isVersion11 && !isSame(resolved.overrides, queue.overrides)) return false;
+    }
     return Object.entries(settings).every(
       ([option, value]) =>
         JSON.stringify({ ...unlimited, ...current }[option as keyof QueueOptions]) === JSON.stringify(value),
@@ -40,7 +54,33 @@ export class LocalCatalog implements Catalog {
   }
 
   async change(queue: string, settings: QueueOptions, wait: Wait): Promise<void> {
-    valuesOf(await this.#log.propose(this.commandOf(queue, settings), wait), queue);
+    const time = new Deadline(this.#clock, wait);
+    if (this.resolvesHere(settings)) await this.#log.barrier(wait);
+    valuesOf(
+      await this.#log.propose(
+        this.commandOf(queue, settings),
+        this.resolvesHere(settings) ? time.left : wait,
+      ),
+      queue,
+    );
+  }
+
+  /** Before version 11, this node works out what returns to its default. Its state must then be current. */
+  resolvesHere({ declared, reset }: Change): boolean {
+    return !this.#machine.state.isVersion11 && (declared ?? reset) !== undefined;
+  }
+
+  #resolved(name: string, change: Change): Change {
+    const { state } = this.#machine;
+    const { reset: _, ...plain } = change;
+    const queue = state.queues.get(name);
+    if (queue === undefined) return plain;
+    const resolved = resolve(state, queue, change);
+    return {
+      ...plain,
+      ...changedValues(queue, resolved),
+      ...(change.declared && { declared: resolved.declared }),
+    };
   }
 
   /** Throws `OptionError` and `QueueElsewhereError`. */
@@ -48,7 +88,7 @@ export class LocalCatalog implements Catalog {
     const { settings, defaults } = chooseQueueOptions(queue, options);
     const complete = { ...defaults, ...this.#clusters.forwardingOf(queue) };
     const chosen = {
-      ...settings,
+      ...(this.resolvesHere(settings) ? (this.#resolved(queue, settings) as QueueOptions) : settings),
       ...(settings.bytesMax === limits.queueBytesMax && { isBytesMaxChosen: true }),
     };
     return { type: "open-queue", queue, defaults: complete, ...this.#versioned(queue, chosen) };

@@ -6,6 +6,7 @@ import { usesReserve } from "../core/reserve.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import { rethrowAfter } from "../errors.ts";
 import type { QueuesLog } from "../options.ts";
+import { wasCancelled } from "./cancelled-ids.ts";
 import type { PutCommand } from "./put-commands.ts";
 import { checkAfterPut, checkBeforePut, type Flows } from "./repeated-flows.ts";
 import { type Lack, Room } from "./room.ts";
@@ -90,6 +91,14 @@ export class LocalView implements ProducerView, InboxView {
         isBehind = true;
       }
     }
+  }
+
+  wasCancelled(number: number): boolean {
+    return wasCancelled(this.#machine.state, number);
+  }
+
+  get isVersion11(): boolean {
+    return this.#machine.state.isVersion11;
   }
 
   settingsOf(queue: string): QueueSettings | undefined {

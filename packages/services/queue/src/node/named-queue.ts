@@ -1,10 +1,11 @@
-import { endsWithin, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
+import { type Cancel, endsWithin, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import type { ReadOptions } from "@coterie/log-engine";
 import { values } from "@coterie/state-machine";
 import type { Command, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition, Operation } from "../core/operations.ts";
+import type { Origins } from "../core/origins.ts";
 import { NoQueueError, QueueInUseError, rethrowAfter, valuesOf } from "../errors.ts";
 import {
   type CurrentOptions,
@@ -14,12 +15,15 @@ import {
   checkKeyOrder,
   checkName,
   checkWait,
+  chooseQueueOptions,
   type ListMessagesOptions,
   type NotifyOptions,
   type PutOptions,
+  type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
+import type { Move } from "./early-moves.ts";
 import type { Inbox } from "./inbox.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
 import { shownDeath } from "./lost-attempts.ts";
@@ -58,6 +62,8 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
   counts(options?: ReadOptions): Promise<Counts>;
   /** The queue's current options. */
   options(options?: ReadOptions): Promise<CurrentOptions>;
+  /** What has set each option. The others have their defaults. Every queue of this package has this method. */
+  origins?(options?: ReadOptions): Promise<Origins>;
   /** Stops deliveries to all consumers. Puts continue, and held messages can be settled. Throws `QueueElsewhereError`. */
   pause(wait?: Wait): Promise<void>;
   resume(wait?: Wait): Promise<void>;
@@ -73,7 +79,7 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
     customId: string,
     options?: Wait & { readonly held?: boolean },
   ): Promise<readonly number[]>;
-  /** Moves up to 1,000 messages to another queue, where they have no failures. Skips and returns ids like `delete`. */
+  /** Moves up to 1,000 messages to another queue, with their times and ids. Only dead letters are reset. Skips and returns ids like `delete`. */
   move(ids: readonly number[], to: string, wait?: Wait): Promise<readonly number[]>;
   /** Makes a message due after `delayMs` from now. Returns false if the message is held or not in this queue. */
   reschedule(id: number, delayMs: number, options?: Wait & Pick<PutOptions, "keyOrder">): Promise<boolean>;
@@ -96,6 +102,8 @@ export interface QueueParts {
   readonly timeoutMs: number;
   /** Throws `AccessDeniedError` if a client knows that it may not consume the queue. */
   readonly demandConsumer?: (queue: string) => void;
+  /** A client leaves this check to its gateway. */
+  readonly checkMove?: (move: Move) => void;
 }
 
 const bodies = values<unknown>();
@@ -186,6 +194,7 @@ export class NamedQueue<Body> implements Queue<Body> {
       const message = (await (loop ?? this).get()) as HeldMessage<Body>;
       try {
         yield message;
+        if (!message.isSettled) message.onReturned();
         // A step that took too long fails its message, not the loop.
         if (!message.isSettled)
           await message.acknowledge().catch((error) => {
@@ -226,6 +235,18 @@ export class NamedQueue<Body> implements Queue<Body> {
 
   options(read: ReadOptions = {}): Promise<CurrentOptions> {
     return this.#parts.inspector.options(this.name, read);
+  }
+
+  origins(read: ReadOptions = {}): Promise<Origins> {
+    return this.#parts.inspector.origins(this.name, read);
+  }
+
+  /** Tells the group that a worker runs this definition, until the result is called. */
+  static declare<Body>(queue: Queue<Body>, options: QueueOptions): Cancel | undefined {
+    if (!(#parts in queue)) return undefined;
+    return queue.#parts.inbox.declarer.add(queue.name, {
+      ...chooseQueueOptions(queue.name, options).settings,
+    });
   }
 
   async pause(wait: Wait = {}): Promise<void> {
@@ -295,6 +316,7 @@ export class NamedQueue<Body> implements Queue<Body> {
       if (!Array.isArray(ids) || ids.length > limits.stepMax)
         throw new OptionError(`ids must be a list of at most ${limits.stepMax} numbers of messages.`);
       for (const id of ids) checkId(id);
+      if (operation.type === "move-messages") this.#parts.checkMove?.(operation);
     }
     return valuesOf(await this.#parts.log.propose(operation as unknown as Command, wait), this.name);
   }
@@ -305,6 +327,7 @@ export class NamedQueue<Body> implements Queue<Body> {
 
   async moveTo(to: string, wait: Wait = {}): Promise<number> {
     checkName(to);
+    this.#parts.checkMove?.({ queue: this.name, to });
     return this.#inSteps({ type: "move", queue: this.name, to, afterId: 0 }, wait);
   }
 

@@ -72,6 +72,8 @@ export class Producer {
   readonly #opened: ChangeWaiter;
   /** Called just before a put is proposed. Commands that the callback proposes travel with the put. */
   onPropose: () => void = () => {};
+  /** Called if a put has added nothing, because its id belongs to a cancelled message. */
+  onCancelledId: (queue: string, id: string, number: number) => void = () => {};
 
   constructor(log: QueuesLog, view: ProducerView, clock: Clock, timeoutMs: number) {
     this.#log = log;
@@ -165,6 +167,7 @@ export class Producer {
       for (const [i, { message, options, ticket, resolve }] of puts.entries()) {
         if (values[i]) {
           ticket?.onResult(result);
+          this.#checkId(message.queue, message, values[i], result);
           resolve([values[i]]);
         } else {
           const { queue, usesReserve = false, ...put } = message;
@@ -268,7 +271,11 @@ export class Producer {
         const lack = "lacks" in result ? result : lackOf(result, call);
         if (lack === undefined) {
           if ("values" in result) ticket?.onResult(result);
-          return valuesOf(result as Result, name);
+          const numbers = valuesOf(result as Result, name);
+          // The copies of a published message share one put.
+          for (const [i, number] of numbers.entries())
+            this.#checkId(name, messages[i] ?? messages[0]!, number, result);
+          return numbers;
         }
         if (whenFull === "refuse") throw new QueueFullError(lack.queue, lack.lacks, lack.limit);
         ticket?.onLack(lack);
@@ -277,6 +284,14 @@ export class Producer {
     } finally {
       this.#open--;
     }
+  }
+
+  #checkId(name: string, put: Call["messages"][number], number: number, result: object): void {
+    // An owner repeats its put on purpose.
+    if (put.id === undefined || put.replace || "owns" in put) return;
+    const { cancelledPuts } = result as { readonly cancelledPuts?: readonly number[] };
+    if (this.#view.wasCancelled?.(number) ?? cancelledPuts?.includes(number))
+      this.onCancelledId(put.queue ?? name, put.id, number);
   }
 
   #prepare(messages: readonly Put[]): void {

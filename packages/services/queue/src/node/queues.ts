@@ -20,9 +20,11 @@ import type { Message } from "../core/message.ts";
 import type { Addition } from "../core/operations.ts";
 import { type QueuesLog, type QueuesOptions, queuesTable } from "../options.ts";
 import { BaseQueues, type Queues } from "./base-queues.ts";
+import { cancelledIdWarner } from "./cancelled-ids.ts";
 import { Clusters } from "./clusters.ts";
 import { DiskMachine } from "./disk-machine.ts";
 import { Downtime } from "./downtime.ts";
+import { checkMove } from "./early-moves.ts";
 import { Forwarder } from "./forwarder.ts";
 import { HistoryReader } from "./history/history.ts";
 import { Outcomes } from "./history/outcomes.ts";
@@ -129,12 +131,22 @@ export class QueuesNode extends BaseQueues {
     this.view = view;
     const inbox = new Inbox(host, view, log, options);
     const producer = new Producer(log, view, clock, timeoutMs);
+    producer.onCancelledId = cancelledIdWarner(host);
     producer.onPropose = () => inbox.acks.flush();
     const inspector = new Inspector(log, clock, machine.state.time);
-    this.parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
+    this.parts = {
+      log,
+      gets: new Waiting(clock),
+      inbox,
+      producer,
+      inspector,
+      upgrade,
+      timeoutMs,
+      checkMove: (move) => checkMove(machine.state, move),
+    };
     this.#logClock = new LogClock(host, log, { type: "tick" }, () => logTimeOf(machine));
     this.#clusters = new Clusters(host, log, options, (queue) => room.demandForDeadLetters(queue));
-    this.catalog = new LocalCatalog(log, machine, this.#clusters);
+    this.catalog = new LocalCatalog(log, machine, this.#clusters, clock);
     const watchers = new Watchers(machine, clock);
     this.watchers = watchers;
     this.outcomes = new Outcomes({ upgrade: view.upgradeTo10, follow: watchers.follow.bind(watchers) });

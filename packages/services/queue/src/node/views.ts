@@ -40,6 +40,8 @@ export interface ProducerView extends Upgrades {
   withoutLacking?(batch: PutBatch): PutBatch;
   /** The room that was missing, if that is why the log has thrown this error. */
   lackIn?(error: unknown): Lack | undefined;
+  /** A client finds this in the put's result. */
+  wasCancelled?(number: number): boolean;
   /** Throws `FlowConflictError`. */
   checkBeforePut?(flows: Flows): void;
   /** Throws `FlowConflictError`, and the log's errors. */
@@ -49,6 +51,8 @@ export interface ProducerView extends Upgrades {
 export interface InboxView {
   /** The version of this process's state machine. */
   readonly supports: number;
+  /** Whether the group is known to take declarations and late acknowledgements. */
+  readonly isVersion11?: boolean;
   readonly upgradeTo7?: ProducerView["upgradeTo7"];
   settingsOf(queue: string): QueueSettings | undefined;
   /** Whether this process learns of the deliveries to this session. */

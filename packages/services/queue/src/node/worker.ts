@@ -13,6 +13,7 @@ import { limits } from "../core/limits.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
+import { LateSuccesses } from "./late-successes.ts";
 import { nounOf } from "./nouns.ts";
 import { rejectionOf, warningOf } from "./reason.ts";
 import type { PoolMember, WorkerPool } from "./worker-pool.ts";
@@ -66,6 +67,9 @@ export class Worker<Body> implements Consumer {
   #isInterrupted = false;
   readonly #interrupted = Promise.withResolvers<void>();
   #warned = "";
+  readonly #late: LateSuccesses<Body>;
+  /** Coterie's own handlers requeue unfinished work by themselves. */
+  readonly #isOwn: boolean;
   readonly #pool: WorkerPool | undefined;
   readonly #member: PoolMember = {
     running: () => this.#running.size,
@@ -97,6 +101,8 @@ export class Worker<Body> implements Consumer {
     this.#retryAfterMs = retryAfterMs;
     this.#queue = queue;
     this.#prefetch = Math.max(this.#concurrency, prefetch);
+    this.#late = new LateSuccesses(this.#prefetch);
+    this.#isOwn = isOwnHandler(handler);
     this.#pool?.join(this.#member);
     inbox.consumers.add(this);
     this.#ask();
@@ -211,14 +217,20 @@ export class Worker<Body> implements Consumer {
   async #handle(message: HeldMessage<Body>): Promise<void> {
     // The handler must not run while a command is being applied.
     await Promise.resolve();
+    // A lost attempt that still runs here may yet succeed.
+    if (message.followsLoss)
+      for (const [ended, earlier] of [...this.#running])
+        if (message.repeats(earlier) && !earlier.isSettled) await ended;
     if (message.isSettled) return;
     // While the message waited on this node, it may have been redelivered to another node.
     if (message.isLost || !this.#inbox.isAlive) return void message.requeue().catch(() => {});
     if (message.isCancelled || message.isSuperseded) return void message.requeue().catch(() => {});
-    if (this.#inbox.rejectIfLostTooOften(message)) return;
+    if (this.#late.complete(message) || this.#inbox.rejectIfLostTooOften(message)) return;
     try {
       const result = await this.#handler(message);
-      if (!message.isSettled) message.acknowledge({ result }).catch(() => {});
+      if (message.isSettled) return;
+      if (!this.#isOwn) message.onReturned();
+      this.#late.watch(message, message.acknowledge({ result }));
     } catch (error) {
       if (this.#isInterrupted) return;
       if (!message.isCancelled) this.#report(error, message);

@@ -1,16 +1,18 @@
 import { type Call, type Caller, fieldsByType } from "@coterie/client-protocol/internal/gateway";
 import type { Clock } from "@coterie/host";
 import type { Command, CommandOf, Put } from "../core/commands.ts";
+import type { Declare } from "../core/declarations.ts";
 import type { Report } from "../core/history/recorder.ts";
 import type { Addition, Operation } from "../core/operations.ts";
 import type { BatchedPut, PutBatch } from "../core/put-batch.ts";
 import type { Session } from "../core/sessions.ts";
 import type { State } from "../core/state.ts";
 import { GroupLimitError, isDenial, QueueFullError } from "../errors.ts";
+import { checkMove } from "../node/early-moves.ts";
 import { checkChunks } from "../node/history/reports.ts";
 import { type DatedPut, type PutCommand, upgradeFor, versioned } from "../node/put-commands.ts";
 import type { QueuesNode } from "../node/queues.ts";
-import { chooseQueueOptions } from "../options.ts";
+import { chooseQueueOptions, type DeclaredOptions, type QueueOptions } from "../options.ts";
 import { ClientQuotas } from "./client-quotas.ts";
 import { mayAddAny, type Permissions } from "./permissions.ts";
 import { commandFields, gatewayFields } from "./request-fields.ts";
@@ -70,6 +72,7 @@ export class ClientCommands {
   #complete(command: AnyCommand, call: Call): AnyCommand | Promise<AnyCommand> {
     const { caller } = call;
     if (command.type === "report") return this.#report(command, caller);
+    if (command.type === "declare") return this.#declare(command, caller);
     if ("session" in command) return this.#inSession(command, caller);
     switch (command.type) {
       case "put":
@@ -78,6 +81,11 @@ export class ClientCommands {
         return this.#put(command, caller);
       case "put-batch":
         return this.#putBatch(command, caller);
+      case "acknowledge-late":
+        this.#permissions.demandAny(caller, "write");
+        caller.charge(command.endings.length / messagesPerCall);
+        for (const { queue } of command.endings) this.#permissions.demand(caller, queue, "consume");
+        return this.#node.view.isVersion11 ? { ...command, version: 11 } : { type: "tick" };
       case "open-queue":
         return this.#openQueue(command, call);
       case "open":
@@ -215,14 +223,34 @@ export class ClientCommands {
     const { settings, defaults } = chooseQueueOptions(queue, given as never);
     const isNew = this.#node.view.settingsOf(queue) === undefined;
     const deadLetters = isNew ? defaults.deadLetters : settings.deadLetters;
-    if (deadLetters) this.#permissions.demand(caller, deadLetters, "put");
-    if (settings.failureQueue) this.#permissions.demand(caller, settings.failureQueue, "put");
-    for (const pattern of settings.subjects ?? []) this.#permissions.demandSubject(caller, pattern);
+    this.#demandTargets(caller, { ...settings, deadLetters: deadLetters ?? null });
+    const { declared } = settings as DeclaredOptions;
+    if (declared) this.#demandTargets(caller, declared);
+    if (catalog.resolvesHere(settings)) await this.#node.log.barrier({ timeoutMs });
     const command = catalog.commandOf(queue, settings);
-    if (settings.subjects) this.#quotas.reserveSubjects(queue, settings.subjects);
+    const subjects = settings.subjects ?? declared?.subjects;
+    if (subjects) this.#quotas.reserveSubjects(queue, subjects);
     if (settings.deadLetters && catalog.isElsewhere(settings.deadLetters))
       await this.#node.open(settings.deadLetters, { timeoutMs });
     return command;
+  }
+
+  #demandTargets(caller: Caller, { deadLetters, failureQueue, subjects = [] }: QueueOptions): void {
+    if (deadLetters) this.#permissions.demand(caller, deadLetters, "put");
+    if (failureQueue) this.#permissions.demand(caller, failureQueue, "put");
+    for (const pattern of subjects) this.#permissions.demandSubject(caller, pattern);
+  }
+
+  #declare(sent: Declare, caller: Caller): AnyCommand {
+    const { state } = this.#node.machine;
+    this.#permissions.demand(caller, sent.queue, "open");
+    const definitions = sent.definitions.map((one) => ({ ...chooseQueueOptions(sent.queue, one).settings }));
+    for (const one of definitions) this.#demandTargets(caller, one);
+    // The group refuses this command, so the client tries again.
+    if (!state.isVersion11 || !sessionOf(state, sent.session, caller))
+      return { type: "renew", session: noSession };
+    for (const { subjects } of definitions) if (subjects) this.#quotas.reserveSubjects(sent.queue, subjects);
+    return { ...sent, version: 11, definitions };
   }
 
   #change(
@@ -231,6 +259,8 @@ export class ClientCommands {
   ): AnyCommand | Promise<AnyCommand> {
     this.#permissions.demand(caller, command.queue, "change");
     if ("to" in command) this.#permissions.demand(caller, command.to, "put");
+    if ("to" in command && !("afterId" in command && command.afterId))
+      checkMove(this.#node.machine.state, command);
     if ("ids" in command) caller.charge(command.ids.length / messagesPerCall);
     switch (command.type) {
       case "remove-queue":

@@ -27,6 +27,7 @@ export function rowOf(one: Delivered): DeliveryRow {
     one.life,
     one.putId,
     one.losses,
+    one.attemptsMax,
   ];
 }
 
@@ -54,5 +55,6 @@ export function fromRow(row: DeliveryRow): Delivered {
     life: row[19],
     putId: row[20],
     losses: row[21],
+    attemptsMax: row[22],
   } satisfies Record<keyof Delivered, unknown> as Delivered;
 }

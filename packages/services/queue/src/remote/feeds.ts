@@ -219,6 +219,7 @@ function deliveredOf(message: Message): Delivered {
     isCancelled,
     life: life && (life.awaitedBy === undefined ? {} : { awaitedBy: "" }),
     ...(customIdOf(message) && { putId: customIdOf(message) }),
+    ...(message.attemptsMax > 0 && { attemptsMax: message.attemptsMax }),
     ...(losses && { losses: { count: losses.count } }),
   };
 }

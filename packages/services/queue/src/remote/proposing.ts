@@ -35,12 +35,19 @@ export function proposeFor(node: QueuesNode, command: Command, given: ProposeOpt
   });
 }
 
-/** Tells a client whether its next puts of a key may go without waiting for each other. */
-export function withSpareBytes({ view }: QueuesNode, command: Command | Addition, result: Result): Result {
-  const tell = (sent: PutCommand | PutBatch, puts: readonly (Put | null)[]): Result =>
-    result.refused === undefined && puts.some((put) => put && needsOrder(put))
-      ? ({ ...result, spareBytes: view.spareBytesFor(sent) } as Result)
-      : result;
+/** Tells a client whether its next puts of a key may go without waiting for each other, and which ids belong to cancelled messages. */
+export function withPutHints({ view }: QueuesNode, command: Command | Addition, result: Result): Result {
+  const tell = (sent: PutCommand | PutBatch, puts: readonly (Put | null)[]): Result => {
+    if (result.refused !== undefined) return result;
+    const cancelledPuts = puts.some((put) => put?.id !== undefined)
+      ? result.values.filter((number) => view.wasCancelled(number))
+      : [];
+    return {
+      ...result,
+      ...(puts.some((put) => put && needsOrder(put)) && { spareBytes: view.spareBytesFor(sent) }),
+      ...(cancelledPuts.length > 0 && { cancelledPuts }),
+    };
+  };
   if (command.type === "put") return tell(command, command.messages);
   if (command.type === "put-batch") return tell(command, command.puts);
   if (command.type === "publish") return tell(command, [command.message]);

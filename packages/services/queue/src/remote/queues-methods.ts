@@ -24,7 +24,7 @@ import { rowOf } from "./delivery-rows.ts";
 import { Feeds, sentSettings } from "./feeds.ts";
 import { awaitedIn, OutcomeFeed } from "./outcome-feed.ts";
 import { coversSubjects, mayAddAny, Permissions, type QueuesGuard } from "./permissions.ts";
-import { proposeFor, withSpareBytes } from "./proposing.ts";
+import { proposeFor, withPutHints } from "./proposing.ts";
 import type { Cursor, LookedUp, TimedAnswer } from "./protocol.ts";
 import { cursorFields, followFields, lackFields, lookUpFields, newsFields } from "./request-fields.ts";
 
@@ -95,7 +95,7 @@ export function queuesMethods(
         for (const id of awaitedIn(sent as Command, result as Result)) feedOf(caller).follow(id);
         const offersBatches = (sent as Command).type === "put" && node.view.takesBatches;
         const told = {
-          ...withSpareBytes(node, sent as Command, result as Result),
+          ...withPutHints(node, sent as Command, result as Result),
           ...(node.view.keepsTurns && { keepsTurns: true }),
         };
         return offersBatches ? { ...told, takesBatches: true } : told;

@@ -37,6 +37,10 @@ export class RemoteDeliveries implements InboxView {
     return this.#catalog.settingsOf(queue);
   }
 
+  get isVersion11(): boolean {
+    return this.#catalog.keepsTurns && Link.supports(this.#log.link, "running-definitions");
+  }
+
   hasSession(): boolean {
     return true;
   }

@@ -7,6 +7,7 @@ import type { BatchResult } from "../core/put-batch.ts";
 import { urgencyOf } from "../core/urgency.ts";
 import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../errors.ts";
 import { BaseQueues, type Queues } from "../node/base-queues.ts";
+import { cancelledIdWarner } from "../node/cancelled-ids.ts";
 import { HistoryReader } from "../node/history/history.ts";
 import { Outcomes } from "../node/history/outcomes.ts";
 import { Inbox } from "../node/inbox.ts";
@@ -34,7 +35,7 @@ export function remoteQueues(host: Host, link: Link, options: RemoteQueuesOption
 /** The gateway decides which version a command needs. */
 const upgrade = { isDone: true, request: (): undefined => undefined };
 const puts: ReadonlySet<string> = new Set(["put", "put-batch", "publish", "put-flows"]);
-const isRepeatable = ({ type }: Command): boolean => type === "renew" || type === "close";
+const isRepeatable = ({ type }: Command): boolean => ["renew", "close", "declare"].includes(type);
 
 /** For a gateway of an earlier release. A retry of a run then adds a new job with the same idempotency key. */
 function withoutOwners(command: Command): Command {
@@ -106,6 +107,7 @@ class QueuesClient extends BaseQueues {
       afterCollecting: (flush) => clock.wake(clock.now(), flush),
     };
     const producer = new Producer(log, view, clock, timeoutMs);
+    producer.onCancelledId = cancelledIdWarner(host);
     producer.onPropose = () => inbox.acks.flush();
     const inspector = new Inspector(log, clock, 0);
     const demandConsumer = (queue: string): void => this.catalog.demandConsumer(queue);

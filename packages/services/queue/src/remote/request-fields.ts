@@ -14,6 +14,7 @@ import {
 } from "@coterie/client-protocol/internal/gateway";
 import { OptionError } from "@coterie/host";
 import { checkTags } from "@coterie/service-blocks/internal";
+import { definitionsMax } from "../core/declarations.ts";
 import type { FlowPut } from "../core/flows.ts";
 import { historyLimits, lifeStates } from "../core/history/life.ts";
 import { places, states } from "../core/inspection.ts";
@@ -119,7 +120,7 @@ const storedError: Check = (_, value: unknown) => {
   }
 };
 
-const ending = record({
+const ending = {
   id: whole,
   attempt: whole,
   how: oneOf("acknowledged", "refused", "released"),
@@ -128,11 +129,12 @@ const ending = record({
   isPostponed: optional(oneOf(true)),
   error: storedError,
   result: optional(bytes(limits.awaitedBytesMax)),
-});
+};
 
 /** `chooseQueueOptions` checks the values. */
 const queueOptions = Object.fromEntries(Object.keys(queueTable).map((name) => [name, checked(() => {})]));
-const settings = record({ ...queueOptions, declared: optional(record(queueOptions)) });
+const declared = optional(record(queueOptions));
+const settings = record({ ...queueOptions, declared, reset: optional(listOf(anyText, 100)) });
 const usesReserve = optional(flag);
 const ids = listOf(whole, limits.stepMax);
 const { min: leaseMsMin, max: leaseMsMax } = queuesTable.leaseMs as {
@@ -180,7 +182,11 @@ export const commandFields: Readonly<Record<string, Fields>> = {
     from: whole,
     chunks: listOf(encoded(historyLimits.reportBytesMax), historyLimits.reportChunksMax),
   },
-  settle: { session: whole, endings: listOf(ending, limits.stepMax) },
+  settle: { session: whole, endings: listOf(record(ending), limits.stepMax) },
+  "acknowledge-late": {
+    endings: listOf(record({ ...ending, how: oneOf("acknowledged"), queue }), limits.stepMax),
+  },
+  declare: { session: whole, queue, definitions: listOf(record(queueOptions), definitionsMax) },
 };
 
 const limit = count(limits.peekMax);
@@ -189,6 +195,7 @@ export const queryFields: Readonly<Record<string, Fields>> = {
   queues: {},
   queue: { queue },
   describe: { queue },
+  origins: { queue },
   find: { id: whole },
   inspect: { id: whole },
   peek: { queue, limit },

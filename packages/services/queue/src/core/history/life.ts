@@ -44,6 +44,8 @@ export interface Life {
   readonly keepMs?: number;
   /** The wall-clock time of the latest delivery. */
   readonly startedAt?: number;
+  /** The worker of a lost attempt that is being acknowledged. */
+  readonly worker?: string;
   /** The blob with the attempts that have ended. */
   readonly attempts?: number;
   /** The blob with the latest progress. */

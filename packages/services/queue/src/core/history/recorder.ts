@@ -153,8 +153,23 @@ export class Recorder {
     return { ...message, life: { ...rest, attempts: blobs.add(kinds.attempts, encodePooled(all)) } };
   }
 
-  workerOf({ session }: Message): string {
-    return this.#state.sessions.get(session)?.client.slice(0, limits.nameLengthMax) ?? "";
+  /** Undoes `endAttempt`, for a lost attempt that has succeeded after all. */
+  resumeAttempt(message: Message): Message {
+    const { blobs } = this.archive;
+    const { attempts, ...rest } = message.life ?? {};
+    const all = attemptsIn(blobs.contentOf(attempts));
+    const last = all.at(-1);
+    if (last?.attempt !== message.attempt) return message;
+    const earlier = blobs.add(kinds.attempts, encodePooled(all.slice(0, -1)));
+    blobs.delete(attempts);
+    return {
+      ...message,
+      life: { ...rest, attempts: earlier, startedAt: last.startedAt, worker: last.worker },
+    };
+  }
+
+  workerOf({ session, life }: Message): string {
+    return this.#state.sessions.get(session)?.client.slice(0, limits.nameLengthMax) ?? life?.worker ?? "";
   }
 
   /** The life of a message that becomes a dead letter. */
