@@ -3,11 +3,12 @@ import { oldestFinishedRuns } from "../src/workflows/oldest-runs.ts";
 import { entriesOf, statuses } from "../src/workflows/run-index.ts";
 
 for (const [name, timeOf] of Object.entries({ even: (i) => 7 * i, equal: () => 5, uneven: (i) => i ** 3 }))
-  test(`the index gives each finished run once, oldest first, with ${name} times`, async (t) => {
+  test(`the index gives each finished run once, oldest first and failed ones last, with ${name} times`, async (t) => {
     const runs = Array.from({ length: 3_000 }, (_, i) => ({
       id: `${i}`,
       status: statuses[i % 5],
       startedAt: timeOf(i),
+      open: [],
     }));
     const keys = runs.flatMap((run) => entriesOf("$", "order", run.id, run)).sort();
     const range = async ({ from, to }, { limit }) => {
@@ -15,7 +16,9 @@ for (const [name, timeOf] of Object.entries({ even: (i) => 7 * i, equal: () => 5
       return { entries: all.slice(0, limit).map((key) => ({ key })), rest: all.length > limit ? {} : null };
     };
     const found = await Array.fromAsync(oldestFinishedRuns({ store: { range }, prefix: "$" }, ["order"], {}));
-    const finished = runs.filter((_, i) => i % 5 > 1);
+    const finished = runs
+      .filter((_, i) => i % 5 > 1)
+      .sort((a, b) => Number(a.status === "failed") - Number(b.status === "failed"));
     t.is(new Set(found.map(({ id }) => id)).size, finished.length);
     t.is(found.map(({ startedAt }) => startedAt).join(), finished.map(({ startedAt }) => startedAt).join());
   });

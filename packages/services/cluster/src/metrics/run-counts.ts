@@ -1,4 +1,5 @@
 import { type Clock, withoutContext } from "@coterie/host";
+import type { Views } from "@coterie/objects/remote";
 import type { Inspector } from "../inspector.ts";
 import { otherName } from "./samples.ts";
 
@@ -6,10 +7,12 @@ export const workflowNamesMax = 200;
 export const runStatuses = ["failed", "blocked", "stranded"] as const;
 
 /** For a type of objects that is no workflow, the numbers are those of alarms. */
-export type RunCount = { readonly workflow: string; readonly isWorkflow: boolean } & Record<
-  (typeof runStatuses)[number],
-  number
->;
+export type RunCount = {
+  readonly workflow: string;
+  readonly isWorkflow: boolean;
+  stuck?: Views.TypeHealth["stuck"];
+  orphaned?: number;
+} & Record<(typeof runStatuses)[number], number>;
 
 /** Counting pauses for a hundred times as long as it has taken, within these limits. */
 const pauseMs = { min: 15_000, max: 120_000 };
@@ -19,6 +22,7 @@ export class RunCounts {
   readonly #clock: Clock;
   readonly #inspector: Pick<Inspector, "health">;
   latest: readonly RunCount[] = [];
+  #orphaned: ReadonlySet<string> = new Set();
   #nextAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, inspector: Pick<Inspector, "health">) {
@@ -39,6 +43,7 @@ export class RunCounts {
 
   async #count(): Promise<void> {
     const began = this.#clock.now();
+    const followsSoon = began - this.#nextAt < pauseMs.max;
     this.#nextAt = Number.POSITIVE_INFINITY;
     // After an error, a missing series is better than an outdated one.
     const types = await this.#inspector.health().catch(() => []);
@@ -47,7 +52,7 @@ export class RunCounts {
       ({ isWorkflow, stranded, parked }) => isWorkflow || stranded + parked > 0,
     )) {
       const workflow = counts.has(found.type) || counts.size < workflowNamesMax ? found.type : otherName;
-      const sum = counts.get(workflow) ?? {
+      const sum: RunCount = counts.get(workflow) ?? {
         workflow,
         isWorkflow: found.isWorkflow,
         failed: 0,
@@ -57,8 +62,12 @@ export class RunCounts {
       for (const status of runStatuses) sum[status] += found[status];
       // A parked run already counts as blocked.
       if (!found.isWorkflow) sum.blocked += found.parked;
+      if (found.stuck) sum.stuck = found.stuck;
+      // A worker that only restarts is back by the next count.
+      if (found.orphaned && (this.#orphaned.has(found.type) || !followsSoon)) sum.orphaned = found.orphaned;
       counts.set(workflow, sum);
     }
+    this.#orphaned = new Set(types.flatMap(({ type, orphaned }) => (orphaned ? type : [])));
     this.latest = [...counts.values()];
     const now = this.#clock.now();
     this.#nextAt = now + Math.min(pauseMs.max, Math.max(pauseMs.min, 100 * (now - began)));

@@ -41,6 +41,7 @@ export class NodeInspector implements Inspector {
   /** The store does not list the prefixes of objects. These are the ones that any process has used while this node ran. */
   readonly #prefixes: Set<string> = new Set([defaultPrefix]);
   #askedAt: number = Number.NEGATIVE_INFINITY;
+  #deleting: Promise<void> | undefined;
   #firstAnswers: Promise<void> | undefined;
 
   constructor(parts: InspectorParts) {
@@ -105,7 +106,12 @@ export class NodeInspector implements Inspector {
   }
 
   async health(wait?: Wait): Promise<readonly Views.TypeHealth[]> {
-    this.lastHealth = (await (await this.#open(wait))?.health()) ?? [];
+    const inspector = await this.#open(wait);
+    this.lastHealth = (await inspector?.health()) ?? [];
+    // Each node counts regularly, also one that has opened no objects.
+    this.#deleting ??= withoutContext(() => inspector?.deleteExpired(this.lastHealth))?.finally(() => {
+      this.#deleting = undefined;
+    });
     return this.lastHealth;
   }
 

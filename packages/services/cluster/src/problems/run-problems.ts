@@ -1,10 +1,15 @@
 import { defaultPrefix, type Views } from "@coterie/objects/remote";
 import { counted, type ListedProblem, shortened } from "@coterie/server-shell/internal";
 
-/** A failed run is kept for days, also if it should not be retried. After this time, it is a minor problem. */
+/** A failed run is kept, also if it should not be retried. After this time, it is a minor problem. */
 const urgentMs = 86_400_000;
+/** After this time, it is no longer listed, because nothing but a retry would end the entry. */
+const listedMs = 7 * urgentMs;
 /** Counts of runs and alarms stop at this number. */
 const countMax = 1_000;
+
+export const strandedAdvice = (isWorkflow: boolean): string =>
+  `Start a worker that does. If the code is gone, ${isWorkflow ? "end the runs in the console" : "define the type with its last version and an onAlarm that calls object.delete()"}.`;
 
 /** What needs attention in one workflow, or in one type of objects. */
 export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<ListedProblem> {
@@ -26,28 +31,46 @@ export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<L
     run?.error === undefined
       ? ""
       : `${count === 1 ? "" : ", the latest"} with “${shortened(run.error, 160)}”`;
-  if (failed > 0)
+  const { stuck, orphaned = 0 } = health;
+  const failedMs = now - (lastFailed?.endedAt ?? now);
+  if (failed > 0 && failedMs <= listedMs)
     yield {
       ...problem(
         "failed-runs",
         `${some(failed, "has", "have")} failed${quoted(failed, lastFailed)}. Remove the cause, then retry.`,
       ),
-      isMinor: failed < countMax && now - (lastFailed?.endedAt ?? now) > urgentMs,
+      isMinor: failed < countMax && failedMs > urgentMs,
       target: failed === 1 ? lastFailed?.name : undefined,
     };
   if (blocked > 0)
     yield {
       ...problem(
         "blocked",
-        `${some(blocked, "is", "are")} blocked${quoted(blocked, lastBlocked)}. Correct the code, or resume, retry or cancel.`,
+        `${some(blocked, "is", "are")} blocked${quoted(blocked, lastBlocked)}. Correct the code, or resume, retry, end or cancel.`,
       ),
       target: blocked === 1 ? lastBlocked?.name : undefined,
     };
   if (stranded > 0)
     yield problem(
       "stranded",
-      `${some(stranded, "is", "are")} due, but no running process ${workers === 0 ? `defines ${type}` : "has a version that is new enough"}. Start a worker that does.`,
+      `${some(stranded, "is", "are")} due, but no running process ${workers === 0 ? `defines ${type}` : "has a version that is new enough"}. ${strandedAdvice(isWorkflow)}`,
     );
+  else if (orphaned > 0)
+    yield {
+      ...problem(
+        "stranded",
+        `${some(orphaned, "is", "are")} open, but no running process defines ${type}. ${strandedAdvice(true)}`,
+      ),
+      isMinor: true,
+    };
+  if (stuck)
+    yield {
+      ...problem(
+        "stuck-runs",
+        `${some(stuck.count, "is", "are")} stuck. ${stuck.reason} Remove the cause, or cancel.`,
+      ),
+      target: stuck.name,
+    };
   // A parked run already counts as blocked.
   if (parked > 0 && !isWorkflow)
     yield problem(

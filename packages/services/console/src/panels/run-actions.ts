@@ -60,7 +60,7 @@ export async function actOnAll(
         const whole = { ...order, prefix, type, name, startedAt, id };
         const { isDone, hasWorker } = await inspector.act(whole, { signal });
         tally[isDone ? "done" : "skipped"]++;
-        tally.hasWorker &&= hasWorker;
+        tally.hasWorker &&= hasWorker || order.action === "end";
       } catch (error) {
         tally.failed++;
         tally.firstError ??= adviceFor(error);

@@ -95,7 +95,9 @@ function offersOf(run: RunView): Offer[] {
     ...[...awaited.values()].slice(0, 2).map((step) => sendOffer(run, step)),
     ...(isUnfinished(run) ? [send] : []),
     ...(isUnfinished(run) && !run.isCancelling ? [cancel] : []),
-    ...(run.isCancelling || run.status === "blocked" ? [end] : []),
+    ...(run.isCancelling || (run.newestVersion === 0 && isUnfinished(run)) || run.status === "blocked"
+      ? [end]
+      : []),
   ];
 }
 

@@ -1,9 +1,10 @@
 // What workflows and the node know of each other, beyond the public types.
 import { StoppedError, shareClass } from "@coterie/host";
-import type { StandardSchema, TraceContext } from "@coterie/service-blocks/internal";
+import { type StandardSchema, type TraceContext, validateInput } from "@coterie/service-blocks/internal";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
 import type { Counters } from "./counters.ts";
+import { copy } from "./json.ts";
 
 /** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
 export class InterruptedError extends StoppedError {
@@ -60,6 +61,18 @@ export interface WorkflowHooks {
 
 /** `start` with options has its own name in messages. Earlier releases then refuse the call, instead of dropping the options. */
 export const startWithOptions = "startWithOptions";
+
+/** Starts a run whose input the worker's schema has refused, although the caller's schema accepts it. */
+export const startAccepted = "_startAccepted";
+
+/** Whether this process has a schema for the workflow's input, and that schema accepts the value. */
+export async function accepts(hooks: WorkflowHooks | undefined, value: unknown): Promise<boolean> {
+  if (!hooks?.input) return false;
+  return validateInput(hooks.input, copy(value), "The input").then(
+    () => true,
+    () => false,
+  );
+}
 
 /**
  * Whether a call of `_summary` may wait for the end of its run. `values` are the caller and the arguments. Earlier releases ignore

@@ -37,9 +37,9 @@ export async function actOnRun(
   if (startedAt !== undefined && found.run.startedAt !== startedAt)
     throw new OptionError(`Nothing was changed, because "${name}" is now the id of a newer run.`);
   const hasWorker = (await reading.placement(prefix)).newest(type) > 0;
-  if (!hasWorker && action !== "cancel" && action !== "send")
+  if (!hasWorker && (action === "retry" || action === "resume"))
     throw new OptionError(
-      `Nothing was changed, because this needs the code of ${type}, and no running process has it. Start a worker, then try again.${action === "end" ? " To stop the jobs of the run now, cancel it." : ""}`,
+      `Nothing was changed, because this needs the code of ${type}, and no running process has it. Start a worker, then try again.`,
     );
   const { signal, timeoutMs = answerMs } = deadline.rest(answerMs);
   const setup = { wire: nodeWiring, isForAnyWorkflow: true };

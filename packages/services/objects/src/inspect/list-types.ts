@@ -2,8 +2,10 @@ import { OptionError } from "@coterie/host";
 import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/keys.ts";
 import { parkedAt } from "../core/record.ts";
 import { isTypeName } from "../core/types.ts";
-import { idAt, listOf } from "../workflows/run-index.ts";
-import { type Reading, runIn, runRow } from "./reading.ts";
+import { idAt, listOf, stuckStepOf } from "../workflows/run-index.ts";
+import { stuckText } from "../workflows/stuck-steps.ts";
+import { type Need, needOf } from "../workflows/without-code.ts";
+import { keysAt, type Reading, runIn, runRow } from "./reading.ts";
 import type { RunRow, TypeAddress, TypeHealth, TypeView } from "./views.ts";
 
 const typesMax = 1_000;
@@ -65,18 +67,41 @@ export async function healthOf(reading: Reading, view: TypeView): Promise<TypeHe
   const overdue = await due(0, Math.max(1, Math.floor(reading.clock.wall() - overdueMs)));
   const [failed, lastFailed] = isWorkflow ? await count(reading, view, "failed") : [0];
   const [blocked, lastBlocked] = isWorkflow ? await count(reading, view, "blocked") : [0];
+  const needs: Need[] = [];
+  for (const { name } of overdue.filter(({ version }) => placement.newest(type) < Math.max(1, version))) {
+    const record = await reading.get(keysAt({ prefix, type, name }).record);
+    if (record) needs.push(needOf(name, record.value, reading.clock.wall()));
+  }
+  const hasNoCode = isWorkflow && view.workers === 0;
+  const [orphaned] = hasNoCode && placement.members.size > 0 ? await count(reading, view, "running") : [0];
+  const stuck = isWorkflow && !hasNoCode && (await stuckOf(reading, view));
   return {
+    ...(orphaned > 0 && { orphaned }),
+    ...(stuck && { stuck }),
+    ...(hasNoCode && needs.includes("deletion") && { hasExpired: true }),
     ...{ ...view, failed, lastFailed, blocked, lastBlocked },
-    stranded: overdue.filter(({ version }) => placement.newest(type) < Math.max(1, version)).length,
+    stranded: needs.filter((need) => need === "code").length,
     parked: (await due(parkedAt, parkedAt + 1)).length,
     isIndexed: !isWorkflow || (await reading.isIndexed(view)) || !(await hasObjects(reading, view)),
   };
 }
 
+/** An earlier release does not remove these entries, so the records decide. */
+async function stuckOf(reading: Reading, { prefix, type }: TypeAddress): Promise<TypeHealth["stuck"]> {
+  const list = listOf(prefix, type, "stuck", "");
+  let stuck: TypeHealth["stuck"];
+  for (const { key } of (await reading.range({ prefix: list }, countMax)).entries) {
+    const name = idAt(key.slice(list.length));
+    const step = stuckStepOf((await reading.run({ prefix, type, name }).catch(() => undefined))?.run);
+    if (step) stuck = { count: (stuck?.count ?? 0) + 1, name, reason: stuckText(step) };
+  }
+  return stuck;
+}
+
 async function count(
   reading: Reading,
   { prefix, type }: TypeAddress,
-  status: "failed" | "blocked",
+  status: "failed" | "blocked" | "running",
 ): Promise<[count: number, last?: RunRow | undefined]> {
   const list = listOf(prefix, type, status, "");
   const { entries } = await reading.range({ prefix: list }, countMax);

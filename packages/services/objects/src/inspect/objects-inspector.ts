@@ -1,5 +1,7 @@
 import type { Deadline, Host } from "@coterie/host";
 import type { Store } from "@coterie/store";
+import { nodeWiring } from "../node/create-objects.ts";
+import { ObjectsNode } from "../node/objects-node.ts";
 import { defaultPrefix } from "../options.ts";
 import { actOnRun } from "./act-on-run.ts";
 import { findRuns, groupErrors } from "./find-runs.ts";
@@ -17,7 +19,7 @@ export function ownKeysOf(prefix: string): string[] {
   return parts.split(" ").map((part) => prefix + part);
 }
 
-/** Answers one request of the console. It needs no definitions, and only `act` wakes or changes anything. */
+/** Answers one request of the console. It needs no definitions, and only `act` and `deleteExpired` change anything. */
 export class ObjectsInspector {
   readonly #host: Host;
   readonly #store: Store;
@@ -43,6 +45,13 @@ export class ObjectsInspector {
     const all: Views.TypeHealth[] = [];
     for (const type of await this.types()) all.push(await healthOf(this.#reading, type));
     return all;
+  }
+
+  /** Does for removed workflows what their workers would. Never rejects. */
+  async deleteExpired(types: readonly Views.TypeHealth[]): Promise<void> {
+    for (const { prefix, type, hasExpired } of types)
+      if (hasExpired)
+        await ObjectsNode.deleteExpired({ host: this.#host, store: this.#store, prefix }, type, nodeWiring);
   }
 
   async #workflows({ prefix, type }: Views.RunsQuery): Promise<Views.TypeAddress[]> {

@@ -5,6 +5,7 @@ import { nodesPrefix, ObjectKeys, reserveKey } from "../core/keys.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import { decodeRecord, type ObjectRecord } from "../core/record.ts";
 import { ObjectVersionError } from "../errors.ts";
+import { spoken } from "../workflows/execution.ts";
 import { markKey } from "../workflows/run-index.ts";
 import type { RunState, StoredRun } from "../workflows/state.ts";
 import { readSteps } from "../workflows/stored-steps.ts";
@@ -105,7 +106,7 @@ export function runIn(text: string): FoundRecord | undefined {
 
 export function runRow({ prefix, type, name }: ObjectAddress, run: RunState): RunRow {
   const { status, startedAt, endedAt, tags = [], error, open } = run;
-  const waitingFor = open.slice(0, 3).map((step) => `${step.kind} "${step.name}"`);
+  const waitingFor = open.slice(0, 3).map((step) => `${spoken(step.kind)} "${step.name}"`);
   const parent = run.parent && { prefix, type: run.parent.type, name: run.parent.id };
   return {
     prefix,

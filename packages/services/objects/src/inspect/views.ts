@@ -29,6 +29,12 @@ export interface TypeHealth extends TypeView {
   readonly stranded: number;
   /** Objects whose alarm no longer runs, because too many attempts were lost. */
   readonly parked: number;
+  /** Open runs of a workflow that no process defines, while the workers of other types are up. */
+  readonly orphaned?: number;
+  /** Runs with a step that cannot start, keeps failing or hangs, and one of them with its reason. */
+  readonly stuck?: { readonly count: number; readonly name: string; readonly reason: string };
+  /** Whether there are runs to delete, which no worker will do. */
+  readonly hasExpired?: boolean;
   /** False while the index may lack runs of an earlier release. */
   readonly isIndexed: boolean;
 }

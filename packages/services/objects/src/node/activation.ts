@@ -21,6 +21,7 @@ import { shareOf } from "../core/shares.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { objectsTable } from "../options.ts";
+import { noMethodText } from "./call-errors.ts";
 import { endWithOutcome } from "./call-spans.ts";
 import type { Caller } from "./caller.ts";
 import { refusableUntil, verdictOf } from "./commit-failures.ts";
@@ -301,11 +302,7 @@ export class Activation {
       );
     }
     if (!this.#type.methods.has(method))
-      outcome ??= failed(
-        new UnknownMethodError(
-          `The type ${type} has no method ${method}. If the method is new, raise the type's version.`,
-        ),
-      );
+      outcome ??= failed(new UnknownMethodError(noMethodText(type, method)));
     if (outcome !== undefined && request.isRetry) stored.draft.remember(request, outcome, this.#now);
     return outcome;
   }

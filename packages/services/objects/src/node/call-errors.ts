@@ -29,3 +29,6 @@ export function withdrawn({
     },
   );
 }
+
+export const noMethodText = (type: string, method: string): string =>
+  `The type ${type} has no method ${method}. If the method is new, raise the type's version.`;

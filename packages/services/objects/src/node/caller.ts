@@ -15,7 +15,7 @@ import { endWithCall, traceCall } from "./call-spans.ts";
 import { checkCall } from "./checks.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
-import { canStandIn, isReading, standInAddress, standInMember } from "./stand-in.ts";
+import { canStandIn, isReading, patienceOf, standInAddress, standInMember } from "./stand-in.ts";
 import type { SendOptions } from "./wiring.ts";
 
 /** The method from which a call is made. */
@@ -73,8 +73,6 @@ const tickMs = 10;
 const chainMax = 32;
 /** A method that ends its process must not be tried on one node after another. */
 const lostAttemptsMax = 3;
-/** A worker that was killed stays in the list until its lease ends. */
-const workerPatienceMs = 2_000;
 const restartsMax = 3;
 
 /** Sends the calls of this node to the nodes of their objects, and retries them until they have an outcome. */
@@ -185,7 +183,7 @@ export class Caller {
     const timeoutMs = Math.min(options.timeoutMs ?? settings.timeoutMs, timeoutMsMax);
     const number = ++this.#numbers;
     const mayStandIn =
-      settings.runs === false && (isWorkflow || this.#isForChild(method)) && canStandIn(method, values);
+      settings.runs === false && (isWorkflow || this.#isForChild(method)) && canStandIn(method);
     const isRun = isWorkflow || this.#registry.placement.isWorkflow(type);
     const traced = traceCall(type, name, called, options, isRun);
     const call: Call = {
@@ -203,7 +201,7 @@ export class Caller {
       context: { trace: traced?.context, usesReserve: reserveShare() > 0 || undefined },
       since: this.#since,
       restarts: 0,
-      standInAt: mayStandIn ? host.clock.now() + Math.min(workerPatienceMs, timeoutMs / 2) : undefined,
+      standInAt: mayStandIn ? host.clock.now() + patienceOf(method, values, timeoutMs) : undefined,
       deadline: host.clock.now() + timeoutMs,
       origin,
       startBy: origin?.startBy,

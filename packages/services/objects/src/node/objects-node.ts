@@ -33,18 +33,21 @@ import { ObjectOptionError } from "../errors.ts";
 import { type ObjectsOptions, objectsTable } from "../options.ts";
 import { Activations } from "./activations.ts";
 import { Alarms } from "./alarms.ts";
-import { Caller } from "./caller.ts";
+import type { Caller } from "./caller.ts";
 import { stopCancelledWork } from "./cancelled-work.ts";
 import { checkWait, demandLimit, whole } from "./checks.ts";
 import { Committer } from "./committer.ts";
 import { endLostConnections } from "./disconnects.ts";
+import { deleteExpiredRuns } from "./expired-runs.ts";
 import { FinishedRuns } from "./finished-runs.ts";
 import { keepIndex } from "./index-repair.ts";
 import { sweepLeftovers } from "./leftovers.ts";
+import { OverlapCaller } from "./overlap-caller.ts";
 import type { Parts } from "./parts.ts";
 import { Quarantine } from "./quarantine.ts";
 import { Registry } from "./registry.ts";
 import { Removals } from "./removals.ts";
+import { ReplayCheck } from "./replay-check.ts";
 import { Room } from "./room.ts";
 import { AnyWorkflow, standInAddress, standInOwnership, standInType } from "./stand-in.ts";
 import { checkEveryMs, StrandedAlarms } from "./stranded.ts";
@@ -93,6 +96,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   readonly #registry: Registry;
   readonly #caller: Caller;
   readonly #alarms: Map<string, Alarms> = new Map();
+  readonly #replayChecks: ReplayCheck[] = [];
   readonly #subscriptions: Subscriptions;
   readonly #stranded: StrandedAlarms;
   readonly #removals: Removals;
@@ -143,9 +147,25 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
         void withoutContext(() => endLostConnections(node.#parts, node.#registry, type));
     for (const [type, { workflow }] of types)
       if (workflow) void withoutContext(() => keepIndex(node.#parts, node.#registry, type));
+    for (const [type, { workflow }] of setup.testObjects ? [] : types)
+      if (workflow) node.#replayChecks.push(new ReplayCheck(node.#parts, node.#registry, type));
+    for (const check of node.#replayChecks) void withoutContext(() => check.run());
     void withoutContext(() => node.#finishedRuns.watch());
-    if (!isClient(wiring.address)) void withoutContext(() => node.#keepStore());
+    if (!isClient(wiring.address)) void withoutContext(() => node.#keepStore(setup));
     return node;
+  }
+
+  /** Deletes the runs of a workflow without a worker whose time has passed. Never rejects, because a later call tries again. */
+  static async deleteExpired(
+    { host, store, prefix }: Pick<Objects, "host" | "store" | "prefix">,
+    type: string,
+    wire: Setup["wire"],
+  ): Promise<void> {
+    const setup = { wire, isForAnyWorkflow: true };
+    const standIn = await ObjectsNode.start(host, store, {}, { prefix, runs: false }, setup).catch(() => {});
+    if (!standIn) return;
+    await deleteExpiredRuns(standIn, type).catch(() => {});
+    standIn.stop();
   }
 
   private constructor(
@@ -187,7 +207,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       receive: (from, message) => this.#receive(from, message),
     });
     const registry = new Registry(parts, () => this.#onPlacement());
-    const caller = new Caller(parts, registry, (to, message, how) => this.#send(to, message, how));
+    const caller = new OverlapCaller(parts, registry, (to, message, how) => this.#send(to, message, how));
     this.#registry = registry;
     this.#caller = caller;
     this.#removals = new Removals(parts);
@@ -232,6 +252,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.activations.onPlacement();
     this.#caller.onPlacement();
     for (const alarms of this.#alarms.values()) alarms.wakeBy(0);
+    for (const check of this.#replayChecks) check.onPlacement();
   }
 
   /** Runs what an entry of the index stands for, as if its time had come. For tests, which move the clock. */
@@ -240,10 +261,11 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   }
 
   /** Looks for alarms that cannot run, and removes what earlier releases have left. A check that fails is repeated later. */
-  async #keepStore(): Promise<void> {
+  async #keepStore({ wire }: Setup): Promise<void> {
     const { clock } = this.host;
     for (let isSwept = false; !this.stopped.aborted; ) {
       await this.#stranded.check().catch(() => {});
+      for (const type of this.#stranded.expired) await ObjectsNode.deleteExpired(this, type, wire);
       if (!isSwept)
         isSwept = await sweepLeftovers(this.#parts, this.#registry, this.#removals).catch(() => false);
       await new ChangeWaiter(clock).next([this.stopped], clock.now() + checkEveryMs);
@@ -276,7 +298,13 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     return this.#whileCalling(async () => {
       const result = await call();
       const { signal, timeoutMs = settings.timeoutMs } = options ?? {};
-      await stopCancelledWork(this, type, name, { signal, timeoutMs });
+      await stopCancelledWork(
+        this,
+        type,
+        name,
+        { signal, timeoutMs },
+        this.#registry.placement.newest(type) > 0,
+      );
       return result;
     });
   }

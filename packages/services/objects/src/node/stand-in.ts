@@ -11,11 +11,15 @@ export const standInAddress = "";
 
 export const isReading = (method: string): boolean => method === "inspect" || method === "_summary";
 
-/** `values` are the caller and the arguments. The options of `cancel` need the workflow's code. */
-export const canStandIn = (method: string, values: readonly string[]): boolean =>
-  isReading(method) ||
-  ["start", startWithOptions, "send", "_cancelChild"].includes(method) ||
-  (method === "cancel" && !values[2]);
+/** A worker that was killed stays in the list until its lease ends. */
+const workerPatienceMs = 2_000;
+
+export const canStandIn = (method: string): boolean =>
+  isReading(method) || ["start", startWithOptions, "send", "cancel", "_cancelChild"].includes(method);
+
+/** How long a call waits for a listed worker. Only that worker can abort the steps of a run that is cancelled with `force`. */
+export const patienceOf = (method: string, values: readonly string[], timeoutMs: number): number =>
+  method === "cancel" && values[2] ? Number.POSITIVE_INFINITY : Math.min(workerPatienceMs, timeoutMs / 2);
 
 export const standInMember = (session: string): Pick<Member, "id" | "session"> => ({
   id: standInAddress,

@@ -1,5 +1,6 @@
-import { type Due, dueKey, indexPrefix, parseDue } from "../core/keys.ts";
+import { type Due, dueKey, indexPrefix, ObjectKeys, parseDue, runsPrefix } from "../core/keys.ts";
 import { parkedAt } from "../core/record.ts";
+import { type Need, needOf } from "../workflows/without-code.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
 
@@ -18,6 +19,8 @@ export class StrandedAlarms {
   /** Alarms that are overdue, and whose type or version no running node has. */
   stranded = 0;
   parked = 0;
+  /** The workflows without a worker that have runs to delete. */
+  expired: readonly string[] = [];
   readonly #parts: OwnParts;
   readonly #registry: Members;
   /** When the next warning about a type is due. */
@@ -34,6 +37,7 @@ export class StrandedAlarms {
     const { prefix } = options;
     if (!this.#registry.isListed) return;
     let [stranded, parked] = [0, 0];
+    const expired: string[] = [];
     for (let from = indexPrefix(prefix); ; ) {
       const [first] = await this.#read(from, `${indexPrefix(prefix).slice(0, -1)}0`, 1);
       if (first === undefined) break;
@@ -42,13 +46,32 @@ export class StrandedAlarms {
       const before = host.clock.wall() - overdueMs;
       const overdue = first.at < before ? await this.#read(at(first.at), at(before), countMax) : [];
       const { placement } = this.#registry;
-      const found = overdue.filter(({ name, version }) => !placement.home(type, name, version));
+      const homeless = overdue.filter(({ name, version }) => !placement.home(type, name, version));
+      const needs: Need[] = [];
+      for (const due of homeless) needs.push(await this.#needOf(due));
+      const found = homeless.filter((_, index) => needs[index] === "code");
+      if (needs.includes("deletion") && (await this.#isWorkflow(type))) expired.push(type);
       this.#tell(type, found);
       stranded += found.length;
       from = at(parkedAt + 1);
       parked += (await this.#read(at(parkedAt), from, countMax)).length;
     }
-    Object.assign(this, { stranded, parked });
+    Object.assign(this, { stranded, parked, expired });
+  }
+
+  async #needOf({ type, name }: Due): Promise<Need> {
+    const { host, store, options, stopped: signal } = this.#parts;
+    const entry = await store.get(new ObjectKeys(options.prefix, type, name).record, {
+      signal,
+      consistency: "stale",
+    });
+    return needOf(name, entry?.value, host.clock.wall());
+  }
+
+  async #isWorkflow(type: string): Promise<boolean> {
+    const { store, options, stopped: signal } = this.#parts;
+    const prefix = `${runsPrefix(options.prefix)}${type}/`;
+    return (await store.range({ prefix }, { limit: 1, signal, consistency: "stale" })).entries.length > 0;
   }
 
   async #read(from: string, to: string, limit: number): Promise<Due[]> {

@@ -8,12 +8,14 @@ import {
   WorkflowParkedError,
   WorkflowUsageError,
 } from "./errors.ts";
-import { type Command, Execution, labelOf, openStepOf } from "./execution.ts";
+import { type Command, Execution, labelOf, openStepOf, spoken } from "./execution.ts";
 import { continueFailureHook } from "./failure-hook.ts";
 import { executionOf, outcomeAt, turnsOf } from "./history.ts";
+import { isRetryDue, watchJobs } from "./job-retries.ts";
 import { jobsOf } from "./jobs.ts";
-import { infoOf, shortened, storable } from "./limits.ts";
+import { infoOf, isInvalidInput, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
+import { expire, expiryOf, mayBeRetried } from "./retention.ts";
 import { beginTrace, recordRun, recordWait } from "./run-spans.ts";
 import {
   type Cause,
@@ -21,14 +23,16 @@ import {
   hasEnded,
   inputItemOf,
   keyOf,
+  leftOf,
   type Ready,
   type RunObject,
   type RunState,
   tellParent,
 } from "./state.ts";
+import { reportFailedRun } from "./step-watchers.ts";
 import { describeStep, isWait, Steps } from "./steps.ts";
 import { jobsStopBy, reviewStopping } from "./stopping.ts";
-import { isLimited, type Workflow } from "./workflow.ts";
+import { isLimited, limitsConcurrency, type Workflow } from "./workflow.ts";
 
 // One call is one transaction, so it adds only this much to the history. Another call continues.
 const turnsPerCallMax = 32;
@@ -71,6 +75,9 @@ class Advance {
   readonly #run: RunState;
   readonly #steps: Steps;
   #hasMore = false;
+  #isInputRefused = false;
+  /** What has failed the run in this call. */
+  #failure: { readonly thrown: unknown } | undefined;
 
   constructor(object: RunObject, workflow: Workflow) {
     const jobs = jobsOf(object);
@@ -84,7 +91,8 @@ class Advance {
   async run(cancelNow: string | undefined): Promise<void> {
     const run = this.#run;
     // A process without the workflow's code has stored this run, or the run begins again.
-    if (run.turns === 0 && !hasEnded(run)) Object.assign(run, { version: this.#workflow.version });
+    if (run.turns === 0 && !hasEnded(run))
+      Object.assign(run, { version: this.#workflow.version, keepMs: this.#workflow.keepMs });
     if (run.trace === undefined && !hasEnded(run)) beginTrace(this.#object);
     if (cancelNow !== undefined) this.#end({ thrown: new WorkflowCancelledError(cancelNow) });
     const { input: schema } = this.#workflow;
@@ -94,19 +102,25 @@ class Advance {
     this.#steps.messages.cancelJobs();
     reviewStopping(this.#object, this.#steps.now);
     if (!this.#isCancelling) this.#parkIfExhausted();
-    const execution = hasEnded(run) || run.isParked ? undefined : await this.#load();
+    const execution = hasEnded(run) || run.isParked || this.#isInputRefused ? undefined : await this.#load();
     if (execution !== undefined) await this.#continue(execution);
+    if (this.#failure) await reportFailedRun(this.#object, this.#failure.thrown);
+    const sharesSlots = limitsConcurrency(this.#workflow, run.limitKey);
+    const watchAt =
+      run.status === "running"
+        ? watchJobs(this.#object, this.#steps.now, this.#workflow.recoveryMs, sharesSlots)
+        : [];
     this.#settleSlot();
     this.#steps.messages.sendNotices();
     const hookAt =
       run.hook &&
       (jobsStopBy(run, this.#steps.now) ?? (await continueFailureHook(this.#object, this.#workflow)));
-    if (!hasEnded(run)) return this.#setAlarm(hookAt);
-    const deleteAt = run.endedAt! + this.#workflow.keepMs;
+    if (!hasEnded(run)) return this.#setAlarm(hookAt, watchAt);
+    const deleteAt = expiryOf(run, this.#workflow.keepMs);
     if (run.outbox.length > 0) this.#object.setAlarm({ afterMs: this.#workflow.recoveryMs });
     else if (hookAt !== undefined) this.#object.setAlarm({ at: hookAt });
     else if (deleteAt > this.#steps.now) this.#object.setAlarm({ at: deleteAt });
-    else this.#object.delete();
+    else await expire(this.#object, this.#workflow.keepMs);
   }
 
   /** The input has come from a parent, or from a process without the schema. */
@@ -120,7 +134,12 @@ class Advance {
         "The input of the run",
       );
     } catch (thrown) {
-      return this.#end({ thrown });
+      const { isInputAccepted, cancellation } = this.#run;
+      if (!isInputAccepted || !isInvalidInput(thrown)) return this.#end({ thrown });
+      if (cancellation) return this.#end({ thrown: new WorkflowCancelledError(cancellation.reason) });
+      this.#isInputRefused = true;
+      const text = `The run waits for a worker with the schema of the process that has started it. ${infoOf(thrown).message}`;
+      return block(this.#object, new WorkflowChangedError(text));
     }
     Object.assign(this.#run, { inputItem: items.add({ value }), skipped: undefined, isInputChecked: true });
   }
@@ -131,7 +150,8 @@ class Advance {
     const isHeld = run.slot?.status === "held";
     // A call that has reached its limit has not seen the next steps yet.
     const goesOn = run.slot !== undefined && this.#hasMore && run.turns > 0;
-    const isNeeded = steps.hasDueWork || goesOn || (isHeld && steps.isWorking);
+    const retries = run.status === "running" && run.open.some((step) => isRetryDue(step, steps.now));
+    const isNeeded = steps.hasDueWork || retries || goesOn || (isHeld && steps.isWorking);
     if (isNeeded && !hasEnded(run) && isLimited(this.#workflow, run.limitKey)) steps.messages.wantSlot();
     else steps.messages.releaseSlot();
   }
@@ -187,6 +207,7 @@ class Advance {
       const firstNumber = (run.nextNumber ?? 0) > execution.nextNumber ? run.nextNumber : undefined;
       execution.nextNumber = firstNumber ?? execution.nextNumber;
       const commands = await execution.turn(cause, now);
+      this.#warnIfGoingOn(commands);
       const turn = {
         cause,
         at: now,
@@ -247,8 +268,23 @@ class Advance {
     return this.#isCancelling || ending !== undefined;
   }
 
+  #warnIfGoingOn(commands: readonly Command[]): void {
+    const { cancellation } = this.#run;
+    if (!cancellation?.isDelivered || cancellation.hasWarned) return;
+    const command = commands.find(({ cleanup }) => cleanup !== "marked");
+    if (command === undefined) return;
+    cancellation.hasWarned = true;
+    const { type, name } = this.#object;
+    runtimeOf(this.#object).warn(
+      `Run "${name}" of ${type} was cancelled, but goes on with ${spoken(labelOf(command))}. Mark cleanup with { cleanup: true }, and give the workflow afterCancel: "cleanup" to stop all other work.`,
+    );
+  }
+
   #warnOfForgotten({ open }: Execution): void {
-    const labels = [...open.values()].filter(({ promise }) => !promise.isAwaited).map(labelOf);
+    const labels = [...open.values()]
+      .filter(({ promise }) => !promise.isAwaited)
+      .map(labelOf)
+      .map(spoken);
     if (labels.length === 0) return;
     const { type, name, objects } = this.#object;
     objects.host.warn?.(
@@ -303,7 +339,8 @@ class Advance {
     if (mustWait || !this.#isCancelling) return undefined;
     cancellation!.isDelivered = true;
     this.#stopSteps(reason);
-    return { type: "cancel", reason: cancellation!.reason };
+    const onlyCleanup = this.#workflow.afterCancel === "cleanup" || undefined;
+    return { type: "cancel", reason: cancellation!.reason, onlyCleanup };
   }
 
   #stopSteps(reason: Error): void {
@@ -324,8 +361,10 @@ class Advance {
           : ending.thrown;
       run.error = { ...infoOf(thrown), ...(isCancelled && { stack: undefined }) };
       const { type, name } = this.#object;
-      if (!isCancelled)
+      if (!isCancelled) {
+        this.#failure = ending;
         report("runs_failed", `Run "${name}" of ${type} has failed: ${messagesOf(run.error)}`);
+      }
     } else if (cancellation?.isDelivered) {
       return this.#end({ thrown: new WorkflowCancelledError(cancellation.reason) });
     } else {
@@ -337,17 +376,7 @@ class Advance {
         return this.#end({ thrown });
       }
     }
-    const mayBeRetried = run.status === "failed" || (run.status === "cancelled" && run.parent);
-    if (mayBeRetried && run.open.length + run.events.length > 0) {
-      const steps = run.open.map(({ number, continues, state, attempts, report, batches }) => ({
-        number,
-        continues: state === "sending" ? undefined : continues,
-        attempts,
-        report,
-        batches,
-      }));
-      run.left = { steps, events: run.events };
-    }
+    if (mayBeRetried(run) && run.open.length + run.events.length > 0) run.left = leftOf(run);
     if (run.open.length > 0) this.#stopSteps(new WorkflowCancelledError(hasEndedText));
     if (run.status === "failed" && this.#workflow.onFailure)
       run.hook = {
@@ -358,6 +387,7 @@ class Advance {
       };
     recordRun(this.#object, run.status);
     run.endedAt = this.#steps.now;
+    run.keepMs = this.#workflow.keepMs;
     run.events = [];
     run.isParked = undefined;
     const stopping = run.stopping?.filter(({ job }) => job);
@@ -370,12 +400,12 @@ class Advance {
     onEnd(run.status === "completed");
   }
 
-  #setAlarm(hookAt: number | undefined): void {
+  #setAlarm(hookAt: number | undefined, watchAt: readonly number[]): void {
     const { open, outbox, blockedAt, isParked, slot } = this.#run;
     const { now, isBusy, isReadyToMove } = this.#steps;
     const { recoveryMs } = this.#workflow;
     const { alarm } = this.#object;
-    const times: number[] = isReadyToMove ? [now] : [];
+    const times: number[] = isReadyToMove ? [now] : [...watchAt];
     if (hookAt !== undefined) times.push(hookAt);
     for (const { until, job } of this.#run.stopping ?? []) if (job && until > now) times.push(until);
     if (blockedAt === undefined)

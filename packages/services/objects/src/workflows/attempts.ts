@@ -20,7 +20,7 @@ import {
   stepKeyOf,
 } from "./state.ts";
 import { Postponement, runAttempt } from "./step-context.ts";
-import { runStep } from "./step-watchers.ts";
+import { reportStep, runStep, type StepParts } from "./step-watchers.ts";
 
 type StepCommand = Command & { readonly kind: "step" };
 
@@ -125,10 +125,9 @@ export class Attempts {
     }
     const failures = step.failures ?? 0;
     const delayMs = hasRun
-      ? retryDelayOf(thrown, { attempt: step.attempts, failures }, options.retryAfterMs)
+      ? delayOf(job.signal, thrown, { attempt: step.attempts, failures }, options.retryAfterMs)
       : undefined;
-    const isFinal = delayMs === Number.POSITIVE_INFINITY || thrown instanceof WorkflowUsageError;
-    if (hasRun && (isFinal || failures + 1 >= options.attemptsMax)) {
+    if (hasRun && (isFinal(thrown, delayMs) || failures + 1 >= options.attemptsMax)) {
       const take: Ready["take"] = () => {
         this.#runtime.report("step_failures");
         return { error: infoOf(thrown) };
@@ -174,7 +173,15 @@ export class Attempts {
     const { type, id } = address;
     const key = stepKeyOf(this.#run, step);
     const { isolate } = this.#runtime;
-    const { trace } = this.#run;
+    const { trace, limitKey } = this.#run;
+    const { failures = 0 } = step;
+    const { attemptsMax, retryAfterMs } = command.options;
+    const isLastOf =
+      (signal: AbortSignal): StepParts["isLast"] =>
+      (failure) =>
+        failures + 1 >= attemptsMax ||
+        (failure !== undefined &&
+          isFinal(failure.thrown, delayOf(signal, failure.thrown, { attempt, failures }, retryAfterMs)));
     let endIsolation: (() => void) | undefined;
     const work = async (signal: AbortSignal, objects: Objects): Promise<unknown> => {
       if (isSuspect) {
@@ -186,10 +193,23 @@ export class Attempts {
       const { name, at: firstAt, runInput } = command;
       const watched = { type, id, name, attempt };
       return inStepSpan(trace, watched, signal, async (span) => {
+        const parts: StepParts = {
+          kind: "step",
+          runInput,
+          span,
+          key: limitKey,
+          signal,
+          isLast: isLastOf(signal),
+        };
         const value = await runAttempt({ key, attempt, signal, objects, address, firstAt }, (context) =>
-          runStep(objects.host, watched, { kind: "step", runInput, span }, () => command.work(context)),
+          runStep(objects.host, watched, parts, () => command.work(context)),
         );
-        return resultOf(name, value);
+        try {
+          return resultOf(name, value);
+        } catch (error) {
+          if (!signal.aborted) reportStep(objects.host, watched, parts, error);
+          throw error;
+        }
       });
     };
     const onOver: JobOptions["onOver"] = async (left, objects) => {
@@ -200,6 +220,23 @@ export class Attempts {
     this.#jobs.start(this.#object, jobKeyOf(this.#run, step), work, { attempt, onOver });
   }
 }
+
+const delays: WeakMap<AbortSignal, { readonly thrown: unknown; readonly ms: number | undefined }> =
+  new WeakMap();
+
+/** Middleware and the run both need the delay after an attempt, and `retryAfterMs` must be asked only once. */
+function delayOf(
+  attempt: AbortSignal,
+  ...args: Parameters<typeof retryDelayOf<{ attempt: number; failures: number }>>
+): number | undefined {
+  const [thrown] = args;
+  if (!delays.has(attempt) || delays.get(attempt)!.thrown !== thrown)
+    delays.set(attempt, { thrown, ms: retryDelayOf(...args) });
+  return delays.get(attempt)!.ms;
+}
+
+const isFinal = (thrown: unknown, delayMs: number | undefined): boolean =>
+  delayMs === Number.POSITIVE_INFINITY || thrown instanceof WorkflowUsageError;
 
 function resultOf(name: string, value: unknown): unknown {
   try {

@@ -1,10 +1,10 @@
-import type { NoFaults, Storable } from "@coterie/host";
+import { type NoFaults, rebuildError, type Storable } from "@coterie/host";
 import { hooksKey, resumeMethod, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, park } from "./advance.ts";
 import { backOff } from "./attempts.ts";
 import { isLimiter, limiterMethods, onLimiterAlarm } from "./limiter.ts";
-import { after } from "./limits.ts";
+import { after, isInvalidInput } from "./limits.ts";
 import {
   cancel,
   create,
@@ -95,8 +95,14 @@ export function defineWorkflow<
 function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
   return {
     [resumeMethod]: async (object) => void (object.state.run && (await advance(object, workflow))),
-    _startChild: async (object, parent: Address, given: Start) =>
-      void (await start(object, driver, given, parent)),
+    async _startChild(object, parent: Address, given: Start) {
+      if (!(await start(object, driver, given, parent)) || !given.hasSchema) return;
+      const { turns, error } = object.state.run!;
+      if (turns > 0 || !error || !isInvalidInput(error)) return;
+      // This takes back the start, and the report that it has prepared.
+      object.memory.clear();
+      throw rebuildError(error);
+    },
     async _cancelChild(object, parent?: Address) {
       // A cancellation can overtake the start. The child then exists as cancelled, tells its parent so, and the start does
       // nothing. Earlier releases do not name the parent.

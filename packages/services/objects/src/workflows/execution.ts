@@ -83,6 +83,9 @@ export interface ExecutionOptions {
 export const labelOf = (command: Command): string =>
   `${command.kind} "${command.name}"${command.kind === "child" ? ` of ${command.type}` : ""}`;
 
+/** A label or a kind as messages show it. Histories call a job "task". */
+export const spoken = (label: string): string => label.replace(/^task\b/, "job");
+
 /** What the state has of a step that starts now. */
 export function openStepOf(command: Command, now: number): OpenStep {
   const { number, kind, name, waitMs } = command;
@@ -119,8 +122,11 @@ export class Execution {
   #now = 0;
   #isCancelled = false;
   #isAfterFailure = false;
-  /** The waits that the function has cancelled in this turn, and that have not thrown yet. */
-  readonly #aborted: Command[] = [];
+  /** Set once only cleanup may start. */
+  #refusal: WorkflowCancelledError | undefined;
+  #refused = 0;
+  /** Each rejects a call that was aborted or refused in this turn. */
+  readonly #aborted: (() => void)[] = [];
 
   constructor(options: ExecutionOptions) {
     this.#options = options;
@@ -141,7 +147,7 @@ export class Execution {
     }
     while (this.#aborted.length > 0)
       await rejectQuietly(clock, () => {
-        for (const { reject, signal } of this.#aborted.splice(0)) reject(signal!.reason);
+        for (const reject of this.#aborted.splice(0)) reject();
       });
     this.#started = undefined;
     this.turns++;
@@ -157,14 +163,15 @@ export class Execution {
     while (same < recorded.length && recorded[same] === started[same]) same++;
     if (same === recorded.length && same === started.length && (hasEnded || this.ending === undefined))
       return;
-    let code = started[same] === undefined ? "starts no step" : `starts ${started[same]}`;
+    let code = started[same] === undefined ? "starts no step" : `starts ${spoken(started[same]!)}`;
     if (started[same] === undefined && this.ending !== undefined)
       code =
         "value" in this.ending ? "returns" : `throws "${shortened(infoOf(this.ending.thrown).message, 200)}"`;
     const waiting = [...this.open.values()].find(({ number }) => number < first + same);
-    const history = recorded[same] ?? (waiting ? `a wait for ${labelOf(waiting)}` : "no further step");
+    const history =
+      recorded[same] ?? (waiting ? `a wait for ${spoken(labelOf(waiting))}` : "no further step");
     const place = cause.type === "end" ? `After "${cause.step.name}"` : `At the ${cause.type}`;
-    return `${place}, the history has ${history}, but the code ${code}.`;
+    return `${place}, the history has ${spoken(history)}, but the code ${code}.`;
   }
 
   #deliver(cause: Cause): void {
@@ -176,6 +183,7 @@ export class Execution {
       );
     } else if (cause.type === "cancel") {
       this.#isCancelled = true;
+      if (cause.onlyCleanup) this.#refusal = new WorkflowCancelledError(cause.reason);
       for (const command of this.open.values()) command.reject(new WorkflowCancelledError(cause.reason));
       this.open.clear();
     } else {
@@ -265,6 +273,7 @@ export class Execution {
     const { name } = request;
     checkName(name, "The name of a step");
     this.#demandTurn(name);
+    if (this.#refusal && request.cleanup !== "marked") return this.#refuse(this.#refusal);
     // A run that has reached the limit can still undo its work.
     if (this.#count >= stepsMax + (request.cleanup === "marked" ? openStepsMax : 0))
       throw new WorkflowUsageError(
@@ -294,13 +303,22 @@ export class Execution {
     return promise;
   }
 
+  /** A loop that catches each error may still reach its cleanup. An endless one ends the run. */
+  #refuse(thrown: Error): Promise<never> {
+    const { promise, reject } = withResolvers();
+    promise.catch(() => {});
+    if (++this.#refused > this.#options.stepsMax) this.ending ??= { thrown };
+    else this.#aborted.push(() => reject(thrown));
+    return promise;
+  }
+
   #watch(command: Command, signal: AbortSignal): void {
     const onAbort = (): void => {
       if (this.#started === undefined)
         this.#options.warn(
-          `the signal of ${labelOf(command)} was aborted outside the workflow's function, and is ignored. A replay could not repeat that. Use timeoutMs, an event or cancel instead.`,
+          `the signal of ${spoken(labelOf(command))} was aborted outside the workflow's function, and is ignored. A replay could not repeat that. Use timeoutMs, an event or cancel instead.`,
         );
-      else if (this.open.delete(command.number)) this.#aborted.push(command);
+      else if (this.open.delete(command.number)) this.#aborted.push(() => command.reject(signal.reason));
     };
     if (signal.aborted) return onAbort();
     const ignore = (): void => signal.removeEventListener("abort", onAbort);
@@ -314,7 +332,7 @@ export class Execution {
 /** Throws `OptionError`. */
 function waitOf(call: string, options: WaitOptions): { waitMs: number; signal: AbortSignal | undefined } {
   const { timeoutMs, signal } = chooseOptions(call, options, waitTable);
-  return { waitMs: timeoutMs, signal: signal ?? undefined };
+  return { waitMs: Math.max(0, timeoutMs), signal: signal ?? undefined };
 }
 
 /** Throws `OptionError`. */
@@ -324,7 +342,7 @@ function childOf(
 ): ReturnType<typeof waitOf> & Pick<Request, "cleanup"> & { labels: StartOptions } {
   const { timeoutMs, signal, cleanup, ...labels } = chooseOptions(call, options, childTable);
   return {
-    waitMs: timeoutMs,
+    waitMs: Math.max(0, timeoutMs),
     signal: signal ?? undefined,
     cleanup: cleanup ? "marked" : undefined,
     labels: labelsOf(labels),

@@ -54,9 +54,11 @@ export async function continueFailureHook(
   hook.until = undefined;
   const { trace } = run;
   const watched = { type, id, name: "onFailure", attempt };
+  const isLast = (): boolean => attempt >= attemptsMax;
+  const parts = { kind: "run-failure", runInput: () => input, key: run.limitKey, isLast } as const;
   jobs.start(object, `${key} ${attempt}`, (signal, objects) =>
     inStepSpan(trace, watched, signal, (span) =>
-      runStep(objects.host, watched, { kind: "run-failure", runInput: () => input, span }, () =>
+      runStep(objects.host, watched, { ...parts, signal, span }, () =>
         onFailure({ id, input: input as never, error, key, idempotencyKey: key, attempt, signal, objects }),
       ),
     ),

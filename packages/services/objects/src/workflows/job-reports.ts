@@ -77,9 +77,9 @@ async function ask(
 
 function outcomeOf({ isDone, output, error, cause }: EndedTask): Outcome {
   if (!isDone || error !== undefined)
-    return { error: infoOf({ name: "TaskFailedError", message: error, cause }) };
+    return { error: infoOf({ name: "TaskFailedError", message: error, code: cause?.code, cause }) };
   try {
-    return { value: storable(output, "The output of the job") };
+    return { value: storable(output, "The job has completed, but its output") };
   } catch (thrown) {
     return { error: infoOf(thrown) };
   }

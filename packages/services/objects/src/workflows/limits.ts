@@ -32,6 +32,10 @@ export const workflowTable: OptionTable<WorkflowChoices> = {
     is: [(schema) => schema === null || isStandardSchema(schema), "be a Standard Schema"],
   },
   onFailure: { default: null, is: [(hook) => hook === null || typeof hook === "function", "be a function"] },
+  afterCancel: {
+    default: "warn",
+    is: [(value) => value === "warn" || value === "cleanup", 'be "warn" or "cleanup"'],
+  },
   concurrencyMax: noLimit,
   rateMax: noLimit,
   rateWindowMs: rateWindow,
@@ -95,7 +99,11 @@ const isSignal = (value: unknown): boolean =>
 
 export const waitTable: OptionTable<Wait> = {
   signal: { default: null, is: [isSignal, "be an AbortSignal"] },
-  timeoutMs: { default: Number.POSITIVE_INFINITY, min: 0, max: Number.POSITIVE_INFINITY },
+  timeoutMs: {
+    default: Number.POSITIVE_INFINITY,
+    min: Number.NEGATIVE_INFINITY,
+    max: Number.POSITIVE_INFINITY,
+  },
 };
 
 export const childTable: OptionTable<Wait & StartOptions & { cleanup?: boolean }> = {
@@ -146,3 +154,5 @@ export function infoOf(thrown: unknown): ErrorInfo {
 /** The end of a duration; undefined if it has none. */
 export const after = (now: number, ms: number | undefined): number | undefined =>
   ms === undefined || ms > durationMsMax ? undefined : now + ms;
+
+export const isInvalidInput = (thrown: unknown): boolean => infoOf(thrown).code === "COTERIE_INVALID_INPUT";

@@ -1,12 +1,13 @@
 import { messagesOf } from "@coterie/host";
 import { continuing } from "@coterie/service-blocks/internal";
 import { removedKey, typePrefix } from "../core/keys.ts";
-import { limiterName, runtimeOf } from "../core/runtime.ts";
+import { accepts, hooksOf, limiterName, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import { noteError } from "./attempts.ts";
-import type { Command } from "./execution.ts";
+import { type Command, spoken } from "./execution.ts";
+import { watchKeyOf } from "./job-retries.ts";
 import type { Job, Jobs } from "./jobs.ts";
-import { infoOf } from "./limits.ts";
+import { infoOf, isInvalidInput } from "./limits.ts";
 import {
   addressOf,
   aliasOf,
@@ -17,6 +18,7 @@ import {
   type OpenStep,
   type RunObject,
   type RunState,
+  type Start,
   stepKeyOf,
   ticketOf,
 } from "./state.ts";
@@ -53,12 +55,28 @@ export class Messages {
     const { objects } = this.#object;
     const child = stepKeyOf(this.#run, step);
     const method = step.restart ? "_restartChild" : "_startChild";
-    const args = [address, { value: command.input, ...command.labels }, step.restart === "retry"];
     const { trace } = this.#run;
-    this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
+    const startChild = async (type: string, signal: AbortSignal): Promise<unknown> => {
+      const definition = objects.definitions[type];
+      const hooks = definition && hooksOf(definition);
+      const send = (more: Start): Promise<unknown> => {
+        const args = [
+          address,
+          { value: command.input, ...command.labels, ...more },
+          start.restart === "retry",
+        ];
+        return callChild(objects, type, child, method, args, signal, continuing(trace));
+      };
+      if (!hooks?.input) return send({});
+      return send({ hasSchema: true }).catch(async (error: unknown) => {
+        if (!isInvalidInput(error)) throw error;
+        return send({ isAccepted: await accepts(hooks, command.input) });
+      });
+    };
+    this.#repeat(jobKeyOf(this.#run, step), `start the ${spoken(step.kind)} "${step.name}"`, (signal) =>
       command.kind === "task"
         ? addTask(objects, { ...address, key: child }, start, command, trace)
-        : callChild(objects, command.type, child, method, args, signal, continuing(trace)),
+        : startChild(command.type, signal),
     );
   }
 
@@ -109,6 +127,7 @@ export class Messages {
 
   /** Forgets the work of a step. The start of a cancelled job goes on, because the cancellation needs the job's id. */
   drop(step: OpenStep, reason?: Error): void {
+    if (step.watch) this.#jobs.drop(this.#object, watchKeyOf(this.#run, step));
     const isNeeded =
       step.kind === "task" &&
       step.stop === "cancelled" &&

@@ -1,11 +1,19 @@
 // The methods of a run that also work without the workflow's code.
+
 import { chooseOptions, OptionError } from "@coterie/host";
 import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-blocks/internal";
-import { hooksKey, limiterName, runtimeOf, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
+import {
+  hooksKey,
+  limiterName,
+  runtimeOf,
+  startAccepted,
+  startWithOptions,
+  type WorkflowHooks,
+} from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
-import { asRunMethods } from "./run-index.ts";
+import { asRunMethod, asRunMethods } from "./run-index.ts";
 import {
   type Address,
   hasEnded,
@@ -18,6 +26,7 @@ import {
 } from "./state.ts";
 import { describeStep } from "./steps.ts";
 import type { AnyEvents, InputArguments, RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
+import { endWithoutCode, expireWithoutCode } from "./without-code.ts";
 
 /** The methods of a run's object. */
 export type WorkflowMethods<Input, Result> = {
@@ -68,7 +77,7 @@ export interface Driver {
   needsReplay(object: RunObject): boolean;
 }
 
-export const starts: readonly string[] = ["start", "_startChild"];
+export const starts: readonly string[] = ["start", "_startChild", startAccepted];
 
 export const orphanedText = "The parent no longer waits for this run.";
 
@@ -80,7 +89,8 @@ export function storingWorkflow(version: number, input: Driver["input"]): AnyDef
   const driver: Driver = {
     version,
     input,
-    advance: async (object) => object.setAlarm({ afterMs: 0 }),
+    advance: async (object, cancelNow) =>
+      cancelNow === undefined ? object.setAlarm({ afterMs: 0 }) : endWithoutCode(object, cancelNow),
     needsReplay: () => false,
   };
   // The parent's worker repeats this call, and deals with a child that has not started or was retried.
@@ -88,14 +98,28 @@ export function storingWorkflow(version: number, input: Driver["input"]): AnyDef
     if (object.state.run?.parent?.step === parent.step) await cancel(object, driver, orphanedText, false);
   };
   const methods = { ...sharedMethods(driver), ...asRunMethods({ _cancelChild }) };
-  return { ...{ [hooksKey]: hooks }, initial: { run: null }, methods: methods as never, onAlarm() {} };
+  return {
+    ...{ [hooksKey]: hooks },
+    initial: { run: null },
+    methods: methods as never,
+    onAlarm: asRunMethod(expireWithoutCode) as never,
+  };
 }
 
 /** `resultOf` and `listRuns` call `_summary`. */
 export function sharedMethods(driver: Driver): RunMethods {
   const methods = publicMethods(driver);
   return {
-    ...asRunMethods({ ...methods, [startWithOptions]: methods.start }),
+    ...asRunMethods({
+      ...methods,
+      [startWithOptions]: methods.start,
+      [startAccepted]: (object, value: unknown, options: StartOptions = {}) =>
+        start(object, driver, {
+          value,
+          ...labelsOf(chooseOptions("start", options, startTable)),
+          isAccepted: true,
+        }),
+    }),
     _summary: ({ name, state: { run } }, withResult: boolean) =>
       run && { ...summaryOf(name, run), result: withResult ? run.result : undefined },
   };
@@ -177,7 +201,7 @@ function publicMethods(driver: Driver): Omit<RunControls<unknown, unknown>, "ret
 export function create(
   object: RunObject,
   { version }: Driver,
-  { value: input, tags, key: limitKey, isChecked }: Start,
+  { value: input, tags, key: limitKey, isChecked, isAccepted }: Start,
   parent?: Address,
 ): void {
   const { name, now: startedAt, objects } = object;
@@ -193,6 +217,7 @@ export function create(
     tags,
     limitKey,
     isInputChecked: isChecked || undefined,
+    isInputAccepted: isAccepted,
     streamAfter: object.sequence || undefined,
     inputItem,
     status: "running",

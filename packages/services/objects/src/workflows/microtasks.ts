@@ -3,11 +3,11 @@ import type { Clock } from "@coterie/host";
 
 /**
  * Node runs a tick that a microtask has requested once the microtask queue is empty. The timer keeps a virtual clock from
- * moving on in the meantime.
+ * moving on in the meantime. It must not end the wait, because a test clock may fire it between two microtasks.
  */
 export function microtasksDone(clock: Clock): Promise<void> {
   return new Promise((resolve) => {
-    const cancel = clock.wake(clock.now(), resolve);
+    const cancel = clock.wake(clock.now(), () => {});
     queueMicrotask(() =>
       process.nextTick(() => {
         cancel();

@@ -1,8 +1,8 @@
 // Reads the index of runs from its end. The store reads only forwards, so the last page of a list takes a search.
 import type { Wait } from "@coterie/host";
 import type { Objects } from "../definition.ts";
-import { idAt, listOf, placeOf, startAt, statuses } from "./run-index.ts";
-import { hasEnded } from "./state.ts";
+import { idAt, listOf, placeOf, startAt } from "./run-index.ts";
+import type { RunStatus } from "./types.ts";
 
 export interface IndexedRun {
   readonly type: string;
@@ -16,15 +16,24 @@ type Stored = Pick<Objects, "store" | "prefix">;
 
 const pageSize = 200;
 
-/** The finished runs of these types, in the order of their starts. Throws the store's errors. */
+/** The finished runs of these types, in the order of their starts. Failed runs come last. Throws the store's errors. */
 export async function* oldestFinishedRuns(
   stored: Stored,
   types: readonly string[],
   wait: Wait,
 ): AsyncGenerator<IndexedRun> {
-  const ends = statuses.filter((status) => hasEnded({ status }));
+  yield* oldestRuns(stored, types, ["completed", "cancelled"], wait);
+  yield* oldestRuns(stored, types, ["failed"], wait);
+}
+
+export async function* oldestRuns(
+  stored: Stored,
+  types: readonly string[],
+  statuses: readonly RunStatus[],
+  wait: Wait,
+): AsyncGenerator<IndexedRun> {
   const lists = types.flatMap((type) =>
-    ends.map((status) => backwards(stored, type, listOf(stored.prefix, type, status, ""), wait)),
+    statuses.map((status) => backwards(stored, type, listOf(stored.prefix, type, status, ""), wait)),
   );
   const heads = await Promise.all(lists.map(async (list) => (await list.next()).value));
   for (;;) {

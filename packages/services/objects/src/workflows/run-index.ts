@@ -6,23 +6,26 @@ import { timeMax } from "../core/limits.ts";
 import { decodeRecord, type ObjectRecord } from "../core/record.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
-import type { RunMethods, RunObject, RunState, StoredRun } from "./state.ts";
+import type { OpenStep, RunMethods, RunObject, RunState, StoredRun } from "./state.ts";
 import { readSteps, withStoredSteps } from "./stored-steps.ts";
 import type { RunStatus } from "./types.ts";
 
 type Stored = Pick<Objects, "store" | "prefix">;
-type Indexed = Pick<RunState, "status" | "startedAt" | "tags">;
+type Indexed = Pick<RunState, "status" | "startedAt" | "tags" | "open">;
 
 export const statuses: readonly RunStatus[] = ["blocked", "running", "completed", "failed", "cancelled"];
 
 /** The prefix of the entries with one status and tag. The empty tag has all runs. */
-export const listOf = (prefix: string, type: string, status: RunStatus, tag: string): string =>
+export const listOf = (prefix: string, type: string, status: RunStatus | "stuck", tag: string): string =>
   `${runsPrefix(prefix)}${type}/${status}/${tag}\0`;
 
 /** The end of an entry's key. The newest run is first. */
 export const placeOf = (startedAt: number, id: string): string => `${padded(timeMax - startedAt)}${id}`;
 export const startAt = (place: string): number => timeMax - Number(place.slice(0, padded(0).length));
 export const idAt = (place: string): string => place.slice(padded(0).length);
+
+export const stuckStepOf = (run: Indexed | null | undefined): OpenStep | undefined =>
+  run?.status === "running" ? run.open.find(({ stuck }) => stuck) : undefined;
 
 export function entriesOf(
   prefix: string,
@@ -31,9 +34,9 @@ export function entriesOf(
   run: Indexed | null | undefined,
 ): string[] {
   if (!run) return [];
-  return ["", ...(run.tags ?? [])].map(
-    (tag) => listOf(prefix, type, run.status, tag) + placeOf(run.startedAt, id),
-  );
+  const lists = ["", ...(run.tags ?? [])].map((tag) => listOf(prefix, type, run.status, tag));
+  if (stuckStepOf(run)) lists.push(listOf(prefix, type, "stuck", ""));
+  return lists.map((list) => list + placeOf(run.startedAt, id));
 }
 
 /** Gives a method the states of the run's steps, and lets it commit them and the changes of the index. */
@@ -43,13 +46,14 @@ export function asRunMethod<Args extends unknown[]>(
   return async (object, ...args) => {
     const { type, name, objects } = object;
     const old = readSteps(object.state.run);
-    const before = old && { status: old.status, startedAt: old.startedAt, tags: old.tags, turns: old.turns };
+    const stuck = stuckStepOf(old);
+    const before = old && { ...old, open: stuck ? [{ ...stuck }] : [] };
     const result = await method(object, ...args);
     const { run } = object.state;
     if (run) object.state.run = withStoredSteps(run);
     // A caller of an earlier release may have stored the start, without entries.
     const hasBegun = before?.turns === 0 && run !== null && run.turns > 0 && !run.continuations;
-    if (before?.status === run?.status && !hasBegun) return result;
+    if (before?.status === run?.status && !hasBegun && !stuck === !stuckStepOf(run)) return result;
     const { keys } = runtimeOf(object);
     for (const key of entriesOf(objects.prefix, type, name, before)) keys.write(key, null);
     for (const key of entriesOf(objects.prefix, type, name, run)) keys.write(key, "");

@@ -18,6 +18,10 @@ export interface Start extends StartOptions {
   readonly value?: unknown;
   /** The value is the output of the workflow's schema. */
   readonly isChecked?: boolean;
+  /** The parent wants to hear of a refused input, so that it can ask its own schema. */
+  readonly hasSchema?: true;
+  /** The schema in the starting process accepts the value. */
+  readonly isAccepted?: boolean | undefined;
 }
 
 /** A step of a run, for a child or a task that reports its outcome. */
@@ -72,6 +76,9 @@ export interface OpenStep {
   /** The unconfirmed start of the task was begun by a release that has a queue of reports for each type. */
   reportsByType?: boolean | undefined;
   taskId?: number | undefined;
+  watch?: JobWatch;
+  /** Why the step is listed as a problem. */
+  stuck?: "unsent" | "failing" | "hanging" | undefined;
   /** After a retry: the failed job that the step continues, if it still exists. */
   continues?: number | undefined;
   /** An earlier try may have added the job, however the latest one ends. */
@@ -80,6 +87,15 @@ export interface OpenStep {
   report?: Arrival | undefined;
   /** How many batches of chunks the latest attempt has written. */
   batches?: number | undefined;
+}
+
+/** What a run with a limit on concurrency knows of its job. Earlier releases ignore it. */
+export interface JobWatch {
+  /** When the run asks the queue again. */
+  readonly at: number;
+  readonly pauseMs: number;
+  /** The job waits for a retry `at` this time. `dueAt` is later if the run has delayed it. */
+  readonly retry?: { readonly at: number; readonly dueAt: number } | undefined;
 }
 
 export type LeftStep = Pick<OpenStep, "number" | "continues" | "attempts" | "report" | "batches">;
@@ -155,7 +171,7 @@ export interface RunState {
   unseen?: readonly { readonly step: number; readonly item: number }[] | undefined;
   events: (Arrival & { readonly name: string })[];
   outbox: Notice[];
-  cancellation?: { readonly reason: string; isDelivered: boolean } | undefined;
+  cancellation?: { readonly reason: string; isDelivered: boolean; hasWarned?: true } | undefined;
   /** What was open when the run ended, for a retry. */
   left?: { readonly steps: readonly LeftStep[]; readonly events: RunState["events"] } | undefined;
   retries?: number;
@@ -173,6 +189,10 @@ export interface RunState {
   continuedAt?: number;
   /** The schema has checked the input. A process without the workflow's code cannot do that. */
   isInputChecked?: boolean | undefined;
+  /** See `Start`. A worker that refuses this input has another release, and blocks the run instead of failing it. */
+  isInputAccepted?: boolean | undefined;
+  /** The workflow's option, for processes without its code. Earlier releases do not store it. */
+  keepMs?: number | undefined;
   /** The call of `onFailure` that has not succeeded yet. Without `until`, an attempt is running. */
   hook?:
     | { readonly key: string; readonly error: ErrorInfo; attempts: number; until?: number | undefined }
@@ -190,7 +210,7 @@ export interface RunState {
 /** What makes the function continue. */
 export type Cause =
   | { readonly type: "start" }
-  | { readonly type: "cancel"; readonly reason: string }
+  | { readonly type: "cancel"; readonly reason: string; readonly onlyCleanup?: true | undefined }
   | {
       readonly type: "end";
       readonly number: number;
@@ -277,4 +297,16 @@ export function addressOf({ type, name: id, state }: RunObject, step: number): A
 
 export function keyOf(...parts: readonly (string | number)[]): string {
   return hash("sha256", JSON.stringify(parts), "hex").slice(0, 32);
+}
+
+/** What a run that ends now keeps for a retry. */
+export function leftOf(run: RunState): RunState["left"] {
+  const steps = run.open.map(({ number, continues, state, attempts, report, batches }) => ({
+    number,
+    continues: state === "sending" ? undefined : continues,
+    attempts,
+    report,
+    batches,
+  }));
+  return { steps, events: run.events };
 }

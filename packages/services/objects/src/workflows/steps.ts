@@ -2,7 +2,7 @@ import { TimeoutError } from "@coterie/host";
 import { runtimeOf } from "../core/runtime.ts";
 import { Attempts } from "./attempts.ts";
 import { EventTimeoutError, WorkflowCancelledError } from "./errors.ts";
-import type { Command } from "./execution.ts";
+import { type Command, spoken } from "./execution.ts";
 import { outcomeAt } from "./history.ts";
 import type { Jobs } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
@@ -20,6 +20,7 @@ import {
   stepKeyOf,
 } from "./state.ts";
 import { addStopping, jobsStopBy } from "./stopping.ts";
+import { whyStuck } from "./stuck-steps.ts";
 import type { StepInfo } from "./types.ts";
 
 /** A cleanup step that has waited this long for other work gives a warning. */
@@ -70,6 +71,7 @@ export class Steps {
   get isWorking(): boolean {
     return this.#run.open.some((step) => {
       if (step.stop && step.until! <= this.now) return false;
+      if (step.watch?.retry) return false;
       if (step.kind === "step") {
         const job = this.attempts.jobOf(step);
         return job !== undefined && job.ending === undefined && step.state !== "backing-off";
@@ -108,7 +110,7 @@ export class Steps {
         return {
           error: { ...infoOf(new EventTimeoutError(`No event "${name}" came in time.`)), stack: undefined },
         };
-      const error = new TimeoutError(`The ${step.kind} has not ended within ${command.waitMs} ms.`);
+      const error = new TimeoutError(`The ${spoken(step.kind)} has not ended within ${command.waitMs} ms.`);
       this.stop(step, new WorkflowCancelledError(error.message));
       return { error: infoOf(error) };
     };
@@ -130,6 +132,10 @@ export class Steps {
       if (isDue && !mayWork) this.#waiting.add(step);
       else if (command.kind === "step") this.attempts.launch(step, command);
       else if (command.kind === "child" || command.kind === "task") this.messages.start(step, command);
+    }
+    for (const step of this.#run.open) {
+      const stuck = whyStuck(step, commands.get(step.number)!, this.attempts.jobOf(step), this.now);
+      if (stuck !== step.stuck) step.stuck = stuck;
     }
     addToStream(this.#object, this.attempts.restarts);
   }
@@ -163,7 +169,7 @@ export class Steps {
     step.warnAt ??= this.now + patienceMs;
     if (step.warnAt <= this.now && step.cleanupWait !== "overdue") {
       const { type, name } = this.#object;
-      const what = work ? `${work.kind} "${work.name}"` : "work that has timed out or was cancelled";
+      const what = work ? `${spoken(work.kind)} "${work.name}"` : "work that has timed out or was cancelled";
       step.cleanupWait = "overdue";
       runtimeOf(this.#object).warn(
         `In run "${name}" of ${type}, the cleanup step "${step.name}" still waits for ${what}.`,

@@ -54,7 +54,7 @@ export interface StepOptions {
 }
 
 export interface WaitOptions {
-  /** Default: no limit. */
+  /** A time that has passed counts as 0. Default: no limit. */
   readonly timeoutMs?: number;
   /** Cancels the wait, which then throws the signal's reason. Only the workflow's function may abort this signal. */
   readonly signal?: AbortSignal;
@@ -196,7 +196,7 @@ export interface WorkflowOptions {
   readonly version?: number;
   /** The functions of earlier versions, by version, for the runs that started with them. */
   readonly earlier?: Readonly<Record<number, RunFunction<never, unknown>>>;
-  /** How long a run is kept after its end. Default: seven days. */
+  /** How long a run is kept after its end. Default: seven days, but a failed run stays until it is retried. */
   readonly keepMs?: number;
   /** While a step runs, an alarm checks this often that the step's node is alive. Each check is a write. Default: 2,000. */
   readonly recoveryMs?: number;
@@ -222,6 +222,11 @@ export interface WorkflowSettings<Input = unknown, Given = Input> extends Omit<W
   readonly onFailure?:
     | ((failure: RunFailure<NoInfer<Input>> & Pick<WorkflowStep, "idempotencyKey">) => unknown)
     | undefined;
+  /**
+   * With "cleanup", only work with `cleanup: true` starts after a cancellation, and all other calls throw `WorkflowCancelledError`.
+   * Default: "warn", which runs them with a warning.
+   */
+  readonly afterCancel?: "warn" | "cleanup" | undefined;
   /** How many runs may execute steps or jobs at a time, in the whole cluster. Default: no limit. */
   readonly concurrencyMax?: number | undefined;
   /** How often runs may begin or resume their work within `rateWindowMs`. Default: no limit. */

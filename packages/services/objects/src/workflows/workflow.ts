@@ -3,7 +3,9 @@ import { type WorkflowChoices, workflowTable } from "./limits.ts";
 import type { WorkflowFunction, WorkflowSettings } from "./types.ts";
 
 /** A definition that was checked. */
-export interface Workflow extends Omit<Chosen<WorkflowChoices>, "earlier"> {
+export interface Workflow extends Omit<Chosen<WorkflowChoices>, "earlier" | "keepMs"> {
+  /** Undefined unless the definition has it. */
+  readonly keepMs: number | undefined;
   readonly functions: ReadonlyMap<number, WorkflowFunction<never, unknown>>;
 }
 
@@ -27,7 +29,7 @@ export function workflowOf(
       );
     functions.set(Number(version), old);
   }
-  return { ...options, functions };
+  return { ...options, keepMs: given.keepMs, functions };
 }
 
 /** Whether a run with this key needs a slot for its work. */
@@ -35,3 +37,9 @@ export function isLimited(workflow: Workflow, key: string | undefined): boolean 
   const { concurrencyMax, rateMax, keyConcurrencyMax, keyRateMax } = workflow;
   return Number.isFinite(Math.min(concurrencyMax, rateMax, ...(key ? [keyConcurrencyMax, keyRateMax] : [])));
 }
+
+/** Whether a slot that such a run keeps can hold back other runs. */
+export const limitsConcurrency = (
+  { concurrencyMax, keyConcurrencyMax }: Workflow,
+  key: string | undefined,
+): boolean => Number.isFinite(concurrencyMax) || (!!key && Number.isFinite(keyConcurrencyMax));
