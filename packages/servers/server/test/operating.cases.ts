@@ -85,9 +85,9 @@ test.serial("failed jobs and runs are retried, deleted and cancelled [slow]", as
     }
     t.is(await ask(`jobs pause ${name}`), "paused");
   }
-  t.regex(await ask("jobs options mail"), /ttlMs +86,?400,?000 +configure/);
+  t.regex(await ask("jobs options mail"), /ttlMs\W+86400000\W+configure/);
   await ask("jobs configure mail ttlMs=default");
-  t.regex(await ask("jobs options mail"), /ttlMs +none +default/);
+  t.regex(await ask("jobs options mail"), /ttlMs\W+none\W+default/);
   t.regex(await ask("jobs configure mail ttl=1"), /^failed.*ttl is unknown/);
   await ask("jobs add new");
   t.is(await ask("jobs configure new.dead ttlMs=1d"), "configured");

@@ -122,7 +122,7 @@ async function optionsIn(request: ApiRequest, queue: Queue): Promise<QueueOption
   const reset = Object.entries(body).flatMap(([name, value]) =>
     value === "default" && Object.hasOwn(current, name) ? name : [],
   );
-  const options = Object.fromEntries(
+  const options: QueueOptions = Object.fromEntries(
     Object.entries(body)
       .filter(([name]) => !reset.includes(name))
       .map(([name, value]) => {
