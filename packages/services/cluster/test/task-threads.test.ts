@@ -1,11 +1,13 @@
 // Handlers in real worker threads, on a node and in a client.
 
 import { deepStrictEqual } from "node:assert";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import test from "ava";
 import { createConcurrencyLimit, defineTask, openCluster } from "../src/index.ts";
 import handle from "./task-thread-handler.ts";
@@ -15,6 +17,8 @@ const directory = mkdtempSync(join(tmpdir(), "task-threads-"));
 const handles = {};
 const threads = new Set();
 process.on("worker", (thread) => {
+  // These stay while the node has open files.
+  if (thread.threadName === "coterie disk") return;
   threads.add(thread.once("exit", () => threads.delete(thread)));
 });
 const allExited = () => Promise.all([...threads].map((thread) => once(thread, "exit")));
@@ -177,4 +181,18 @@ test.serial("a worker that returns after a reload follows the changes of its lim
   }
   await Promise.all([tasks.run("edited", null), tasks.run("edited", null)]);
   t.is(running, 2);
+});
+
+test.serial("threads load the application's code with the loader from --import [slow]", async (t) => {
+  const urlOf = (code) => `data:text/javascript,${encodeURIComponent(code)}`;
+  const loader = `import { registerHooks } from "node:module";
+    const aliases = { "app:handler": "${urlOf("export default () => 7")}", "app:node": "${import.meta.resolve("@coterie/cluster/thread")}" };
+    registerHooks({ resolve: (name, context, next) => next(aliases[name] ?? name, context) });`;
+  const program = `import { openCluster } from "${new URL("../src/index.ts", import.meta.url)}";
+    await using cluster = await openCluster({ inMemory: true, thread: new URL("app:node") });
+    const tasks = await cluster.tasks();
+    await tasks.work("job", new URL("app:handler"));
+    console.log(String(await tasks.run("job", null)));`;
+  const flags = [...process.execArgv, "--import", urlOf(loader), "--input-type=module", "-e", program];
+  t.is((await promisify(execFile)(process.execPath, flags)).stdout, "7\n");
 });

@@ -23,7 +23,7 @@ const graceMs = 3_000;
 const closingMs = 250;
 
 // The program is text, so that bundlers need no entry file for it. `postMessage` would drop an error's name and code.
-const program = `
+const program = `(load) => {
   const { parentPort, workerData: { url, hasReadSignal } } = process.getBuiltinModule("node:worker_threads");
   const { pack, unpack } = ${packingSource};
   const post = (type, value) => parentPort.postMessage({ type, packed: pack(value) });
@@ -95,7 +95,7 @@ const program = `
     }
     isOver = true;
   };
-  import(url).then((module) => {
+  load(url).then((module) => {
     // TypeScript compiles a default export to this form of CommonJS.
     const handler = module.default?.__esModule ? module.default.default : module.default;
     if (typeof handler !== "function") throw new Error("Its default export is not a function.");
@@ -109,7 +109,11 @@ const program = `
       } else inTrace(sent.trace, () => run(handler, unpack(sent.task)));
     });
     post("output");
-  }).catch((error) => post("error", describe(error)));`;
+  }).catch((error) => post("error", describe(error)));
+}`;
+
+/** A thread with `eval: true` would skip `--import`, and so the application's loader. The URL is short, because stacks show it. */
+const entry = `data:text/javascript,const get = process.getBuiltinModule; get("node:vm").runInThisContext(get("node:worker_threads").workerData.program)((url) => import(url))`;
 
 type Report =
   | { readonly type: "output" | "progress" | "write"; readonly value: unknown }
@@ -135,9 +139,10 @@ class HandlerThread {
   constructor(url: string, name: string, onEnd: (unreported: unknown) => void) {
     this.loaded = this.#call!.promise;
     this.#onEnd = onEnd;
+    // Bundlers take a URL within `new Worker` for a file to bundle.
+    const address = new URL(entry);
     this.#worker = withoutContext(
-      () =>
-        new Worker(program, { eval: true, workerData: { url, hasReadSignal: this.#hasReadSignal }, name }),
+      () => new Worker(address, { workerData: { program, url, hasReadSignal: this.#hasReadSignal }, name }),
     );
     this.#worker.on("message", ({ type, packed }) =>
       this.#receive({ type, value: unpackFromThread(packed) }),

@@ -93,9 +93,11 @@ export async function startThread(
     await (await lockFolder(directory))[Symbol.asyncDispose]();
   signal?.throwIfAborted();
   // A worker with a file would refuse some flags of this process, such as --input-type.
-  const worker = withoutContext(
-    () => new Worker(`import(${JSON.stringify(entry)})`, { eval: true, workerData, name: "coterie" }),
-  );
+  const code = `import(${JSON.stringify(entry)})`;
+  // With `eval`, a thread skips `--import`. Only the application's own entry may need its loader.
+  const isOurs = options.thread === true;
+  const program = isOurs ? code : new URL(`data:text/javascript,${encodeURIComponent(code)}`);
+  const worker = withoutContext(() => new Worker(program, { eval: isOurs, workerData, name: "coterie" }));
   const send = (message: ToThread): void =>
     worker.postMessage(message, "port" in message ? [message.port] : []);
   const failure = new AbortController();
