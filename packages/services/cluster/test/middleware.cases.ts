@@ -59,7 +59,8 @@ for (const [role, start] of Object.entries(roles))
       ];
       const [context, calls, contexts, all] = [new AsyncLocalStorage(), [], [], Promise.withResolvers()];
       const note = () => void (contexts.push(context.getStore()) === expected.length && all.resolve());
-      const middleware = ({ kind, name, input = "" }, next) => {
+      const middleware = ({ kind, name, input = "", error }, next) => {
+        if (error) return next();
         calls.push(`${kind} ${name} ${input}`);
         return context.run(calls.at(-1), next);
       };

@@ -1,16 +1,14 @@
 import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
-import { beginWork, callHandler, type HandlerCall } from "@coterie/host/internal";
+import { beginWork, type HandlerCall } from "@coterie/host/internal";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
-import {
-  InvalidInputError,
-  type Span,
-  type StandardSchema,
-  validateInput,
-} from "@coterie/service-blocks/internal";
+import type { HeldMessage } from "@coterie/queue/internal";
+import { InvalidInputError, retryDelayOf, type Span, validateInput } from "@coterie/service-blocks/internal";
+import { AttemptCall } from "./attempt-call.ts";
 import { AttemptReports } from "./attempt-reports.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "./definition.ts";
-import { TaskPostponedError } from "./errors.ts";
+import { TaskFailedError, TaskPostponedError } from "./errors.ts";
 import { type ChildResult, childResultOf } from "./flows.ts";
+import { RefusedInputs } from "./refused-inputs.ts";
 import { awaitsProgress, needsReply, type Replies } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 import { startProcess } from "./task-spans.ts";
@@ -108,6 +106,8 @@ class AttemptSignal {
   }
 }
 
+type RetryAfter = ((error: unknown, message: never) => unknown) | null | undefined;
+
 /** Calls the handler of one worker, and sends its progress and outputs. */
 export class Attempts {
   /** The name of the jobs. */
@@ -117,10 +117,20 @@ export class Attempts {
   readonly #replies: Replies;
   /** Coterie's own workers have no spans and no middleware. */
   readonly #isOwn: boolean;
+  readonly #retryAfterMs: RetryAfter;
+  readonly #refused: RefusedInputs;
   #warned = "";
   readonly #running: Set<AttemptSignal> = new Set();
 
-  constructor(host: Host, task: string | AnyTaskDefinition, replies: Replies, isOwn: boolean) {
+  constructor(
+    host: Host,
+    task: string | AnyTaskDefinition,
+    replies: Replies,
+    isOwn: boolean,
+    retryAfterMs?: RetryAfter,
+  ) {
+    this.#retryAfterMs = retryAfterMs;
+    this.#refused = new RefusedInputs(host.random);
     this.#isOwn = isOwn;
     this.#host = host;
     this.name = nameOf(task);
@@ -145,9 +155,14 @@ export class Attempts {
   ): Promise<unknown> {
     const span = this.#isOwn ? undefined : startProcess(message);
     span?.failOn(message.signal);
-    const describe = () => this.#callOf(message, message.body?.input);
+    const describe = (): HandlerCall | undefined => {
+      const { id, attempt, body } = message;
+      return this.#isOwn ? undefined : { kind: "job", name: this.name, id, attempt, input: body?.input };
+    };
     const output = Promise.resolve(
-      beginWork(this.#host, { describe }, () => this.#run(handler, message, span)),
+      beginWork(this.#host, { describe }, () =>
+        this.#run(handler, message as HeldMessage<TaskMessage<Input>>, span),
+      ),
     );
     if (span === undefined) return output;
     output.then(
@@ -157,31 +172,55 @@ export class Attempts {
     return output;
   }
 
-  #callOf({ id, attempt }: Delivery, input: unknown): HandlerCall | undefined {
-    return this.#isOwn ? undefined : { kind: "job", name: this.name, id, attempt, input };
+  /** Leaves the job to other workers, or throws the error if the attempt fails. */
+  #refuseInput(error: unknown, message: HeldMessage<unknown>, call: AttemptCall): void {
+    if (!(error instanceof InvalidInputError)) {
+      call.report(error);
+      throw error;
+    }
+    const refusal = this.#refused.add(message, error);
+    if (refusal !== "repeated") call.report(error, refusal === "last");
+    if (refusal === "last") failPermanently(message, error);
+    if (refusal === "first")
+      this.warn(
+        `A job waits for a worker that accepts its input, and fails if there is none within about three hours. ${error.message}`,
+      );
   }
 
   async #run<Input>(
     handler: (task: TaskContext<Input>) => unknown,
-    message: Delivery<TaskMessage<Input>>,
+    message: HeldMessage<TaskMessage<Input>>,
     span: Span | undefined,
   ): Promise<unknown> {
     const { id, attempt, body, key } = message;
     const { replyTo, scheduledAt, onChildFailure } = body;
+    const own = new AttemptSignal(message);
+    let refusedOutput: InvalidInputError | undefined;
+    const isFinal = (error: unknown): boolean =>
+      refusedOutput !== undefined ||
+      retryDelayOf(error, message as never, this.#retryAfterMs) === Number.POSITIVE_INFINITY;
+    const isCalledOff = (): boolean =>
+      isCancelled(message) || (own.signal ?? message.signal).reason instanceof StoppedError;
+    const parts = { host: this.#host, message, span, isOwn: this.#isOwn, isFinal, isCancelled: isCalledOff };
+    const call = new AttemptCall(parts, body.input);
     const children = message.children.map(childResultOf);
     const failed = onChildFailure === "continue" ? undefined : children.find(({ isDone }) => !isDone);
     if (failed !== undefined) {
       const reason = `its child ${failed.id} is not done: ${failed.error}`;
+      call.report(new TaskFailedError(this.name, id, reason, attempt, "failed", failed.cause), true);
       span?.fail({ name: "TaskFailedError", message: `The job has failed, because ${reason}` });
       return void message
         .reject({ reason, cause: failed.cause, retryAfterMs: Number.POSITIVE_INFINITY })
         .catch(() => {});
     }
     const schemas = this.#schemas;
-    const input = schemas.input
-      ? ((await parsed(schemas.input, body.input, `The input of ${this.name}`, message)) as Input)
-      : body.input;
-    const own = new AttemptSignal(message);
+    try {
+      if (schemas.input)
+        call.input = await validateInput(schemas.input, body.input, `The input of ${this.name}`);
+    } catch (error) {
+      this.#refuseInput(error, message, call);
+      return void span?.end({ "coterie.outcome": "requeued" });
+    }
     const reports = needsReply(replyTo) ? this.#replies.reportsTo(replyTo, this.name) : undefined;
     const { clock } = this.#host;
     let stored: AttemptReports | undefined;
@@ -192,7 +231,7 @@ export class Attempts {
     const late = (call: string): string =>
       `A handler of ${this.name} has called ${call} after it had ended. Is an await missing?`;
     const task = own.addTo<Omit<TaskContext<Input>, "signal">>({
-      input,
+      input: call.input as Input,
       id,
       idempotencyKey: idempotencyKeyOf(message),
       key,
@@ -219,19 +258,30 @@ export class Attempts {
     });
     let output: unknown;
     let wasCancelled = false;
-    this.#running.add(own);
-    try {
-      const parts = {
-        describe: () => this.#callOf(message, input),
-        span,
-        isPostponed: () => dueAt !== undefined,
-      };
-      output = await callHandler(this.#host, parts, () => handler(task));
+    // The handler may have returned early, so the job is not done.
+    const mustRepeat = (): boolean => own.signal?.aborted === true || stored?.isInterrupted === true;
+    const work = async (): Promise<unknown> => {
+      const returned = await handler(task);
+      output = returned;
       isOver = true;
       if (stored) await stored.close();
+      if (schemas.output && dueAt === undefined && !mustRepeat())
+        output = await validateInput(schemas.output, returned, `The output of ${this.name}`).catch(
+          (error) => {
+            if (error instanceof InvalidInputError) refusedOutput = error;
+            throw error;
+          },
+        );
+      return returned;
+    };
+    this.#running.add(own);
+    try {
+      await call.run(work, () => dueAt !== undefined);
     } catch (error) {
       isOver = true;
       if (stored) await stored.close().catch(() => {});
+      // Another attempt would repeat the work, and return the same.
+      if (refusedOutput) failPermanently(message, refusedOutput);
       wasCancelled = isCancelled(message);
       if (dueAt === undefined && !(own.signal?.reason instanceof StoppedError) && !wasCancelled) throw error;
     } finally {
@@ -242,12 +292,11 @@ export class Attempts {
       span?.end({ "coterie.outcome": "postponed" });
       return void message.requeue({ delayMs: Math.max(0, Math.ceil(dueAt - clock.now())) }).catch(() => {});
     }
-    // The handler may have returned early, so the job is not done.
-    if (own.signal?.aborted || wasCancelled || stored?.isInterrupted) {
+    if (mustRepeat() || wasCancelled) {
       span?.end({ "coterie.outcome": "requeued" });
       return void message.requeue().catch(() => {});
     }
-    if (schemas.output) output = await parsed(schemas.output, output, `The output of ${this.name}`, message);
+    if (!needsReply(replyTo)) call.reportIfNotKept(output);
     if (!needsReply(replyTo) || message.signal.reason instanceof StoppedError || isCancelled(message))
       return output;
     // The output is sent before the job is acknowledged. Otherwise, it would be lost if the process died in between.
@@ -278,20 +327,7 @@ function delayOf(due: number | Date, wall: number): number {
   );
 }
 
-/** A value that its schema refuses fails the job at once, because another attempt would not change it. */
-async function parsed(
-  schema: StandardSchema,
-  value: unknown,
-  what: string,
-  message: Delivery,
-): Promise<unknown> {
-  try {
-    return await validateInput(schema, value, what);
-  } catch (cause) {
-    if (cause instanceof InvalidInputError)
-      message
-        .reject({ reason: reasonOf(cause), cause, retryAfterMs: Number.POSITIVE_INFINITY })
-        .catch(() => {});
-    throw cause;
-  }
+function failPermanently(message: Delivery, cause: Error): never {
+  message.reject({ reason: reasonOf(cause), cause, retryAfterMs: Number.POSITIVE_INFINITY }).catch(() => {});
+  throw cause;
 }

@@ -53,14 +53,22 @@ test("a schema that transforms runs once between the caller's value and the hand
   t.deepEqual(await ask(({ tasks }) => tasks.run("visit", { link: "http://b/", times: 1 })), { text: "b" });
 });
 
-test("an invalid input that was added by name fails at once, and so does an invalid output", async (t) => {
-  const { ask } = await start();
+test("an invalid input that was added by name fails in the end, and an invalid output at once", async (t) => {
+  const { ask, world } = await start();
   const count = defineTask("count", { input: z.string(), output: z.number() });
   const [seen, errors] = [[], []];
   const onError = (error) => errors.push(error.code);
   await ask(({ tasks }) => tasks.work(count, ({ input }) => void seen.push(input), { onError }));
   const run = (input) => ask(({ tasks }) => tasks.run("count", input));
-  await t.throwsAsync(run(5), { code: "TASK_FAILED", message: /after 1 attempt:.*input of count/ });
+  const id = await ask(({ tasks }) => tasks.add("count", 5));
+  for (let i = 0; i < 60; i++) {
+    await world.runFor(100);
+    await ask(({ tasks }) => tasks.reschedule(id, 0));
+  }
+  await t.throwsAsync(
+    ask(({ tasks }) => tasks.result(id)),
+    { code: "TASK_FAILED", message: /after 60 attempts:.*input of count/ },
+  );
   await t.throwsAsync(run("a"), { code: "TASK_FAILED", message: /after 1 attempt:.*output of count/ });
   t.deepEqual(seen, ["a"]);
   t.deepEqual(errors, [invalid.code, invalid.code]);

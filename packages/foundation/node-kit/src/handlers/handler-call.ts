@@ -1,5 +1,17 @@
+/** What a report of an error needs. Only jobs, steps and failed runs have these members. */
+interface FailureDetails {
+  /** The option `key` of the job or of the run. */
+  readonly key?: string | undefined;
+  /** Whether no retry follows a failure. Read it after `next` has rejected, because some errors end the retries. */
+  readonly isLastAttempt?: boolean;
+  /** Whether the work was cancelled, or its worker stops, so that an error is no failure. Read it after `next` has rejected. */
+  readonly isCancelled?: boolean;
+  /** Present if the call only reports a failure outside the handler. `next` then runs no handler, and rejects with this error. */
+  readonly error?: unknown;
+}
+
 /** An attempt of a job, of a consumer's message, or of a worker's `onFailure`. */
-interface QueueCall {
+interface QueueCall extends FailureDetails {
   readonly kind: "job" | "job-failure" | "message";
   /** The name of the job or of the queue. */
   readonly name: string;
@@ -10,7 +22,7 @@ interface QueueCall {
 }
 
 /** An attempt of a workflow's step, or of its `onFailure`. */
-interface StepCall {
+interface StepCall extends FailureDetails {
   readonly kind: "step" | "run-failure";
   /** The workflow's type. */
   readonly name: string;
@@ -23,7 +35,7 @@ interface StepCall {
 }
 
 /** A method of an object, its `onConnect` or its `onDisconnect`. */
-interface MethodCall {
+interface MethodCall extends FailureDetails {
   readonly kind: "method";
   /** The object's type. */
   readonly name: string;
@@ -37,7 +49,7 @@ interface MethodCall {
 }
 
 /** An object's `onAlarm`, or its background work. */
-interface ObjectCall {
+interface ObjectCall extends FailureDetails {
   readonly kind: "alarm" | "background";
   /** The object's type. */
   readonly name: string;
@@ -47,7 +59,7 @@ interface ObjectCall {
 }
 
 /** The work of `lead`, or the `onChange` of documents. */
-interface NamedCall {
+interface NamedCall extends FailureDetails {
   readonly kind: "lead" | "document";
   /** The name of the election or of the document. */
   readonly name: string;

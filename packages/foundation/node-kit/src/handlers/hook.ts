@@ -80,6 +80,21 @@ export function callHandler(
   return span ? span.run(act) : act();
 }
 
+/**
+ * Passes a failure that no handler has thrown through the middleware, which cannot change the outcome. Never rejects. Do not let
+ * work wait for the result, because middleware may hang.
+ */
+export async function reportFailure(host: Host, parts: CallParts, error: unknown): Promise<void> {
+  if (hookOf(host).middleware === undefined) return;
+  try {
+    const call = parts.describe();
+    const describe = (): HandlerCall | undefined => call && Object.assign(call, { error });
+    await asRunningWork(() => callHandler(host, { describe, span: parts.span }, () => Promise.reject(error)));
+  } catch {
+    // The service stores and logs the failure itself.
+  }
+}
+
 const ownKey: unique symbol = Symbol.for("coterie.ownHandler");
 
 /** Marks a consumer that is a part of another service. The queue calls it directly, and leaves the hook to that service. */
