@@ -137,6 +137,45 @@ test("work problems: delays, pauses, rate limits and a long job are none [slow]"
   t.deepEqual(warnings, []);
 });
 
+test("work problems: a silent attempt and endless retries, but no declared or reported long work [slow]", async (t) => {
+  const { tasks, hangs, takes, release, expectAfter } = await setUp(t);
+  const reports = async ({ progress }) => {
+    for (let i = 0; i < 4; i++) await takes(20 * minute)().then(() => progress(i));
+  };
+  let id: number;
+  for (const [task, handler] of [
+    ["hung", hangs],
+    [defineTask("limited", { holdMsMax: 600 * minute }), hangs],
+    ["reports", reports],
+    ["polls", ({ postpone }) => postpone(5 * minute)],
+    [
+      defineTask("endless", { attemptsMax: Number.POSITIVE_INFINITY }),
+      () => Promise.reject(new Error("down")),
+    ],
+  ]) {
+    await tasks.work(task, handler);
+    id = await tasks.add(task, null);
+  }
+  await expectAfter(62, "stuck endless", "stuck hung");
+  release();
+  await tasks.cancel(id);
+  await expectAfter(1);
+});
+
+test("work problems: delayed jobs and parents of removed code, until they are purged [slow]", async (t) => {
+  const { cluster, tasks, expectAfter } = await setUp(t);
+  const later = { delayMs: 1_000 * minute };
+  const names = ["parent", "trial"];
+  const workers = await Promise.all(names.map((name) => tasks.work(name, () => {})));
+  await tasks.addFlow({ name: "parent", children: [{ name: "trial", ...later }] });
+  await expectAfter(1);
+  for (const worker of workers) await worker.close();
+  await expectAfter(9);
+  await expectAfter(2, "no-worker parent", "no-worker trial");
+  for (const name of names) await (await cluster.queues()).existing(name).purge();
+  await expectAfter(1);
+});
+
 test("work problems: expired jobs are listed for an hour, and the list is bounded", async (t) => {
   const { cluster, add, expectAfter, problems, gauge } = await setUp(t);
   await add(defineTask("code", { ttlMs: 1_000 }), 3);

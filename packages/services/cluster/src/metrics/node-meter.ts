@@ -62,14 +62,29 @@ export class NodeMeter {
   #isClosed = false;
 
   /** With `isStored`, the history is kept on the host's disk. */
-  static async open(host: Host, groups: OpenGroups, isStored: boolean): Promise<NodeMeter> {
-    return new NodeMeter(host, groups, await StoredHistory.openAll(host, isStored ? host.disk : undefined));
+  static async open(
+    host: Host,
+    groups: OpenGroups,
+    isStored: boolean,
+    assignsJobs = false,
+  ): Promise<NodeMeter> {
+    return new NodeMeter(
+      host,
+      groups,
+      await StoredHistory.openAll(host, isStored ? host.disk : undefined),
+      assignsJobs,
+    );
   }
 
-  private constructor(host: Host, groups: OpenGroups, histories: ReadonlyMap<MetricsPeriod, StoredHistory>) {
+  private constructor(
+    host: Host,
+    groups: OpenGroups,
+    histories: ReadonlyMap<MetricsPeriod, StoredHistory>,
+    assignsJobs: boolean,
+  ) {
     this.#host = host;
     this.#groups = groups;
-    this.#problems = new WorkProblems(host);
+    this.#problems = new WorkProblems(host, assignsJobs);
     this.#histories = histories;
     this.#sampledAt = host.clock.now();
   }

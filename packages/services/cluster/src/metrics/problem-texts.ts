@@ -1,6 +1,7 @@
 import type { LongWait } from "@coterie/queue/remote";
 import type { QueueOwner } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
+import { strandedAdvice } from "../problems/run-problems.ts";
 import type { RunCount } from "./run-counts.ts";
 
 const counted = (count: number, one: string, many = `${one}s`): string =>
@@ -21,10 +22,27 @@ function adviceFor({ kind, key, blocker, isOutgoing }: LongWait): string {
   return `Job ${blocker.id} has been running for ${timeText(blocker.runMs)}. If it hangs, cancel it and set holdMsMax. Otherwise, let more jobs run at a time.`;
 }
 
+const noWorkerAdvice =
+  "Start a worker for exactly this name. If the job was renamed, move the jobs to the new name. If it was removed, purge them.";
+
+function standstillText({ cause, queue, count, waitMs, blocker, reason = "" }: LongWait): string {
+  if (cause === "not-due")
+    return `The queue ${queue} has had no worker for ${timeText(waitMs)}, and ${counted(count, "job")} will need one later. ${noWorkerAdvice}`;
+  const [job, time] = [`Job ${blocker?.id} of ${queue}`, timeText(waitMs)];
+  const others = count > 1 ? ` Other jobs with this problem: ${count - 1}.` : "";
+  if (cause === "silent")
+    return `${job} is running, and has reported no progress for ${time}.${others} If it hangs, cancel it and restart its worker. Set holdMsMax to the longest time that it may take.`;
+  const error = `The last error: ${reason.slice(0, 300).toWellFormed()}`;
+  return cause === "declined"
+    ? `${job} has an input that workers have refused for ${time}.${others} Deploy a worker whose schema accepts it, or cancel the job. ${error}`
+    : `${job} has been failing for ${time}, and is still retried.${others} Remove the cause, or cancel the job. ${error}`;
+}
+
 export function waitProblem(wait: LongWait): WorkProblem {
   const { kind, queue: name, count, key, waitMs } = wait;
+  if (wait.cause) return { kind, name, count, text: standstillText(wait) };
   if (kind === "no-worker") {
-    const text = `The queue ${name} has no worker, and ${counted(count, "job waits", "jobs wait")}. Start a worker for exactly this name, or move or purge the jobs.`;
+    const text = `The queue ${name} has no worker, and ${counted(count, "job waits", "jobs wait")}. ${noWorkerAdvice}`;
     return { kind, name, count, text };
   }
   const jobs =
@@ -41,9 +59,11 @@ export function waitProblem(wait: LongWait): WorkProblem {
 
 export function ownerProblem(
   { kind, queue, count, waitMs }: LongWait,
-  { name, label }: QueueOwner,
+  { kind: owner, name, label }: QueueOwner,
 ): WorkProblem {
-  const advice = kind === "no-worker" ? "Start a worker that takes them." : "Check the logs of its workers.";
+  const orPurge = owner === "job" ? ` If onFailure was removed, purge the queue ${queue}.` : "";
+  const advice =
+    kind === "no-worker" ? `Start a worker that takes them.${orPurge}` : "Check the logs of its workers.";
   const text = `Of the ${label}, ${counted(count, "has", "have")} been waiting for up to ${timeText(waitMs)}. ${advice}`;
   return { kind, name: name || queue, count, text };
 }
@@ -58,15 +78,18 @@ export function workerProblem(name: string, count: number): WorkProblem {
   return { kind: "worker-lost", name, count, text };
 }
 
-export function runProblems({ workflow: name, isWorkflow, stranded, blocked }: RunCount): WorkProblem[] {
+export function runProblems(counts: RunCount): WorkProblem[] {
+  const { workflow: name, isWorkflow, stranded, blocked, stuck, orphaned = 0 } = counts;
   const some = (count: number): string =>
     `${counted(count, isWorkflow ? "run" : "alarm")} of ${name} ${count === 1 ? "is" : "are"}`;
   const problems: WorkProblem[] = [
     {
-      ...{ kind: "stranded", name, count: stranded },
-      text: `${some(stranded)} due, but no running process defines ${name} in a version that is new enough. Start a worker that does.`,
+      ...{ kind: "stranded", name, count: stranded || orphaned },
+      text: `${some(stranded || orphaned)} ${stranded ? "due" : "open"}, but no running process defines ${name} in a version that is new enough. ${strandedAdvice(isWorkflow)}`,
     },
-    { kind: "blocked", name, count: blocked, text: `${some(blocked)} blocked. The console shows why.` },
+    stuck && blocked === 0
+      ? { kind: "blocked", name, count: stuck.count, text: `${some(stuck.count)} stuck. ${stuck.reason}` }
+      : { kind: "blocked", name, count: blocked, text: `${some(blocked)} blocked. The console shows why.` },
   ];
   return problems.filter(({ count }) => count > 0);
 }

@@ -52,9 +52,15 @@ export const internalIn = (timing: JobWatch | undefined, queue: string): Interna
   internalQueueOf(queue, (name) => timing?.failureQueueOf?.(name));
 
 /** A wait in an internal queue counts for its job or workflow. The metrics allow one entry for each kind and name. */
-function waitProblems(timing: JobWatch | undefined, places: Map<string, string>): WorkProblem[] {
+function waitProblems(
+  timing: JobWatch | undefined,
+  places: Map<string, string>,
+  assignsJobs: boolean,
+): WorkProblem[] {
   const problems = (timing?.longWaits() ?? []).flatMap((wait) => {
     const internal = internalIn(timing, wait.queue);
+    // An assigned worker is unknown to its queue until a job is ready. Runs have a check of their own.
+    if (wait.cause === "not-due" && (assignsJobs || internal)) return [];
     if (internal === undefined) return waitProblem(wait);
     if (internal.owner) places.set(`${wait.kind} ${internal.owner.name}`, wait.queue);
     return internal.owner ? ownerProblem(wait, internal.owner) : [];
@@ -75,12 +81,14 @@ export class WorkProblems {
   /** The internal queue in which the work waits, by the kind and the name of its problem. */
   readonly places: Map<string, string> = new Map();
   readonly #host: Host;
+  readonly #assignsJobs: boolean;
   readonly #expired: Losses = new Losses();
   readonly #workers: Losses = new Losses();
   /** By name, because a queue with long jobs alternates between two kinds. */
   readonly #warned: Map<string, { seenAt: number; readonly times: Map<string, number> }> = new Map();
 
-  constructor(host: Host) {
+  constructor(host: Host, assignsJobs = false) {
+    this.#assignsJobs = assignsJobs;
     this.#host = host;
   }
 
@@ -100,7 +108,7 @@ export class WorkProblems {
       ms >= workerLostMs || !!timing?.hasSession(name);
     this.places.clear();
     const all = [
-      ...waitProblems(timing, this.places),
+      ...waitProblems(timing, this.places, this.#assignsJobs),
       ...runs.flatMap(runProblems),
       ...this.#expired.list(now, (_, ms) => ms >= expiredMs).map((loss) => expiryProblem(...loss)),
       ...this.#workers.list(now, isWorkerOver).map((loss) => workerProblem(...loss)),

@@ -67,7 +67,12 @@ export async function startNode(
 
     // 2. Open the calls between nodes, and the parts that measure and report.
     const groups = new Map<string, Group>();
-    const meter = await NodeMeter.open(host, groups, options.stateFolder !== undefined);
+    const meter = await NodeMeter.open(
+      host,
+      groups,
+      options.stateFolder !== undefined,
+      !!options.tasks?.assign,
+    );
     const rpc = stack.use(openCalls(host));
     const log = stack.use(new DecisionLog(host, membership, settings.log, options.decisionLog));
     const tell: Tell = (text, isProblem = true, kind = undefined) => {

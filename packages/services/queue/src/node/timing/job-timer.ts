@@ -7,6 +7,7 @@ import type { Queue } from "../../core/queue.ts";
 import { keyBacklogOf } from "./key-backlog.ts";
 import { LongWaits } from "./long-waits.ts";
 import { TimesByQueue } from "./ready-times.ts";
+import { Standstills } from "./standstills.ts";
 import type { JobListener, JobWatch, LongWait, QueueLoad } from "./timing.ts";
 
 /** The queues share this many keys for one measurement. */
@@ -48,6 +49,7 @@ export class JobTimer implements StateObserver, JobWatch {
   /** Since when messages have been behind others of their key. */
   #behind: TimesByQueue = new TimesByQueue();
   readonly #waits: WeakMap<Queue, LongWaits> = new WeakMap();
+  #standstills: WeakMap<Queue, Standstills> = new WeakMap();
   #restoredAt = 0;
   readonly #heldSince: Map<number, number> = new Map();
   #highestIndex = 0;
@@ -67,6 +69,7 @@ export class JobTimer implements StateObserver, JobWatch {
     const { queues, lastId, time } = this.#parts.machine.state;
     [this.#ready, this.#behind, this.#restoredAt] = [new TimesByQueue(), new TimesByQueue(), time];
     this.#heldSince.clear();
+    this.#standstills = new WeakMap();
     for (const queue of queues.values()) {
       if (hasDeadLetters(queue)) continue;
       this.#ready.add(queue.name, lastId, time, readyIn(queue));
@@ -89,6 +92,8 @@ export class JobTimer implements StateObserver, JobWatch {
 
   onChange(before: Message | undefined, after: Message | undefined): void {
     const { time, queues } = this.#parts.machine.state;
+    const home = before && queues.get(before.queue);
+    if (home) this.#standstillsOf(home).onChange(before, after, time);
     if (!(isBehind(before) && isBehind(after) && before.queue === after.queue)) {
       if (isBehind(before)) this.#behind.take(before.queue, before.id);
       if (isBehind(after)) this.#behind.add(after.queue, after.id, time);
@@ -124,6 +129,11 @@ export class JobTimer implements StateObserver, JobWatch {
     return this.#waits.get(queue)!;
   }
 
+  #standstillsOf(queue: Queue): Standstills {
+    if (!this.#standstills.has(queue)) this.#standstills.set(queue, new Standstills());
+    return this.#standstills.get(queue)!;
+  }
+
   /** All queues, except those for dead letters. */
   #workQueues(): Queue[] {
     const queues = [...this.#parts.machine.state.queues.values()];
@@ -146,8 +156,10 @@ export class JobTimer implements StateObserver, JobWatch {
     const shared = { state, now, heldSince, keysMax: keysForEach(queues) };
     return queues.flatMap((queue) => {
       const [ready, behind] = [this.#ready.get(queue.name), this.#behind.get(queue.name)];
-      if (ready === undefined && behind === undefined) return [];
-      return ifAvailable(() => this.#waitsOf(queue).find({ ...shared, queue, ready, behind })) ?? [];
+      const look = { ...shared, queue, ready, behind };
+      const inLine = (ready ?? behind) && ifAvailable(() => this.#waitsOf(queue).find(look));
+      const other = ifAvailable(() => this.#standstillsOf(queue).find(look));
+      return (inLine?.kind === "backlog" ? (other ?? inLine) : (inLine ?? other)) ?? [];
     });
   }
 

@@ -40,6 +40,10 @@ export interface LongWait {
   readonly blocker?: { readonly id: number; readonly runMs?: number } | undefined;
   /** Whether the messages are for another cluster. */
   readonly isOutgoing?: boolean;
+  /** Set for messages that are in no waiting line. `blocker` is then one of them. */
+  readonly cause?: "silent" | "declined" | "failing" | "not-due";
+  /** Why the blocker's last attempt has ended. */
+  readonly reason?: string;
 }
 
 export interface JobTiming {
