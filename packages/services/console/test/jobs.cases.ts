@@ -1,3 +1,4 @@
+import { defineTask } from "@coterie/cluster";
 import test from "ava";
 import { fail, visited } from "./clusters.ts";
 
@@ -11,7 +12,9 @@ test("the first page leads to failed jobs, which are retried one by one, by sele
   await fail(cluster, "other", ["x"]);
   const queues = await cluster.queues();
   const ready = async (name: string) => (await queues.existing(name).list()).messages.map(({ id }) => id);
-  await (await user.open()).follow("5 jobs have failed for good in mails. Remove the cause, then retry.");
+  await (await user.open()).follow(
+    '5 jobs have failed for good in mails. Remove the cause, then retry. The commands are "jobs retry NAME --all" and "jobs purge NAME --status failed".',
+  );
   t.regex(user.rows[0]!, /^mails #5 no such address 1 .*\{ order: 5 \}/);
   t.regex((await user.press("Retry job 2")).text, /1 job was queued again/);
   t.deepEqual(await ready("mails"), [2]);
@@ -119,4 +122,30 @@ test("the job outputs that runs wait for are not purged", async (t) => {
   await (await user.open("Queues", { search: reports.name })).press(`Purge ${reports.name}`);
   t.regex((await user.press("Purge")).text, /runs wait for the job outputs/);
   t.is((await reports.counts()).ready, 1);
+});
+
+test("a queue shows the settings in force, and counts its jobs like the page Jobs", async (t) => {
+  const { cluster, user } = await visited(t);
+  const tasks = await cluster.tasks();
+  await (await tasks.work(defineTask("hook", { rateMax: 3 }), () => {})).close();
+  await tasks.configure("hook", { concurrencyMax: 2 });
+  for (const delayMs of [0, 0, 600_000]) await tasks.add("hook", null, { key: "k", delayMs });
+  t.regex((await user.open("Queues")).rows[0]!, /^hook no worker 2 at a time, 3 per 1.0 s 2 1 0/);
+  t.regex((await user.press("Move hook")).text, /delayed jobs keep their times/);
+  t.regex(
+    (await user.open("Messages", { within: "hook" })).text,
+    /definition: rateMax 3\. .*configure or open: concurrencyMax 2/,
+  );
+});
+
+test("retrying the parent of a flow retries its failed child", async (t) => {
+  const { cluster, user } = await visited(t);
+  const tasks = await cluster.tasks();
+  let calls = 0;
+  await tasks.work("child", () => calls++ || Promise.reject(new Error("down")), { onError() {} });
+  await tasks.work("parent", () => "done");
+  const { id } = await tasks.addFlow({ name: "parent", children: [{ name: "child", attemptsMax: 1 }] });
+  await t.throwsAsync(tasks.result(id));
+  await (await user.open("Failed jobs")).press(`Retry job ${id}`);
+  t.is(await tasks.result(id), "done");
 });

@@ -79,7 +79,11 @@ export async function jobProblems(
           text: `${failed} A job that belongs to a run is retried with that run.`,
           isMinor: size <= sampleMax,
         }
-      : { ...problem, text: `${failed} Remove the cause, then retry.`, target: dead };
+      : {
+          ...problem,
+          text: `${failed} Remove the cause, then retry. The commands are "jobs retry NAME --all" and "jobs purge NAME --status failed".`,
+          target: dead,
+        };
   };
 
   const problems: ListedProblem[] = [];

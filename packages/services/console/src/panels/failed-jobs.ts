@@ -1,10 +1,20 @@
-import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
+import type { ClusterHandle } from "@coterie/cluster";
+import type { MessageInfo, MessagesPage } from "@coterie/queue";
 import { counted, distanceText } from "../format.ts";
 import type { Action, Panel, Row } from "../panel.ts";
 import { errorCell, jobRow } from "./job-cells.ts";
 import { type Job, jobFilters, jobSearch, jobsPage } from "./job-search.ts";
 import { refusalOf } from "./job-text.ts";
-import { moveAction, moveAll, nameFor, outcome, removeAction, stillThere, timeOf } from "./messages.ts";
+import {
+  isTask,
+  moveAction,
+  moveAll,
+  nameFor,
+  outcome,
+  removeAction,
+  stillThere,
+  timeOf,
+} from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
 import { isOpen, pageFrom } from "./services.ts";
 
@@ -36,6 +46,25 @@ export async function deadQueues(
   );
 }
 
+/** A parent that was only moved would fail again, so `tasks` retries it with its failed children. */
+async function retry(
+  reader: QueueReader,
+  messages: readonly MessageInfo[],
+  signal: AbortSignal,
+): Promise<number> {
+  const isParent = ({ childrenLeft, body }: MessageInfo): boolean =>
+    childrenLeft !== undefined && isTask(body);
+  const others = messages.filter((message) => !isParent(message));
+  const queues = await reader.queues(signal);
+  let count = await moveAll(queues, others, originOf, signal);
+  for (const { id } of messages.filter(isParent)) {
+    const tasks = (await reader.cluster.tasks({ signal })) as Awaited<ReturnType<ClusterHandle["tasks"]>>;
+    // A child may already have brought its parent back.
+    if ((await tasks.retry(id, { signal })) || !(await queues.inspect(id, { signal }))?.death) count++;
+  }
+  return count;
+}
+
 export function retryAction(reader: QueueReader): Action {
   return {
     label: "Retry",
@@ -45,7 +74,11 @@ export function retryAction(reader: QueueReader): Action {
       const refused = messages.filter(refusalOf).length;
       if (refused > 0 && refused === messages.length)
         throw new Error(`The job was not retried. ${refusalOf(messages[0])}`);
-      const moved = await moveAll(queues, messages, originOf, signal);
+      const moved = await retry(reader, messages, signal);
+      if (moved === 0 && messages.some(({ outcomes }) => outcomes?.some(({ isDone }) => !isDone)))
+        throw new Error(
+          "The job was not retried, because a child that it needs cannot be retried. Add the flow again.",
+        );
       const rest = refused > 0 ? ` ${counted(refused, "job")} cannot be retried; a job's page says why.` : "";
       return outcome(moved, ids.slice(refused), "job", "queued again") + rest;
     },
@@ -53,11 +86,12 @@ export function retryAction(reader: QueueReader): Action {
 }
 
 /** Goes through the jobs once, by their numbers. So a job that fails again at once is not retried twice. */
-async function retryEach(queues: Queues, dead: KnownQueue, signal: AbortSignal): Promise<number> {
+async function retryEach(reader: QueueReader, dead: KnownQueue, signal: AbortSignal): Promise<number> {
+  const queues = await reader.queues(signal);
   let [moved, left] = [0, sizeOf(dead)];
   for (let after: string | undefined = ""; left > 0 && after !== undefined; ) {
     const page: MessagesPage = await queues.existing(dead.name).list({ after, limit: 1_000, signal });
-    moved += await moveAll(queues, page.messages, originOf, signal);
+    moved += await retry(reader, page.messages, signal);
     left -= page.messages.length;
     after = page.next;
   }
@@ -72,7 +106,7 @@ export function failedPanel(reader: QueueReader): Panel {
     const queues = await reader.queues(signal);
     let moved = 0;
     for (const queue of dead)
-      moved += await retryEach(queues, queue, signal).catch((error: Error) => {
+      moved += await retryEach(reader, queue, signal).catch((error: Error) => {
         // While a node is down, the group may not accept commands for single messages yet. It can still move a whole queue.
         if (error.name !== "MembersBehindError" || queue.sources.length !== 1) throw error;
         return queues.existing(queue.name).moveTo(queue.sources[0]!, { signal });

@@ -29,7 +29,7 @@ export const nameFor =
 
 const taskKeys = ["input", "idempotencyKey", "replyTo", "scheduledAt", "onChildFailure", "trace", "run"];
 
-function isTask(body: unknown): body is { readonly input: unknown } {
+export function isTask(body: unknown): body is { readonly input: unknown } {
   if (typeof body !== "object" || body === null || !("input" in body)) return false;
   return Object.keys(body).every((key) => taskKeys.includes(key));
 }
@@ -111,9 +111,13 @@ export async function checkTarget(reader: QueueReader, target: string, signal: A
     throw new Error(`There is no queue ${target}. Choose a queue that exists.`);
 }
 
+export const moveExplanation =
+  "Jobs keep their ids, and delayed jobs keep their times. Running jobs stay. The workers of the other queue must accept the inputs.";
+
 export function moveAction(reader: QueueReader, noun: Noun): Action {
   return {
     label: "Move",
+    explanation: moveExplanation,
     field: targetField(reader),
     async run(ids, signal, context) {
       const { value } = context;

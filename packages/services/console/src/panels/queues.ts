@@ -9,6 +9,7 @@ import {
   detailsOf,
   identityOf,
   moveAction,
+  moveExplanation,
   nameFor,
   previewOf,
   removeAction,
@@ -17,6 +18,7 @@ import {
   timeOf,
 } from "./messages.ts";
 import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
+import { limitsText, settingsText } from "./queue-settings.ts";
 import { isOpen, pageFrom } from "./services.ts";
 
 const purge = "Delete all waiting messages";
@@ -35,24 +37,24 @@ const isStuck = ({
   !isPaused &&
   oldestAgeMs > stuckMs;
 
-function stateOf(queue: KnownQueue): Cell {
+function stateOf(queue: KnownQueue): Extract<Cell, { text: unknown }> {
   const { consumers, held, isPaused } = queue.counts;
   if (isPaused) return { text: "paused", as: "badge", tone: "warn" };
-  if (consumers > 0) return { text: counted(consumers, "consumer"), as: "badge", tone: "good" };
+  if (consumers > 0) return { text: counted(consumers, "worker"), as: "badge", tone: "good" };
   if (held > 0) return { text: "in use", as: "badge", tone: "good" };
-  return { text: "no consumer", as: "badge", tone: isStuck(queue) ? "bad" : "quiet" };
+  return { text: "no worker", as: "badge", tone: isStuck(queue) ? "bad" : "quiet" };
 }
 
-function queueRow(queue: KnownQueue, dead: KnownQueue | undefined): Row {
+function queueRow(queue: KnownQueue, dead: KnownQueue | undefined, limits: string | undefined): Row {
   const { name, counts } = queue;
-  const { ready, waiting, held, bytes, isPaused, oldestAgeMs } = counts;
+  const { ready, waiting, delayed, held, bytes, isPaused, oldestAgeMs } = counts;
   const failed = dead === undefined ? 0 : sizeOf(dead);
   return {
     id: name,
     cells: [
       { text: name, link: { panel: "Messages", within: name } },
-      stateOf(queue),
-      ...[ready, waiting, held].map((text) => ({ text })),
+      { ...stateOf(queue), note: limits },
+      ...[ready + waiting - delayed, delayed, held].map((text) => ({ text })),
       failed === 0 ? 0 : { text: failed, tone: "bad", link: { panel: failedTitle, within: name } },
       { bytes },
       oldestAgeMs === undefined ? "" : durationText(oldestAgeMs),
@@ -79,24 +81,32 @@ export function queuesPanel(reader: QueueReader): Panel {
     ids.length === 1 ? `The queue ${ids[0]} was` : `${ids.length} queues were`;
   return {
     title: "Queues",
-    columns: ["queue", "state", "ready", "delayed", "in progress", "failed", "size", "oldest"],
+    columns: ["queue", "state", "waiting", "delayed", "running", "failed", "size", "oldest"],
     search: "Name of a queue",
     rows: ({ signal, search, pageOf }) =>
       pageFrom(cluster, "queues", async () => {
         const all = await reader.all(signal);
         const byName = new Map(all.map((queue) => [queue.name, queue]));
         // Dead letters are shown in the row of the queue that they came from. A search also finds their own queue.
-        const shown = all.filter(({ name, kind, sources, counts }) => {
-          if (kind === "internal") return counts.isPaused || name === search;
+        const shown = all.filter((queue) => {
+          const { name, kind, sources, counts } = queue;
+          if (kind === "internal") return counts.isPaused || name === search || isStuck(queue);
           const isOfInterest = kind === "dead" && (sources.length === 0 || counts.consumers > 0);
           return search !== "" || kind === "work" || counts.isPaused || isOfInterest;
         });
         const page = pageOf(
           shown,
           ({ name }) => name,
-          (queue) => queueRow(queue, byName.get(queue.deadLetters ?? "")),
+          ({ name }) => ({ id: name, cells: [] }),
         );
-        return { ...page, empty: "There are no queues." };
+        const queues = await reader.queues(signal);
+        const rows = page.rows.map(async ({ id }) => {
+          const queue = byName.get(id)!;
+          // The queue may have been removed since the listing.
+          const limits = await limitsText(queues.existing(id), signal).catch(() => "limits unknown");
+          return queueRow(queue, byName.get(queue.deadLetters ?? ""), limits);
+        });
+        return { ...page, rows: await Promise.all(rows), empty: "There are no queues." };
       }),
     actions: [
       {
@@ -116,6 +126,7 @@ export function queuesPanel(reader: QueueReader): Panel {
       {
         label: moveEverything,
         button: "Move",
+        explanation: `Waiting and delayed jobs are moved. ${moveExplanation}`,
         field: targetField(reader),
         async run(ids, signal, { value }) {
           demandRemovable(ids);
@@ -129,7 +140,7 @@ export function queuesPanel(reader: QueueReader): Panel {
         label: purge,
         button: "Purge",
         asksFirst: true,
-        explanation: "Ready and delayed messages are deleted. This cannot be undone.",
+        explanation: "Waiting and delayed messages are deleted. This cannot be undone.",
         async run(ids, signal) {
           demandRemovable(ids);
           const deleted = await each(ids, signal, (queue) => queue.purge({ signal }));
@@ -147,6 +158,7 @@ export function queuesPanel(reader: QueueReader): Panel {
   };
 }
 
+const stateWords = { ready: "waiting", delayed: "delayed", blocked: "waiting", held: "running" } as const;
 const stateTones = { ready: undefined, delayed: "quiet", blocked: "quiet", held: "lead" } as const;
 
 /** The messages of one queue. */
@@ -157,14 +169,14 @@ export function messagesPanel(reader: QueueReader): Panel {
     const note = {
       ready: undefined,
       delayed: `for ${durationText(dueInMs)}`,
-      blocked: "by its key",
-      held: `by ${heldBy}`,
+      blocked: message.childrenLeft ? "for its children" : "for its key",
+      held: `on ${heldBy}`,
     }[state];
     return {
       ...identityOf(message),
       cells: [
         { text: `#${id}`, link: linkToJob(id) },
-        { text: state, as: "badge", tone: stateTones[state], note },
+        { text: stateWords[state], as: "badge", tone: stateTones[state], note },
         attempt,
         { bytes },
         timeOf(putAt),
@@ -185,10 +197,14 @@ export function messagesPanel(reader: QueueReader): Panel {
         const queue = (await reader.all(query.signal)).find(({ name }) => name === query.within);
         if (queue === undefined) return { rows: [], empty: "There is no such queue." };
         const { consumers, isPaused } = queue.counts;
+        const settings = await settingsText(
+          (await reader.queues(query.signal)).existing(queue.name),
+          query.signal,
+        );
         return {
           ...(await reader.messages(queue.name, query, rowOf)),
           links: [{ text: failedTitle, link: { panel: failedTitle, within: queue.name } }],
-          summary: `${counted(sizeOf(queue), "message")}, ${counted(consumers, "consumer")}.`,
+          summary: `${counted(sizeOf(queue), "message")}, ${counted(consumers, "worker")}. ${settings}`,
           warning: isPaused ? "The queue is paused." : undefined,
           empty: "The queue is empty.",
         };
