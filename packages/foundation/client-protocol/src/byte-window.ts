@@ -18,24 +18,22 @@ export class ByteWindow {
   #bytesMax = 0;
   #overdraftBytes = 0;
   #unprobedBytes = 0;
-  #probes = 0;
+  /** When the probes without a receipt were sent, and how long the last receipt took. */
+  readonly #probedAt: number[] = [];
+  roundMs = 0;
 
   constructor(clock: Clock) {
     this.#window = new Window(limits, clock.wall() - clock.now());
     this.#adjust();
   }
 
-  get inFlight(): number {
-    return this.#window.bytes;
-  }
-
   get isOpen(): boolean {
-    return this.#probes === 0 || this.inFlight < this.#bytesMax;
+    return this.#probedAt.length === 0 || this.#window.bytes < this.#bytesMax;
   }
 
   /** The window also shrinks under a queue that other traffic has caused. Brief answers must then still keep up with the calls. */
   get isOpenForBrief(): boolean {
-    return this.isOpen || this.inFlight < this.#overdraftBytes;
+    return this.isOpen || this.#window.bytes < this.#overdraftBytes;
   }
 
   /** Returns whether a probe must follow. */
@@ -48,12 +46,13 @@ export class ByteWindow {
   probed(now: number): void {
     this.#window.asked(now);
     this.#unprobedBytes = 0;
-    this.#probes++;
+    this.#probedAt.push(now);
   }
 
   /** A receipt confirms all that was sent before its probe. Throws `RangeError` if no probe waits for one. */
   confirmed(now: number, peerClock: number | undefined): void {
-    if (this.#probes-- === 0) throw new RangeError("A receipt has no probe.");
+    if (this.#probedAt.length === 0) throw new RangeError("A receipt has no probe.");
+    this.roundMs = now - this.#probedAt.shift()!;
     this.#window.answered(now, peerClock);
     this.#adjust();
   }

@@ -7,10 +7,6 @@ export class Queue<Item> {
     return this.#added.length + this.#reversed.length;
   }
 
-  get first(): Item | undefined {
-    return this.#reversed.at(-1) ?? this.#added[0];
-  }
-
   add(item: Item): void {
     this.#added.push(item);
   }

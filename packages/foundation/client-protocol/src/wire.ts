@@ -67,9 +67,6 @@ export class Wire<Sent extends Parcel> {
   readonly #arriving: Map<number, { readonly value: Uint8Array; length: number }> = new Map();
   /** How many more bytes the side lane has sent than the main lane, while both had parcels. */
   #sideLead = 0;
-  /** When the probes without a receipt were sent, and how long the last receipt took. */
-  readonly #probedAt: number[] = [];
-  #roundMs = 0;
   #isHeld = false;
   #cancelFlush: Cancel | undefined;
 
@@ -114,7 +111,6 @@ export class Wire<Sent extends Parcel> {
   /** Asks the other end for a receipt. */
   probe(now: number): void {
     this.#window.probed(now);
-    this.#probedAt.push(now);
     this.#writer.add({ kind: kinds.probe, number: 0 });
     this.flush();
   }
@@ -138,8 +134,8 @@ export class Wire<Sent extends Parcel> {
       (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpenFor(parcel))
     )
       return this.#write(parcel, parcel.value, true, now);
-    const { deadline = Infinity, limitMs = Infinity } = parcel.read ?? {};
-    const place = { parcel, left: length, cost: length, since: now, deadline, limitMs };
+    const { deadline = Infinity, limitMs = Infinity, signalMs } = parcel.read ?? {};
+    const place = { parcel, left: length, cost: length, since: now, deadline, limitMs, signalMs };
     const lane = this.#laneOf(parcel);
     lane.queue.add(place, now);
     lane.bytes += length;
@@ -191,7 +187,7 @@ export class Wire<Sent extends Parcel> {
       if (bytes === left) {
         this.#places.delete(parcel.number);
         lane.current = undefined;
-        lane.queue.completed(now - lane.startedAt + this.#roundMs, now);
+        lane.queue.completed(now - lane.startedAt + this.#window.roundMs, now);
       }
       this.#write(parcel, parcel.value.subarray(from, from + bytes), bytes === left, now);
     }
@@ -215,10 +211,7 @@ export class Wire<Sent extends Parcel> {
     if (kind === kinds.receipt || kind === kinds.hold) {
       const now = this.#clock.now();
       if (kind === kinds.hold) this.#isHeld = number === 1;
-      else {
-        this.#window.confirmed(now, number || undefined);
-        this.#roundMs = now - this.#probedAt.shift()!;
-      }
+      else this.#window.confirmed(now, number || undefined);
       return void this.#pump(now);
     }
     if (kind === kinds.cancel) this.#arriving.delete(number);

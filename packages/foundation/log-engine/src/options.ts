@@ -82,6 +82,8 @@ export interface ProposeOptions extends Wait {
         readonly caller?: object;
         /** @internal */
         readonly timeLimit?: TimeLimit | undefined;
+        /** @internal */
+        readonly signalMs?: number | undefined;
       }
     | undefined;
 }

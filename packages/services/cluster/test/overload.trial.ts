@@ -176,6 +176,24 @@ for (const id of ["client", "d"])
     t.true(calls.every(({ value }) => value));
   });
 
+for (const [id, name] of [
+  ["a", "store"],
+  ["client", "queue"],
+  ["d", "store"],
+])
+  test.serial(`a burst whose calls end by their signals fills the link: ${id}, ${name}`, async (t) => {
+    const { service, ...group } = await narrowed(id, 2, async (cluster) =>
+      name === "store" ? cluster.store() : (await cluster.queues()).open("jobs"),
+    );
+    const seen = await burst({ ...group, renew: async () => true }, [id], capacity, ({ host }) => {
+      const limit = new AbortController();
+      sleep(host.clock, 3_000).then(() => limit.abort(new DOMException("Too late.", "TimeoutError")));
+      const wait = { signal: limit.signal };
+      return name === "store" ? service.put("key", value, wait) : service.put(value, wait);
+    });
+    t.true(seen.used >= 0.8 && seen.afterMs < 1_000, JSON.stringify(seen));
+  });
+
 // The client's window holds 14 s of the larger values, and 4 s of the smaller ones.
 for (const bytes of [10_000, 3_000])
   test.serial(`a follower's client fills the link with ${bytes} bytes a call, and recovers`, async (t) => {

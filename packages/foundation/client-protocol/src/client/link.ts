@@ -11,6 +11,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
+import { SignalLimits } from "@coterie/log-engine/internal";
 import { encodePooled } from "@coterie/state-machine";
 import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
 import { type Feature, MissingFeatures } from "../features.ts";
@@ -53,6 +54,7 @@ export class Link implements Disposable {
   readonly #options: LinkOptions;
   readonly #hello: Hello;
   readonly #calls: OpenCalls = new OpenCalls((call, error) => this.#refuse(call, error));
+  readonly #signals: SignalLimits = new SignalLimits();
   readonly #lineOwner: LineOwner;
   readonly #search: Search;
   readonly #move: Move;
@@ -200,15 +202,17 @@ export class Link implements Disposable {
       throw new OptionError(`timeoutMs must be a number of milliseconds, not ${String(timeoutMs)}.`);
     options.signal?.throwIfAborted();
     if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, false);
+    const now = this.clock.now();
+    const isSpared = options.isPoll || options.isUrgent || options.isPatient;
+    const signalMs = isSpared ? undefined : this.#signals.begin(options.signal, now);
     // Earlier gateways ignore the time limit.
     const { ms = timeoutMs, isRenewed = false } = options.timeLimit ?? {};
     const value = options.isPoll
       ? encode([method, argument])
-      : encodePooled([method, argument, Math.ceil(ms), isRenewed]);
+      : encodePooled([method, argument, Math.ceil(ms), isRenewed, signalMs ?? null]);
     if (value.length > remoteLimits.callBytesMax)
       throw new CommandTooLargeError(value.length, remoteLimits.callBytesMax);
-    const now = this.clock.now();
-    const call = this.#calls.add(method, value, now, timeoutMs, options);
+    const call = this.#calls.add(method, value, now, timeoutMs, options, signalMs);
     const release = options.isBackground ? undefined : this.hold();
     const answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
     this.#counts.calls++;
@@ -229,7 +233,11 @@ export class Link implements Disposable {
       const mayCommit = this.#giveUp(number);
       return isShed ? refusal(now - call.since) : this.timedOut(timeoutMs, mayCommit);
     },
-    aborted: (number) => void this.#giveUp(number),
+    aborted: (number) => {
+      const { options, since, signalMs } = this.#calls.get(number)!;
+      if (signalMs !== undefined) this.#signals.failed(options.signal, since, this.clock.now());
+      this.#giveUp(number);
+    },
   };
 
   /** The log's `TimeoutError`, with what this link knows about the cause. */

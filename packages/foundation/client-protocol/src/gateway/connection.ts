@@ -377,11 +377,11 @@ export class Connection implements Caller {
   #begin(call: RunningCall, bytes: Uint8Array): unknown {
     const { host, counts } = this.#gateway;
     const { value, cost } = decoded("The call", bytes);
-    const [name, argument, limitMs, isRenewed] = Array.isArray(value) ? value : [];
+    const [name, argument, limitMs, isRenewed, signalMs] = Array.isArray(value) ? value : [];
     if (typeof name !== "string") throw new OptionError("The call is malformed.");
     if (name === "ping") return null;
     counts.calls++;
-    call.limitTo(limitMs, isRenewed === true);
+    call.limitTo(limitMs, isRenewed === true, signalMs);
     call.bytes = cost;
     call.countIn(this.#callMemory);
     this.#runningBytes += cost;

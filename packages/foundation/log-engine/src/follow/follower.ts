@@ -12,11 +12,12 @@ import {
 import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
-import type { FollowedCommand, FollowResponse, ForwardResponse } from "../gen/follow.ts";
+import type { FollowedCommand, FollowResponse, ForwardRequest, ForwardResponse } from "../gen/follow.ts";
 import { inTurns } from "../node/pauses.ts";
 import { StateGate } from "../node/state-gate.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
+import { SignalLimits } from "../overload/time-limit.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
 import {
@@ -100,6 +101,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   /** The asynchronous command that is running. */
   #applying: Promise<unknown> | undefined;
   readonly #renewed: RenewedCalls<ForwardResponse>;
+  readonly #signals: SignalLimits = new SignalLimits();
   readonly #leaderFinder: LeaderFinder = new LeaderFinder((leader) => this.#canFollow(leader));
 
   constructor(host: Host, options: FollowOptions<Command, Result, Query, Answer>, channels?: FollowChannels) {
@@ -278,12 +280,14 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#counts.proposals++;
     const bytes = this.#machine.commands.encode(command);
     const { isRenewed } = options.timeLimit ?? {};
-    const { result, index, leader } = await (isRenewed
-      ? this.#renewed.run((wait) => this.#forward("A proposal", bytes, wait), bytes.length, {
-          signal,
-          timeoutMs,
-        })
-      : this.#forward("A proposal", bytes, { signal, timeoutMs }));
+    const since = this.#host.clock.now();
+    const signalMs = options.caller?.signalMs ?? this.#signals.begin(signal, since);
+    const wait = { signal, timeoutMs };
+    const send = (within: Wait & { readonly timeoutMs: number }): Promise<ForwardResponse> =>
+      this.#forward("A proposal", { command: bytes, signalMs }, within);
+    const answer = isRenewed ? this.#renewed.run(send, bytes.length, wait) : send(wait);
+    if (signal) answer.catch(() => this.#signals.failed(signal, since, this.#host.clock.now()));
+    const { result, index, leader } = await answer;
     this.#leaderFinder.answered(this.#members.current, leader);
     // The next read here must see this command, so wait for it. The command has taken effect, even if the wait is interrupted.
     const left = isRenewed ? timeoutMs : Math.max(0, deadline - this.#host.clock.now());
@@ -304,18 +308,18 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   async barrier(wait: Wait = {}): Promise<void> {
     const { timeoutMs = this.#timeoutMs, signal } = wait;
     const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
-    const { index } = await this.#forward("A read", undefined, { signal, timeoutMs });
+    const { index } = await this.#forward("A read", {}, { signal, timeoutMs });
     await this.#applies(index, { signal }, Math.max(0, deadline - this.#host.clock.now()));
   }
 
   /** Sends a member a command, or a request for the commit index. */
   #forward(
     what: string,
-    command: Uint8Array | undefined,
+    request: ForwardRequest,
     wait: Wait & { readonly timeoutMs: number },
   ): Promise<ForwardResponse> {
-    const isQuestion = command === undefined;
-    return this.#members.send({ what, method: methods.forward, request: { command }, isQuestion }, wait);
+    const isQuestion = request.command === undefined;
+    return this.#members.send({ what, method: methods.forward, request, isQuestion }, wait);
   }
 
   status(): LogStatus {

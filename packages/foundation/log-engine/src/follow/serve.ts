@@ -187,25 +187,30 @@ function serveFollowers<Command, Result, Query, Answer>(
 
   /** The nodes with open commands. They take turns in the log's queue. */
   const senders = new Map<NodeId, { open: number }>();
-  const propose = async (command: Command, call: IncomingCall, timeoutMs: number): Promise<Result> => {
+  const propose = async (
+    command: Command,
+    call: IncomingCall,
+    timeoutMs: number,
+    signalMs?: number,
+  ): Promise<Result> => {
     const sender = senders.get(call.from) ?? { open: 0 };
     if (sender.open++ === 0) senders.set(call.from, sender);
-    // Listening to the signal costs more than most commands, so only a long wait does.
-    const signal = timeoutMs > renewedMsMax / 2 ? call.signal : undefined;
+    // Listening to the signal costs more than most commands, so only a call that may be cancelled does.
+    const signal = signalMs !== undefined || timeoutMs > renewedMsMax / 2 ? call.signal : undefined;
     try {
-      return await log.propose(command, { timeoutMs, signal, caller: { caller: sender } });
+      return await log.propose(command, { timeoutMs, signal, caller: { caller: sender, signalMs } });
     } finally {
       if (--sender.open === 0) senders.delete(call.from);
     }
   };
 
-  const forward = ({ command }: ForwardRequest, call: IncomingCall): Promise<ForwardResponse> =>
+  const forward = ({ command, signalMs }: ForwardRequest, call: IncomingCall): Promise<ForwardResponse> =>
     answer(call, async ({ timeoutMs }) => {
       demandMember(call.from);
       const result =
         command === undefined
           ? await barrier({ timeoutMs })
-          : encoded(await propose(feed.machine.commands.decode(command), call, timeoutMs));
+          : encoded(await propose(feed.machine.commands.decode(command), call, timeoutMs, signalMs));
       // The caller waits until its copy has reached this index. Wake the feed, in case no command follows.
       feed.wake();
       return result;
