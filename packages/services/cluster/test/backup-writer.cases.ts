@@ -83,7 +83,9 @@ test("staging with another name never replaces or prunes a cluster that is down 
     for (let i = 0; i < 3; i++) await site.write(id, "test").then(() => site.skip([id], 13 * hourMs));
     await close(site, id);
   }
+  t.regex(site.said, /restored as a copy/);
   t.is(await site.read(), "first");
+  t.notRegex(site.said, /If you need that data/);
   await site.start("a");
   t.is(problemOf(site.nodes), undefined);
 });

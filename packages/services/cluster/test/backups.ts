@@ -89,7 +89,7 @@ export async function single(seed, settings, ids = ["a"]) {
 export const restored = (bucket, more = {}) => single("restored", restoreFrom(bucket.view(), more));
 
 const stillClock = { now: () => 0, wall: () => 0, wake: () => () => {} };
-const archiveOf = (bucket) =>
+export const archiveOf = (bucket) =>
   new Archive({ bucket: bucket.view(), key }, stillClock, new AbortController().signal);
 export const problemsOf = (bucket) => findProblems(archiveOf(bucket));
 export const rangesOf = (bucket) => findRanges(archiveOf(bucket));

@@ -44,7 +44,7 @@ export interface BranchStart {
   readonly time: number;
   /** Set once the branch stays the default, whatever earlier branches do. */
   readonly isSettled?: boolean;
-  /** Set if the branch has not replaced the backup's writer, as that of staging. */
+  /** Set if the branch has not replaced the backup's writer, as that of staging. Missing up to 0.3.0. */
   readonly isCopy?: boolean;
 }
 
@@ -74,8 +74,8 @@ export interface SegmentHeader {
   readonly run: Run;
   /** Missing in the first branch. */
   readonly branch?: BranchStart | undefined;
-  /** Only from 0.3.0 and earlier: a branch that is the default if it has gone on after this segment of it. */
-  readonly rival?: Omit<Place, "run"> | undefined;
+  /** From 0.3.0 and earlier: a branch that is the default if it has gone on after this segment of it. Repeated up to that age. */
+  readonly rival?: (Omit<Place, "run"> & { readonly untilAgeMs: number }) | undefined;
   /** Set if the cluster's only voter has stopped after this segment. */
   readonly isClosed?: true | undefined;
   readonly cluster: string;

@@ -35,6 +35,9 @@ export class BehindError extends ClusterBackupError {}
 /** Another cluster has become the backup's writer. */
 export class ReplacedError extends BehindError {}
 
+/** A branch that 0.3.0 has named as a rival settles at this age. A cluster that still runs has dropped that name by then. */
+const rivalSettlesMs = 86_400_000;
+
 const advice =
   "To continue with the backup's data, restore it into empty folders. To keep this folder's data, give the cluster another COTERIE_BACKUP_URL.";
 
@@ -50,7 +53,7 @@ export class Ownership {
   #lookAt = 0;
   /** A segment tells the author of a claim that this cluster still runs. */
   owesAnswer = false;
-  isSurveyDue = false;
+  #isSurveyDue = false;
   /** If this cluster is the backup's writer: its branch and the ancestors of that. */
   line: readonly Branch[] = [];
   problem: string | undefined;
@@ -81,7 +84,7 @@ export class Ownership {
     this.#knownId = known && id;
     this.owesAnswer ||= newest > this.#newestClaim;
     this.#newestClaim = newest;
-    [this.isSurveyDue, this.line] = [false, []];
+    [this.#isSurveyDue, this.line] = [false, []];
   }
 
   /** `record` must be read after the survey. Throws `ClusterBackupError` if this cluster may not write. */
@@ -165,6 +168,9 @@ export class Ownership {
       const start = head?.header.branch;
       if (!start || id <= own.id || head.header.cluster !== this.#parts.cluster) return false;
       const isHeir = start.replaces.branch === own.id;
+      // Earlier releases let a cluster go on next to its heir. An upgrade must not stop it.
+      const hasGoneOn = own.last > start.replaces.number && !own.head?.header.rival;
+      if (isHeir && hasGoneOn && start.isCopy === undefined) return false;
       if (start.isSettled) return isHeir || own.head?.header.branch?.isSettled;
       // An earlier release begins its branch first, and a running writer answers afterwards.
       return isHeir && this.#knownId === undefined && start.replaces.number >= own.last;
@@ -186,7 +192,10 @@ export class Ownership {
       this.#branches.map((one) => (one === own ? next : one)),
       this.#parts.cluster,
     )!;
-    if (usual === next && own.head && !own.head.header.branch?.isCopy && this.#hasWritersName)
+    const { branch, ageMs = 0 } = own.head?.header ?? {};
+    const isContested =
+      ageMs < rivalSettlesMs && this.#branches.some(({ head }) => head?.header.rival?.branch === own.id);
+    if (usual === next && own.head && !branch?.isCopy && !isContested && this.#hasWritersName)
       this.line = lineOf(this.#branches, own);
     this.problem =
       usual === next
@@ -260,10 +269,10 @@ export class Ownership {
     const [root, now, next] = [this.#root, this.#parts.host.clock.now(), this.#newestClaim + 1];
     if (now >= this.#lookAt) {
       this.#lookAt = now + lookEveryMs;
-      if (await root.isClaimed(next)) this.isSurveyDue = true;
+      if (await root.isClaimed(next)) this.#isSurveyDue = true;
       else if (next > id + 1 && (await root.has(heirName(id))))
-        this.isSurveyDue ||= (await root.branchIds()).at(-1) !== this.#branches.at(-1)?.id;
+        this.#isSurveyDue ||= (await root.branchIds()).at(-1) !== this.#branches.at(-1)?.id;
     }
-    return this.isSurveyDue;
+    return this.#isSurveyDue;
   }
 }

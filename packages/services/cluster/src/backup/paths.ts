@@ -88,9 +88,10 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
 
 /** Warns of the branches that the operator may have meant instead. */
 function othersThan(chosen: Branch, branches: readonly Branch[]): string[] {
-  const others = branches.filter(
-    ({ id, head }) => id > chosen.id || (head?.header.time ?? 0) > chosen.head!.header.time,
-  );
+  const { cluster, time } = chosen.head!.header;
+  const others = branches
+    .filter(({ id, head }) => id > chosen.id || (head?.header.time ?? 0) > time)
+    .filter(({ head }) => !head?.header.branch?.isCopy || head.header.cluster === cluster);
   return others.map(({ id, head }) => {
     const start = `The restore has used branch ${chosen.id} of the backup. Branch ${id}`;
     if (!head) return `${start} cannot be read, and may have later data.`;

@@ -38,7 +38,7 @@ export async function awaitStop(
   asker: Asker,
   tell: (text: string, isProblem: boolean) => void,
 ): Promise<BranchStart["replaces"] | undefined> {
-  const text = `Another instance of cluster ${cluster} still writes to ${root.url}. Stop it before this one starts. For staging, set COTERIE_RESTORE to that URL, and give this cluster its own COTERIE_BACKUP_URL.`;
+  const text = `Another instance of cluster ${cluster} still writes to ${root.url}. Stop it before this one starts. For staging, set COTERIE_RESTORE to that URL and COTERIE_RESTORE_PAUSED to true, and give this cluster its own COTERIE_CLUSTER and COTERIE_BACKUP_URL.`;
   for (const until = asker.clock.now() + patienceMs; asker.clock.now() < until; ) {
     const asked = defaultBranch(await openBranches(root), cluster);
     if (asked?.head?.header.cluster !== cluster) return undefined;

@@ -314,9 +314,11 @@ export class Uploader implements Disposable {
       idsFrom: record.jump?.to ?? 0,
       branch: this.#start,
     };
+    const rival = fork ? undefined : this.#last?.header.rival;
     const common = {
       ...{ ...author, ...stamp, steadyTime, cluster: this.#parts.cluster, versions: logs.versions },
       clusterVersion: this.#parts.versions.writable,
+      rival: rival && (stamp.ageMs ?? 0) < rival.untilAgeMs ? rival : undefined,
       isClosed: this.#isClosed,
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
@@ -332,7 +334,9 @@ export class Uploader implements Disposable {
     this.#tokens = tokens;
     if (fork)
       this.#parts.tell(
-        `This cluster was ${fork.cause}, so it continues the backup at ${this.#root.url} as branch ${this.#branch}.`,
+        this.#start?.isCopy
+          ? `This cluster was ${fork.cause} as a copy. It writes to branch ${this.#branch} of ${this.#root.url}, and does not replace that backup's writer.`
+          : `This cluster was ${fork.cause}, so it continues the backup at ${this.#root.url} as branch ${this.#branch}.`,
       );
     if (uploaded?.run.id === this.#last!.header.run.id)
       await this.#addBase({ ...uploaded, author, point: this.#last!.number, time: stamp.time, steadyTime });

@@ -109,7 +109,8 @@ export async function meetOthers(parts: FirstStartParts, log: (text: string) => 
     const step: FirstStep = doubt === undefined ? wanted : { type: "wait", reason: doubt };
     if (step.type === "found") return { ...step, version: versionOfFounders(step.charter, answers) };
     if (step.type === "join") {
-      for (const answer of answers.values()) if (answer?.sizes) await parts.quotas.demandRoom(answer.sizes);
+      for (const answer of answers.values())
+        if (answer?.sizes) await parts.quotas.disk.demandRoom(answer.sizes);
       const restores = [...answers.values()].some((one) => one?.restores && (one.isMember || one.charter));
       return { type: "join", restores };
     }

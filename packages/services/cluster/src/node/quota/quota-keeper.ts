@@ -129,11 +129,6 @@ export class QuotaKeeper implements Disposable {
     return Object.fromEntries(whole.map(([name, [group]]) => [name, group!.use().usedBytes]));
   }
 
-  /** Throws `ClusterOptionError` if this node cannot hold data of these sizes. */
-  demandRoom(sizes: Sizes): Promise<void> {
-    return this.disk.demandRoom(sizes);
-  }
-
   /** The settings of a backup, with a backlog that follows its share of the disk. */
   withBacklogShare<Settings extends { readonly backlogBytesMax: number }>(settings: Settings): Settings {
     const share = (): number | undefined => this.disk.backlogBytesMax(this.#histories.length);
