@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import test from "ava";
 import { StoreClient } from "../src/client/client.ts";
+import { backup } from "../src/commands/backup.ts";
 import { watch } from "../src/commands/watch.ts";
 import { ClusterUnreachableError } from "../src/errors.ts";
 
@@ -44,4 +45,13 @@ test("watch outlasts an outage, but not a wrong address", async (t) => {
   const answers = [async () => undefined, fail, async () => interrupt.abort()];
   await watch({ get: () => answers.shift()() }, "a", interrupt.signal);
   t.is(answers.length, 0);
+});
+
+test("a backup without a majority says that the node has answered, and how to save the data", async (t) => {
+  const body = JSON.stringify({ error: { message: "No leader.", mayHaveHappened: false } });
+  const node = await gateway(t, [], "alone", (response) => response.writeHead(503).end(body));
+  const client = new StoreClient([node], { timeoutMs: 0 });
+  await t.throwsAsync(backup(client, "-", t.log), {
+    message: /^No result.*No leader.*copy its data folder/s,
+  });
 });

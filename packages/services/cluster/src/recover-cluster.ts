@@ -21,11 +21,13 @@ export interface RecoverOptions {
 /**
  * Makes a stopped node the only voter, after most voters were lost for good. The node then refuses all other nodes of its cluster
  * until they start with empty folders. If the call is interrupted, the node does not start until you repeat the call.
- * Warns if the backup at `COTERIE_BACKUP_URL` has writes that the node lacks.
+ * Warns if the backup at `COTERIE_BACKUP_URL` has writes that the node lacks, and sets `isBehindBackup`.
  *
  * Throws `ClusterOptionError` if no node has used the folder, `FolderInUseError` if the node is running, and `NewerDataError`.
  */
-export async function recoverCluster(options: RecoverOptions = {}): Promise<GroupsRecoveryReport> {
+export async function recoverCluster(
+  options: RecoverOptions = {},
+): Promise<GroupsRecoveryReport & { readonly isBehindBackup?: boolean }> {
   const { directory } = settingsOf(options);
   const acceptLoss = options.acceptLoss === true;
   const report = await inStoppedNode(
@@ -33,14 +35,14 @@ export async function recoverCluster(options: RecoverOptions = {}): Promise<Grou
     (disk, id) => recoverOn(disk, id, acceptLoss),
     ClusterOptionError,
   );
-  if (hasBackup(undefined))
-    await compareWithBackup(report).catch((error: unknown) =>
-      warnOfSetting(`This folder could not be compared with the backup. ${errorText(error)}`),
-    );
-  return report;
+  if (!hasBackup(undefined)) return report;
+  const isBehindBackup = await compareWithBackup(report).catch((error: unknown) =>
+    warnOfSetting(`This folder could not be compared with the backup. ${errorText(error)}`),
+  );
+  return isBehindBackup ? { ...report, isBehindBackup } : report;
 }
 
-async function compareWithBackup({ lost, whole, refused }: GroupsRecoveryReport): Promise<void> {
+async function compareWithBackup({ lost, whole, refused }: GroupsRecoveryReport): Promise<boolean> {
   const [settings, clock] = [archiveSettings({}), systemClock()];
   const branches = await withTimeLimit(clock, 10_000, (signal) =>
     openBranches(new Archive(settings, clock, signal)),
@@ -59,4 +61,5 @@ async function compareWithBackup({ lost, whole, refused }: GroupsRecoveryReport)
     warnOfSetting(
       `The backup at ${settings.bucket.url} is ahead of this folder in ${ahead.join(", ")}, with writes until ${timeText(time)}. A recovery loses them. To keep them, restore the backup instead.`,
     );
+  return ahead.length > 0;
 }

@@ -60,7 +60,7 @@ test.serial("a recovery says whether the backup is ahead of the survivor [slow]"
   await until(() => [b, c].some((one) => one.status().backup.ageMs + 5 < performance.now() - since));
   await Promise.all([b.close(), c.close()]);
   for (const id of "ba") {
-    await recoverCluster({ directory: path(id) });
+    t.is((await recoverCluster({ directory: path(id) })).isBehindBackup, id === "a" || undefined);
     await new Promise(setImmediate);
     t.is(
       warnings.some((text) => /is ahead of this folder in store/.test(text)),

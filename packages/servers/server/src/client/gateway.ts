@@ -65,7 +65,8 @@ export function explainWaiting(nodes: readonly string[]): ClientOptions {
       : "Check --nodes";
   return {
     ...(nodes.some(isGateway) && { retryMs: 250 }),
-    onWaiting: (why) => note(`${why.replace(/\.$/, "")}. Retrying: is the cluster running? ${advice}`),
+    onWaiting: (why, hasAnswered) =>
+      note(`${why.replace(/\.$/, "")}. Retrying${hasAnswered ? "." : `: is the cluster running? ${advice}`}`),
   };
 }
 

@@ -21,7 +21,7 @@ export interface ClientOptions {
   /** With `waitMs`: the time for one attempt, half of which the node may wait for its cluster. Default: 10,000. */
   readonly attemptMs?: number;
   /** Called with the last failure when every node has failed once; at most once per call. */
-  readonly onWaiting?: (why: string) => void;
+  readonly onWaiting?: (why: string, hasAnswered?: boolean) => void;
 }
 
 /** The longest `timeoutMs` that a node accepts. */
@@ -36,7 +36,7 @@ const unavailable: readonly number[] = [502, 503, 504];
 /** The result of one attempt: a response for the caller, or the reason for a retry. */
 type Attempt =
   | { readonly response: Response }
-  | { readonly retry: string; readonly mayHaveHappened: boolean };
+  | { readonly retry: string; readonly mayHaveHappened: boolean; readonly hasAnswered?: boolean };
 
 function unanswered(node: string, error: unknown): Attempt {
   const cause = (error as { cause?: { code?: string; message?: string } }).cause;
@@ -97,10 +97,10 @@ export class Requester {
         effect = unknownOutcome(route);
       if (performance.now() >= deadline)
         throw new ClusterUnreachableError(
-          `No answer from ${this.#nodes.join(", ")} within ${timeoutMs} ms. The last failure: ${effect ? `${failure}. ${effect}` : attempt.retry}`,
+          `No ${attempt.hasAnswered ? "result" : "answer"} from ${this.#nodes.join(", ")} within ${timeoutMs} ms. The last failure: ${effect ? `${failure}. ${effect}` : attempt.retry}`,
         );
       this.#moveOnFrom(node);
-      if (tries === this.#nodes.length) onWaiting?.(attempt.retry);
+      if (tries === this.#nodes.length) onWaiting?.(attempt.retry, attempt.hasAnswered);
       if (tries % this.#nodes.length === 0) await sleep(retryMs);
     }
   }
@@ -119,7 +119,7 @@ export class Requester {
       if (unavailable.includes(response.status)) {
         const message = (await bodyOf<ErrorBody>(response))?.error?.message;
         const retry = message ?? `${new URL(node).origin} answers with status ${response.status}.`;
-        return { retry, mayHaveHappened: false };
+        return { retry, mayHaveHappened: false, hasAnswered: message !== undefined };
       }
       await response.body?.cancel();
       this.#probed = node;
@@ -162,7 +162,7 @@ export class Requester {
     const mayPass = isGateway(node) ? [429, ...unavailable].includes(status) : status >= 500;
     if (!mayPass) throw refusalOf(response, body);
     const { message = statusText, mayHaveHappened = status !== 429 } = body?.error ?? {};
-    return { retry: message, mayHaveHappened };
+    return { retry: message, mayHaveHappened, hasAnswered: body?.error !== undefined };
   }
 
   /** Switches to the next node. If several concurrent calls failed on the same node, only the first one switches. */

@@ -34,6 +34,11 @@ async function receive(client: StoreClient, write: Write, others?: OtherNodes): 
       throw new ClusterUnreachableError(
         `The backup was not saved, because its check failed: ${(error as Error).message}`,
       );
+    if (error instanceof ClusterUnreachableError)
+      throw new ClusterUnreachableError(
+        `${error.message}\nA backup needs a majority of the voters. Without one, stop a node and copy its data folder.`,
+        { cause: error },
+      );
     const isCut = code === "BACKUP" || error instanceof TypeError;
     if (!isCut) throw error;
     throw new ClusterUnreachableError("The connection to the node broke during the backup: try again.", {

@@ -53,6 +53,8 @@ export async function recover(options: Partial<RecoverOptions>, others?: OtherNo
       ? `Done. Start ${id}. Then start the other nodes with empty folders and without COTERIE_FOUNDERS, and restart all clients.`
       : "Nothing was changed. Run this for every survivor: the one with the highest term, and then the highest index, has lost the least. Recover that one, with --accept-loss.",
   );
+  if (plan.isBehindBackup)
+    say(`But the continuous backup has writes that ${id} lacks. To keep them, restore the backup instead.`);
 }
 
 export async function adopt(given: string | undefined): Promise<void> {
